@@ -30,11 +30,16 @@ public sealed partial class SocketTransport : IByteTransport
     private const byte Established = 1;
 
     private readonly Socket socket;
+    private readonly BriefSpin spin = new();
+
+    /// <summary>Null where the runtime tells of data.</summary>
+    private readonly SocketReadiness? readiness;
 
     public SocketTransport(Socket socket)
     {
         this.socket = socket;
         socket.Blocking = false;
+        readiness = SocketWatch.IsThere ? new SocketReadiness(socket) : null;
     }
 
     public int TryReceive(Memory<byte> destination)
@@ -50,6 +55,11 @@ public sealed partial class SocketTransport : IByteTransport
 
     public ValueTask WaitForDataAsync()
     {
+        if (SocketWatch.IsThere)
+        {
+            return readiness!.WaitAsync();
+        }
+
         var waiting = socket.ReceiveAsync(Memory<byte>.Empty, SocketFlags.None);
         if (waiting.IsCompletedSuccessfully)
         {
@@ -60,9 +70,24 @@ public sealed partial class SocketTransport : IByteTransport
         return AwaitDataAsync(waiting);
     }
 
-    public bool AwaitData(TimeSpan limit) => socket.Poll(limit, SelectMode.SelectRead);
+    public bool AwaitData(TimeSpan limit)
+    {
+        spin.Begin();
+        do
+        {
+            if (socket.Poll(0, SelectMode.SelectRead))
+            {
+                return true;
+            }
+        }
+        while (spin.GoesOn());
+        return socket.Poll(limit, SelectMode.SelectRead);
+    }
 
-    public ValueTask<int> ReceiveAsync(Memory<byte> destination) => socket.ReceiveAsync(destination, SocketFlags.None);
+    public ValueTask<int> ReceiveAsync(Memory<byte> destination) =>
+        !SocketWatch.IsThere ? socket.ReceiveAsync(destination, SocketFlags.None)
+        : TryReceive(destination) is var received and >= 0 ? new ValueTask<int>(received)
+        : AwaitAndReceiveAsync(destination);
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool moreFollows)
     {
@@ -123,7 +148,11 @@ public sealed partial class SocketTransport : IByteTransport
     /// <summary>Receives report the end from now on; something may still be sent.</summary>
     public void EndReceiving() => Shutdown(SocketShutdown.Receive);
 
-    public void Dispose() => socket.Dispose();
+    public void Dispose()
+    {
+        readiness?.End();
+        socket.Dispose();
+    }
 
     private void Shutdown(SocketShutdown how)
     {
@@ -139,6 +168,20 @@ public sealed partial class SocketTransport : IByteTransport
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private static async ValueTask AwaitDataAsync(ValueTask<int> waiting) => await waiting.ConfigureAwait(false);
+
+    [SupportedOSPlatform("linux")]
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<int> AwaitAndReceiveAsync(Memory<byte> destination)
+    {
+        while (true)
+        {
+            await readiness!.WaitAsync().ConfigureAwait(false);
+            if (TryReceive(destination) is var received and >= 0)
+            {
+                return received;
+            }
+        }
+    }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask SendRestAsync(ReadOnlyMemory<byte> bytes)

@@ -26,7 +26,7 @@ public sealed class RoomReferencesTests
         ["Coordinators"] = ["Model", "Records", "Protocol", "Metadata", "Coordination", "InternalTopics", "Engine", "Replicas", "Akka"],
         ["Sasl"] = ["Model"],
         ["Server"] = ["Network", "Sasl", "Model", "Records", "Protocol", "Metadata", "Coordination", "Engine", "Replicas", "Coordinators", "Akka"],
-        ["Client"] = ["Model", "Sasl", "Records", "Protocol"],
+        ["Client"] = ["Model", "Network", "Sasl", "Records", "Protocol"],
         ["Client.Hosting"] = ["Client", "Model"],
         ["Console"] = ["Client", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Client", "Model", "Protocol"],

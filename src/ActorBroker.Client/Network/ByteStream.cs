@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorBroker.Network;
 
 namespace ActorBroker.Client;
 
@@ -24,27 +25,21 @@ internal abstract class ByteStream : IDisposable
 }
 
 /// <summary>Plain text: gathered writes straight from the buffers. A few bytes are put together first, which costs less than telling the kernel of each piece.</summary>
-/// <param name="socket">One that does not block, unless nothing is received here.</param>
-internal sealed class SocketByteStream(Socket socket) : ByteStream
+/// <param name="receives">False where a thread asks and waits itself (<see cref="TurnSocket"/>), whose socket has to block.</param>
+internal sealed class SocketByteStream(Socket socket, bool receives = true) : ByteStream
 {
     private readonly byte[] gathered = new byte[4 * 1024];
+    private readonly SocketTransport? receiving = receives ? new SocketTransport(socket) : null;
 
     public override bool CanAwait => true;
 
-    public override ValueTask<int> ReceiveAsync(Memory<byte> buffer) => socket.ReceiveAsync(buffer, SocketFlags.None);
+    private SocketTransport Receiving => receiving ?? throw new InvalidOperationException("another one receives from this socket");
 
-    public override bool AwaitData(TimeSpan limit) => socket.Poll(limit, SelectMode.SelectRead);
+    public override ValueTask<int> ReceiveAsync(Memory<byte> buffer) => Receiving.ReceiveAsync(buffer);
 
-    public override int TryReceive(Memory<byte> buffer)
-    {
-        var received = socket.Receive(buffer.Span, SocketFlags.None, out var error);
-        return error switch
-        {
-            SocketError.Success => received,
-            SocketError.WouldBlock => -1,
-            _ => throw new SocketException((int)error),
-        };
-    }
+    public override bool AwaitData(TimeSpan limit) => Receiving.AwaitData(limit);
+
+    public override int TryReceive(Memory<byte> buffer) => Receiving.TryReceive(buffer);
 
     public override async Task SendAllAsync(List<ArraySegment<byte>> buffers)
     {
@@ -72,7 +67,11 @@ internal sealed class SocketByteStream(Socket socket) : ByteStream
         }
     }
 
-    public override void Dispose() => socket.Dispose();
+    public override void Dispose()
+    {
+        receiving?.Dispose();
+        socket.Dispose();
+    }
 
     private void Gather(List<ArraySegment<byte>> buffers)
     {

@@ -20,30 +20,14 @@ internal static class Dialer
             return await ConnectOtherwiseAsync(connect, address, options, cancellation).ConfigureAwait(false);
         }
 
-        var socket = NewSocket(options);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(options.ConnectTimeoutMs);
-        try
-        {
-            await socket.ConnectAsync(address.Host, address.Port, limit.Token).ConfigureAwait(false);
-        }
-        catch (Exception problem) when (problem is SocketException or OperationCanceledException)
-        {
-            socket.Dispose();
-            cancellation.ThrowIfCancellationRequested();
-            throw Unreachable(address, problem is SocketException ? problem.Message : "timed out", problem);
-        }
-
-        if (options.Security?.Tls is { } tls)
-        {
-            return await EncryptAsync(new NetworkStream(socket, ownsSocket: true), address, tls, options.RequestTimeoutMs, cancellation).ConfigureAwait(false);
-        }
-
-        socket.Blocking = false;
-        return new SocketByteStream(socket);
+        // After ConnectAsync the runtime would hear of every message to this socket, and wake threads for it, whoever waits.
+        var socket = await Task.Factory.StartNew(() => Connect(address, options, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        return options.Security?.Tls is { } tls
+            ? await EncryptAsync(new NetworkStream(socket, ownsSocket: true), address, tls, options.RequestTimeoutMs, cancellation).ConfigureAwait(false)
+            : new SocketByteStream(socket);
     }
 
-    /// <summary>The same on the thread that asks, in plain text.</summary>
+    /// <summary>Connects on the calling thread, without encryption.</summary>
     /// <exception cref="KafkaException">The node cannot be reached.</exception>
     public static Socket Connect(BrokerAddress address, ClientOptions options, CancellationToken cancellation)
     {
@@ -51,6 +35,7 @@ internal static class Dialer
         var socket = NewSocket(options, ip?.AddressFamily);
         socket.SendTimeout = options.ConnectTimeoutMs; // Linux takes it for connecting as well.
         using var ending = cancellation.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
+        using var limit = OperatingSystem.IsLinux() ? null : new Timer(static socket => ((Socket)socket!).Dispose(), socket, options.ConnectTimeoutMs, Timeout.Infinite);
         try
         {
             if (ip is null)
@@ -68,7 +53,7 @@ internal static class Dialer
         {
             socket.Dispose();
             cancellation.ThrowIfCancellationRequested();
-            throw Unreachable(address, problem is SocketException { SocketErrorCode: SocketError.TimedOut } ? "timed out" : problem.Message, problem);
+            throw Unreachable(address, problem is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.TimedOut } ? "timed out" : problem.Message, problem);
         }
     }
 
