@@ -298,6 +298,7 @@ internal static class OptionsBinder
             StartOffsetCheckpointIntervalMs = read.Int("storage.start-offset-checkpoint-interval"),
             HighWatermarkCheckpointIntervalMs = read.Number("storage.high-watermark-checkpoint-interval"),
             MinFreeBytes = read.Number("storage.min-free-bytes"),
+            CommitLogBytes = read.Int("storage.commit-log-bytes"),
             MaxOpenFiles = read.Int("storage.max-open-files"),
             Cleaner = new CleanerOptions
             {

@@ -317,6 +317,7 @@ internal static class SettingKeys
         Time("storage.start-offset-checkpoint-interval", 1, int.MaxValue, "log.flush.start.offset.checkpoint.interval.ms"),
         Time("storage.high-watermark-checkpoint-interval", 1, long.MaxValue, "replica.high.watermark.checkpoint.interval.ms"),
         Size("storage.min-free-bytes", 0, long.MaxValue),
+        Size("storage.commit-log-bytes", 0, 1024 * 1024 * 1024),
         Int("storage.max-open-files", 16, 1_000_000),
         new("storage.cleaner.enabled", SettingKind.Boolean) { Kafka = [new("log.cleaner.enable")] },
         Size("storage.cleaner.offset-map-bytes", 1_024, long.MaxValue, "log.cleaner.dedupe.buffer.size"),

@@ -232,6 +232,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
             if (change is BrokerChanged { Fenced: true } fenced && decision.After.Steadiness.Breaks(fenced.Id) > 0 && before.SilenceMs(fenced.Id, now) is { } silence)
             {
                 setup.Metrics.Silent(silence);
+                ControllerTrace.LossNoticed(log, fenced.Id, silence);
             }
         }
     }
@@ -249,7 +250,9 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
             }
 
             var pause = decision.After.Steadiness.PauseMs(fenced.Id);
-            setup.Metrics.Committed(MonotonicTime.Of(setup.Time) - decided.At);
+            var tookMs = MonotonicTime.Of(setup.Time) - decided.At;
+            setup.Metrics.Committed(tookMs);
+            ControllerTrace.LossCommitted(log, fenced.Id, tookMs, decision.Events.Count(static change => change is PartitionChanged));
             setup.Metrics.BrokerLost(fenced.Id, pause is not null);
             if (pause is { } pauseMs)
             {

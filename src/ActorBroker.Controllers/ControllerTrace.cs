@@ -28,6 +28,12 @@ internal static partial class ControllerTrace
         "broker {Broker} was lost {Times} times in a row; others are preferred as leaders until it has stayed for {Seconds} s. Look at its network, also in one direction, and its load")]
     public static partial void BrokerFlaps(ILogger logger, NodeId broker, int times, long seconds);
 
+    [LoggerMessage(4006, LogLevel.Information, "fail-over from broker {Broker}: its loss was noticed and it is fenced {Milliseconds} ms after its last heartbeat")]
+    public static partial void LossNoticed(ILogger logger, NodeId broker, long milliseconds);
+
+    [LoggerMessage(4007, LogLevel.Information, "fail-over from broker {Broker}: that is committed after {Milliseconds} ms, with changes of {Partitions} partition(s)")]
+    public static partial void LossCommitted(ILogger logger, NodeId broker, long milliseconds, int partitions);
+
     [LoggerMessage(4100, LogLevel.Warning, "{Reason}")]
     public static partial void AwaitsControllers(ILogger logger, string reason);
 

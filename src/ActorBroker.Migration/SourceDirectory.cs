@@ -56,6 +56,11 @@ internal sealed class SourceDirectory : IDisposable
         {
             var owner = MetaProperties.TryRead(files, path)
                 ?? throw new MigrationException($"{path} has no {LogFileNames.MetaProperties}: it is no log directory of a broker (log.dirs)");
+            if (files.List(path).Any(static entry => entry.Name.StartsWith(LogFileNames.CommitLog, StringComparison.Ordinal)))
+            {
+                throw new MigrationException($"{path} has a commit log, with records that its logs may lack: start its node again and stop it (SIGTERM)");
+            }
+
             return new SourceDirectory(files, path, gate, owner);
         }
         catch (Exception e)

@@ -31,6 +31,7 @@ internal static class NodeStorage
                 ConfigOf = partition => partition == MetadataJournal.Partition ? MetadataJournal.Config : defaults,
                 RecoveryThreads = options.Storage.RecoveryThreadsPerDataDir,
                 MinFreeBytes = options.Storage.MinFreeBytes,
+                CommitLogBytes = options.Storage.CommitLogBytes,
                 MaxOpenFiles = openFiles,
                 FileSystem = environment.Files,
                 ClockMs = () => environment.Clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds(),

@@ -75,6 +75,9 @@ internal static partial class ReplicaTrace
     /// <summary>Tells an operator where a log is damaged.</summary>
     public static void Damaged(ILogger logger, CorruptRange range) => Damaged(logger, range.Partition, range.File, range.Position, range.Length, range.Offset, range.Problem);
 
+    [LoggerMessage(5150, LogLevel.Information, "fail-over from broker {Broker}: the image was applied at {Applied:HH:mm:ss.fff} UTC; {Steps}")]
+    public static partial void FailedOver(ILogger logger, NodeId broker, DateTimeOffset applied, string steps);
+
     [LoggerMessage(5200, LogLevel.Error, "{Partition} is damaged: {File} at position {Position}, {Bytes} bytes from offset {Offset} on: {Problem}. They are not served.")]
     private static partial void Damaged(ILogger logger, TopicPartition partition, string file, long position, long bytes, Offset offset, string problem);
 

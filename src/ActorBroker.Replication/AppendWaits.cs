@@ -3,9 +3,9 @@ using ActorBroker.Model;
 namespace ActorBroker.Replication;
 
 /// <summary>How safe the records of a log are: decides who may be answered.</summary>
-/// <param name="RecoveryPoint">Everything below is flushed.</param>
+/// <param name="FlushedOffset">Everything below is flushed.</param>
 /// <param name="AnswersAfterFlush">Whether nobody is answered before the flush (group commit).</param>
-public readonly record struct LogSafety(Offset LogStartOffset, Offset HighWatermark, Offset RecoveryPoint, bool AnswersAfterFlush);
+public readonly record struct LogSafety(Offset LogStartOffset, Offset HighWatermark, Offset FlushedOffset, bool AnswersAfterFlush);
 
 /// <summary>Appends that are written and not answered: they wait for the high watermark or for the flush, as they asked for it.</summary>
 public sealed class AppendWaits<T>
@@ -31,7 +31,7 @@ public sealed class AppendWaits<T>
             return true;
         }
 
-        if (log.AnswersAfterFlush && lastOffset >= log.RecoveryPoint)
+        if (log.AnswersAfterFlush && lastOffset >= log.FlushedOffset)
         {
             unflushed.Enqueue((append, lastOffset));
             return true;
@@ -42,7 +42,7 @@ public sealed class AppendWaits<T>
 
     /// <summary>Takes out the next append that is safe now.</summary>
     public bool TryTakeSafe(in LogSafety log, out T append) =>
-        TryTakeBelow(unreplicated, log.HighWatermark, out append) || TryTakeBelow(unflushed, log.RecoveryPoint, out append);
+        TryTakeBelow(unreplicated, log.HighWatermark, out append) || TryTakeBelow(unflushed, log.FlushedOffset, out append);
 
     /// <summary>Takes out the next append that waits for the high watermark.</summary>
     public bool TryTakeUnreplicated(out T append) => TryTakeBelow(unreplicated, Everything, out append);

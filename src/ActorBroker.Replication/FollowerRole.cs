@@ -45,10 +45,10 @@ public abstract class FollowerRole
         CarryOut();
     }
 
-    /// <param name="recoveryPoint">Everything below survives a power failure.</param>
-    public void OnFlushed(Offset recoveryPoint)
+    /// <param name="flushed">Everything below survives a power failure.</param>
+    public void OnFlushed(Offset flushed)
     {
-        Core.Step(new LogFlushed(recoveryPoint), Now, effects);
+        Core.Step(new LogFlushed(flushed), Now, effects);
         CarryOut();
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorBroker.Model;
 using ActorBroker.Storage.Checkpoints;
+using ActorBroker.Storage.Commits;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Recovery;
 
@@ -17,10 +18,11 @@ internal readonly record struct FutureDirectory(LogDirectory Directory, TopicPar
 public sealed class LogDirectory : IDisposable
 {
     private readonly IStorageListener listener;
+    private readonly CommitLog commitLog;
     private readonly Lock checkpointGate = new();
 
-    /// <summary>What this process wrote last into each checkpoint file.</summary>
-    private readonly Dictionary<string, List<KeyValuePair<TopicPartition, Offset>>> checkpoints = [];
+    /// <summary>What each checkpoint file says; none for one that is missing or cannot be read.</summary>
+    private readonly Dictionary<string, Dictionary<TopicPartition, Offset>> checkpoints = [];
 
     private IDisposable? gate;
     private Dictionary<TopicPartition, Offset> recoveryPoints = [];
@@ -28,10 +30,13 @@ public sealed class LogDirectory : IDisposable
     private Dictionary<TopicPartition, Offset> highWatermarks = [];
     private Dictionary<TopicPartition, Offset> firstDirtyOffsets = [];
 
-    private LogDirectory(DirectoryState state, IStorageListener listener)
+    private LogDirectory(DirectoryState state, int commitLogBytes, FlushPool flushes, IStorageListener listener)
     {
         State = state;
         this.listener = listener;
+        commitLog = new CommitLog(state, commitLogBytes);
+        Commits = new CommitQueue(commitLog, flushes);
+        state.ForgetCommits = commitLog.Forget;
     }
 
     public DirectoryState State { get; }
@@ -50,20 +55,23 @@ public sealed class LogDirectory : IDisposable
     /// <summary>What is set aside in it, looked up on the disk.</summary>
     public StrayDirectories Strays => StrayDirectories.In(FileSystem, Path);
 
+    internal CommitQueue Commits { get; }
+
     private IFileSystem FileSystem => State.FileSystem;
 
     /// <summary>Creates, locks and checks the directory. Throws <see cref="LogDirectoryException"/> when it is not ours, <see cref="IOException"/> when
     /// it does not work.</summary>
     /// <param name="clusterId">What meta.properties must say, and what a new one gets; null accepts any, and needs an existing one.</param>
-    internal static LogDirectory Open(DirectoryState state, string? clusterId, NodeId nodeId, IStorageListener listener)
+    internal static LogDirectory Open(DirectoryState state, string? clusterId, LogManagerOptions options, FlushPool flushes, IStorageListener listener)
     {
-        var directory = new LogDirectory(state, listener);
+        var directory = new LogDirectory(state, options.CommitLogBytes, flushes, listener);
         state.FileSystem.CreateDirectory(state.Path);
         directory.gate = state.FileSystem.TryLock(System.IO.Path.Combine(state.Path, LogFileNames.Lock))
             ?? throw new LogDirectoryException(state.Path, "it is in use by another process (.lock is held)");
         try
         {
-            directory.CheckOwner(clusterId, nodeId);
+            directory.CheckOwner(clusterId, options.NodeId);
+            directory.ReplayCommits();
             directory.WasCleanShutdown = CleanShutdownMarker.TryTake(state.FileSystem, state.Path, out var epoch);
             directory.PreviousBrokerEpoch = epoch;
             directory.CheckBootId();
@@ -123,10 +131,31 @@ public sealed class LogDirectory : IDisposable
         LostPower,
         firstDirtyOffsets.GetValueOrDefault(partition));
 
+    /// <summary>Takes an earlier log of the partition out of the checkpoints before another one is made: a start would believe them, and take records for synced that are not.</summary>
+    /// <param name="logs">Those of the directory.</param>
+    internal void MakeWayFor(TopicPartition partition, Func<IReadOnlyCollection<PartitionLog>> logs)
+    {
+        lock (checkpointGate)
+        {
+            if (checkpoints.Values.Any(offsets => offsets.GetValueOrDefault(partition).Value > 0))
+            {
+                var present = logs();
+                WriteRecoveryPoints(present);
+                WriteLogStartOffsets(present);
+                WriteHighWatermarks(present);
+            }
+        }
+    }
+
     /// <summary>Replaces the checkpoint of recovery points, and with it that of compactions.</summary>
     internal void WriteRecoveryPoints(IReadOnlyCollection<PartitionLog> logs)
     {
-        WriteCheckpoint(LogFileNames.RecoveryPointCheckpoint, [.. logs.Select(log => KeyValuePair.Create(log.Partition, log.RecoveryPoint))]);
+        lock (checkpointGate)
+        {
+            // Taken and written in one go: a recovery point that was moved back must not be written over by an older one.
+            WriteCheckpoint(LogFileNames.RecoveryPointCheckpoint, [.. logs.Select(log => KeyValuePair.Create(log.Partition, log.TakeCheckpoint()))]);
+        }
+
         WriteCheckpoint(
             LogFileNames.CleanerOffsetCheckpoint,
             [.. logs.Where(log => log.FirstDirtyOffset.Value > 0).Select(log => KeyValuePair.Create(log.Partition, log.FirstDirtyOffset))]);
@@ -148,18 +177,18 @@ public sealed class LogDirectory : IDisposable
     {
         lock (checkpointGate)
         {
+            if (checkpoints.TryGetValue(name, out var written) && written.Count == entries.Count && entries.TrueForAll(entry => written.TryGetValue(entry.Key, out var offset) && offset == entry.Value))
+            {
+                return;
+            }
+
             entries.Sort(static (left, right) =>
             {
                 var byTopic = string.CompareOrdinal(left.Key.Topic, right.Key.Topic);
                 return byTopic != 0 ? byTopic : left.Key.Partition.CompareTo(right.Key.Partition);
             });
-            if (checkpoints.TryGetValue(name, out var written) && written.SequenceEqual(entries))
-            {
-                return;
-            }
-
             OffsetCheckpointFile.Write(FileSystem, FileOf(name), entries);
-            checkpoints[name] = entries;
+            checkpoints[name] = new(entries);
         }
     }
 
@@ -193,10 +222,16 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
-    internal void WriteCleanShutdown(long brokerEpoch) => CleanShutdownMarker.Write(FileSystem, Path, brokerEpoch);
+    /// <summary>The last act of a stop, when all logs are closed.</summary>
+    internal void WriteCleanShutdown(long brokerEpoch)
+    {
+        commitLog.Close();
+        CleanShutdownMarker.Write(FileSystem, Path, brokerEpoch);
+    }
 
     public void Dispose()
     {
+        commitLog.Dispose();
         gate?.Dispose();
         gate = null;
     }
@@ -227,6 +262,14 @@ public sealed class LogDirectory : IDisposable
             found.Write(FileSystem, Path);
         }
         State.Id = found.DirectoryId;
+    }
+
+    private void ReplayCommits()
+    {
+        if (CommitReplay.Run(State, FileSystem.FileExists(FileOf(LogFileNames.CleanShutdown))) is > 0 and var bytes)
+        {
+            listener.Warning($"the logs in {Path} lacked {bytes} bytes of records that were committed, as after a power failure; the commit log had them, and they are back");
+        }
     }
 
     private void CheckBootId()
@@ -260,7 +303,8 @@ public sealed class LogDirectory : IDisposable
     {
         try
         {
-            return OffsetCheckpointFile.Read(FileSystem, FileOf(name));
+            var offsets = OffsetCheckpointFile.Read(FileSystem, FileOf(name));
+            return offsets.Count == 0 ? offsets : checkpoints[name] = offsets;
         }
         catch (CorruptFileException e)
         {

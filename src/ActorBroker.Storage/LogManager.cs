@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Storage.Checkpoints;
+using ActorBroker.Storage.Commits;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 
@@ -24,6 +25,7 @@ public sealed class LogManager : IDisposable
     private readonly ConcurrentDictionary<TopicPartition, LogDirectory> preferred = new();
 
     private readonly FileHandleCache handles;
+    private readonly FlushPool flushes;
     private readonly Lock createGate = new();
     private bool disposed;
 
@@ -35,7 +37,7 @@ public sealed class LogManager : IDisposable
         this.options = options;
         this.listener = listener;
         handles = new FileHandleCache(options.FileSystem, options.MaxOpenFiles);
-        Committer = new GroupCommitter(options.FlushThreads);
+        flushes = new FlushPool(options.FlushThreads);
     }
 
     /// <summary>The cluster that the directories belong to.</summary>
@@ -47,8 +49,8 @@ public sealed class LogManager : IDisposable
     /// <summary>Hears what happens to the logs.</summary>
     public IStorageListener Listener => listener;
 
-    /// <summary>Syncs logs off their writers' threads.</summary>
-    public GroupCommitter Committer { get; }
+    /// <summary>Logs that wait for a sync.</summary>
+    public int WaitingForSync => flushes.QueueLength + directories.Sum(static directory => directory.Commits.Length);
 
     public IReadOnlyList<LogDirectory> Directories => directories;
 
@@ -77,6 +79,19 @@ public sealed class LogManager : IDisposable
     }
 
     public PartitionLog? Find(TopicPartition partition) => logs.GetValueOrDefault(partition);
+
+    /// <summary>Group commit: has everything that is in the log now survive a power failure, together with what other logs ask for meanwhile. Does not wait.</summary>
+    /// <param name="listener">The log's writer.</param>
+    public void RequestCommit(PartitionLog log, IFlushListener listener)
+    {
+        foreach (var directory in directories)
+        {
+            if (directory.State == log.Directory)
+            {
+                directory.Commits.Request(log, listener);
+            }
+        }
+    }
 
     /// <summary>The log of the partition; created, in the working directory with the fewest logs, when there is none. A log that belongs to an older
     /// topic of the same name is set aside as stray. Throws <see cref="IOException"/>.</summary>
@@ -118,8 +133,9 @@ public sealed class LogManager : IDisposable
                 throw notFound;
             }
 
-            directory ??= TakePreferred(partition) ?? ChooseDirectory();
-            log = PartitionLog.Open(directory.State, partition, topicId, config, directory.SavedState(partition), out _);
+            var saved = directory?.SavedState(partition) ?? default;
+            directory ??= ClearPlaceFor(partition);
+            log = PartitionLog.Open(directory.State, partition, topicId, config, saved, out _);
             logs[partition] = log;
             return log;
         }
@@ -227,7 +243,7 @@ public sealed class LogManager : IDisposable
         {
             if (log.IsFlushDue(nowMs) && !log.Directory.IsOffline)
             {
-                Committer.RequestFlush(log, listener: null);
+                flushes.RequestFlush(log, listener: null);
             }
         }
         foreach (var directory in directories)
@@ -299,7 +315,7 @@ public sealed class LogManager : IDisposable
         }
 
         disposed = true;
-        Committer.Dispose();
+        StopFlushing();
         foreach (var directory in directories)
         {
             directory.Use(d =>
@@ -339,8 +355,14 @@ public sealed class LogManager : IDisposable
         }
 
         disposed = true;
-        Committer.Dispose();
+        StopFlushing();
         ReleaseDirectories();
+    }
+
+    private void StopFlushing()
+    {
+        directories.ForEach(static directory => directory.Commits.Dispose());
+        flushes.Dispose();
     }
 
     private List<PartitionLog> LogsOf(LogDirectory directory) => [.. logs.Values.Where(log => log.Directory == directory.State)];
@@ -349,6 +371,14 @@ public sealed class LogManager : IDisposable
     /// and came back.</summary>
     private LogDirectory? DirectoryWith(TopicPartition partition) => directories.Find(directory =>
         !directory.State.IsOffline && options.FileSystem.DirectoryExists(Path.Combine(directory.Path, LogFileNames.Directory(partition))));
+
+    /// <summary>The directory for a new log, which knows of no earlier one of that name.</summary>
+    private LogDirectory ClearPlaceFor(TopicPartition partition)
+    {
+        var directory = TakePreferred(partition) ?? ChooseDirectory();
+        directory.State.Guard(() => directory.MakeWayFor(partition, () => LogsOf(directory)));
+        return directory;
+    }
 
     private LogDirectory? TakePreferred(TopicPartition partition) =>
         preferred.TryRemove(partition, out var directory) && !directory.State.IsOffline ? directory : null;
@@ -371,11 +401,11 @@ public sealed class LogManager : IDisposable
         foreach (var path in options.Directories)
         {
             var state = new DirectoryState(Path.GetFullPath(path), handles, options.ClockMs) { FlushTimes = FlushTimes };
-            state.RequestFlush = log => Committer.RequestFlush(log, listener: null);
+            state.RequestFlush = log => flushes.RequestFlush(log, listener: null);
             state.WentOffline += (s, error) => listener.DirectoryOffline(s.Path, error);
             try
             {
-                var directory = LogDirectory.Open(state, ClusterId, options.NodeId, listener);
+                var directory = LogDirectory.Open(state, ClusterId, options, flushes, listener);
                 state.CheckpointRecoveryPoints = () => directory.WriteRecoveryPoints(LogsOf(directory));
                 directories.Add(directory);
             }

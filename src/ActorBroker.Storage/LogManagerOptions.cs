@@ -33,8 +33,11 @@ public sealed record LogManagerOptions
     /// for checkpoints, compaction and metadata. 0: until the disk itself refuses.</summary>
     public long MinFreeBytes { get; init; }
 
-    /// <summary>Threads of the group committer, which mostly wait for the disk. What they sync at the same time is one commit of the file system, so that it pays to have many.</summary>
+    /// <summary>Threads that sync the files of logs, which mostly wait for the disk. What they sync at the same time is one commit of the file system, so that it pays to have many.</summary>
     public int FlushThreads { get; init; } = 8;
+
+    /// <summary>Most bytes of the commit log of each directory; 0 for none: then each log syncs its own files.</summary>
+    public int CommitLogBytes { get; init; } = 64 * 1024 * 1024;
 
     public IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
 

@@ -1,6 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Storage.Appending;
 using ActorBroker.Storage.Checkpoints;
+using ActorBroker.Storage.Commits;
 using ActorBroker.Storage.Compaction;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Epochs;
@@ -19,7 +20,7 @@ namespace ActorBroker.Storage;
 /// status instead. Times are the wall clock's, milliseconds since 1970.</summary>
 /// <remarks>What the writer does is done by objects with one reason each, over the same <see cref="LogSegments"/> and <see cref="LogBounds"/>. This one decides
 /// whether it may be done now, and shows readers the outcome.</remarks>
-public sealed class PartitionLog : IFlushable
+public sealed class PartitionLog : ICommittable
 {
     private readonly DirectoryState state;
     private readonly PartitionDirectory directory;
@@ -57,6 +58,10 @@ public sealed class PartitionLog : IFlushable
         {
             flusher.OnAppended(state.WallClockMs);
         }
+        else if (!directory.IsUnsynced && !segments.Active.HasUnsyncedIndexes)
+        {
+            flusher.Flush(); // It has nothing to sync, and learns where the next commit begins.
+        }
     }
 
     public TopicPartition Partition { get; }
@@ -75,8 +80,11 @@ public sealed class PartitionLog : IFlushable
     /// <summary>The log as it is now. Any thread.</summary>
     public LogView View => published.View;
 
-    /// <summary>Everything below survives a power failure. Any thread.</summary>
+    /// <summary>Everything below is synced in the log's own files: a start need not verify it. Any thread.</summary>
     public Offset RecoveryPoint => flusher.RecoveryPoint;
+
+    /// <summary>The records below survive a power failure, there or in the directory's commit log. Any thread.</summary>
+    public Offset FlushedOffset => flusher.FlushedOffset;
 
     /// <summary>Milliseconds since 1970 of the first append that no flush has covered; <see cref="long.MaxValue"/> when there is none. Any
     /// thread.</summary>
@@ -254,6 +262,7 @@ public sealed class PartitionLog : IFlushable
             var isCut = offset < offsets.End;
             if (isCut)
             {
+                flusher.ForgetCommits();
                 state.Guard(() => segments.TruncateTo(offset, config.IndexIntervalBytes));
                 flusher.MoveBackTo(offsets.End);
                 compaction.MoveBackTo(offsets.End);
@@ -277,6 +286,7 @@ public sealed class PartitionLog : IFlushable
     {
         lock (flusher.Gate)
         {
+            flusher.ForgetCommits();
             state.Guard(() =>
             {
                 segments.RemoveAll();
@@ -348,10 +358,17 @@ public sealed class PartitionLog : IFlushable
     /// <summary>Takes the records of a transaction that was announced, unless one of the producer has ended since.</summary>
     public void AdmitTransaction(ProducerId producer, ProducerEpoch epoch, long number) => producers.Admissions.Admit(producer, epoch, number);
 
-    /// <summary>Makes everything that the current view shows survive a power failure. Any thread: group commit calls it off the writer's.
+    /// <summary>Makes everything that the current view shows survive a power failure. Any thread.
     /// An error takes the directory offline and is not tried again: after a failed fsync nobody knows what the disk has.</summary>
     /// <returns>The new recovery point.</returns>
     public Offset Flush() => flusher.Flush();
+
+    LogTail? ICommittable.FindTail() => flusher.FindTail();
+
+    void ICommittable.NoteCommitted(in LogTail tail) => flusher.NoteCommitted(tail);
+
+    /// <inheritdoc cref="LogFlusher.TakeCheckpoint"/>
+    internal Offset TakeCheckpoint() => flusher.TakeCheckpoint();
 
     /// <summary>Whether a background flush is due by flush.ms or flush.messages. Any thread.</summary>
     public bool IsFlushDue(long nowMs) => flusher.IsDue(Config, nowMs);

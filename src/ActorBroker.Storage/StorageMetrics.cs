@@ -64,7 +64,7 @@ public sealed class StorageMetrics : IStorageListener, IDisposable
         meter.CreateObservableGauge("actorbroker.storage.strays", () => logs.Directories.Sum(directory => directory.Strays.Count), "{directory}", "Directories of replicas that were set aside; an operator is to look at them");
         meter.CreateObservableGauge("actorbroker.storage.strays.size", () => logs.Directories.Sum(directory => directory.Strays.Bytes), "By", "What they hold");
         meter.CreateObservableGauge("actorbroker.storage.files.open", () => logs.OpenFiles, "{file}", "Files of logs that are open");
-        meter.CreateObservableGauge("actorbroker.storage.flush.waiting", () => logs.Committer.QueueLength, "{log}", "Logs that wait for an fsync");
+        meter.CreateObservableGauge("actorbroker.storage.flush.waiting", () => logs.WaitingForSync, "{log}", "Logs that wait for an fsync");
         meter.CreateObservableGauge("actorbroker.storage.corrupt", () => logs.Logs.Sum(log => log.CorruptRanges.Count), "{batch}", "Known damage that is still part of a log");
         meter.CreateObservableGauge("actorbroker.storage.uncleanable", () => logs.Logs.Count(log => log.CompactionProblem is not null), "{log}", "Logs that cannot be compacted");
         meter.CreateObservableGauge("kafka.log.logmanager.logdirectoryoffline", () => OfDirectories(static state => state.IsOffline ? 1L : 0), description: "1 when the data directory failed, by logDirectory");

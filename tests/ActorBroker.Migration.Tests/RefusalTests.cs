@@ -21,6 +21,14 @@ public sealed class RefusalTests : IDisposable
     }
 
     [Fact]
+    public void A_directory_whose_commit_log_was_not_replayed()
+    {
+        File.WriteAllText(kafka.Of(".actorbroker_commit_0"), "");
+
+        Assert.Contains("has a commit log", kafka.Refusal(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_directory_in_use()
     {
         using var running = RealFileSystem.Instance.TryLock(kafka.Of(".lock"));

@@ -12,7 +12,7 @@ internal sealed class DiskSpace : RealDisk
         set => Volatile.Write(ref freeBytes, value);
     }
 
-    /// <summary>Whether new files are refused, as on a disk without any room.</summary>
+    /// <summary>Whether new files and leader epochs are refused, as on a disk without any room.</summary>
     public bool RefusesFiles { get; set; }
 
     /// <summary>A file whose next write puts half of the bytes down and then throws what nobody expects: a bug, not an I/O error. Once.</summary>
@@ -25,6 +25,11 @@ internal sealed class DiskSpace : RealDisk
 
     private void MaybeBreak(string path, ReadOnlySpan<byte> bytes, long position, IFile file)
     {
+        if (RefusesFiles && path.EndsWith(LogFileNames.LeaderEpochCheckpoint, StringComparison.Ordinal))
+        {
+            throw new DiskFullException(path);
+        }
+
         if (Breaks is { } breaks && path.EndsWith(breaks, StringComparison.Ordinal))
         {
             Breaks = null;

@@ -54,7 +54,7 @@ public sealed class ConcurrentReadersTests : IDisposable
 
             if (i % 70 == 0)
             {
-                manager.Committer.RequestFlush(log, null);
+                log.Directory.RequestFlush!(log);
             }
 
             if (i % 100 == 0 && log.Config.CleanupPolicy == CleanupPolicy.Compact && log.TryBeginCompaction(new CompactionLimits(), 1000 + i) is { } job)

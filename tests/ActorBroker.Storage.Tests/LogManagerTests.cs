@@ -214,10 +214,10 @@ public sealed class LogManagerTests : IDisposable
         var listener = new FlushListener();
         log.Append(Batches.Plain(3), new LeaderEpoch(1), 0);
 
-        manager.Committer.RequestFlush(log, listener);
+        manager.RequestCommit(log, listener);
 
         Assert.True(listener.Done.Wait(TimeSpan.FromSeconds(30)));
-        Assert.Equal(3, listener.RecoveryPoint.Value);
+        Assert.Equal(3, listener.Flushed.Value);
         Assert.Equal(3, log.RecoveryPoint.Value);
     }
 
@@ -240,7 +240,7 @@ public sealed class LogManagerTests : IDisposable
             return null;
         };
 
-        manager.Committer.RequestFlush(log, listener);
+        manager.RequestCommit(log, listener);
         log.Append(Batches.Plain(2), new LeaderEpoch(1), 0);
 
         Assert.Equal(5, log.View.LogEndOffset.Value);
@@ -248,7 +248,7 @@ public sealed class LogManagerTests : IDisposable
         Assert.True(log.RecoveryPoint < log.View.LogEndOffset);
         slow.Set();
         Assert.True(listener.Done.Wait(TimeSpan.FromSeconds(30)));
-        Assert.True(listener.RecoveryPoint.Value >= 3);
+        Assert.True(listener.Flushed.Value >= 3);
     }
 
     [Fact]
@@ -317,11 +317,11 @@ public sealed class LogManagerTests : IDisposable
     {
         public ManualResetEventSlim Done { get; } = new();
 
-        public Offset RecoveryPoint { get; private set; }
+        public Offset Flushed { get; private set; }
 
-        public void OnFlushed(IFlushable log, Offset recoveryPoint)
+        public void OnFlushed(IFlushable log)
         {
-            RecoveryPoint = recoveryPoint;
+            Flushed = ((PartitionLog)log).FlushedOffset;
             Done.Set();
         }
 

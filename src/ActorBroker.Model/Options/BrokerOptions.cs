@@ -426,6 +426,9 @@ public sealed record StorageOptions
     /// <summary>Bytes that must stay free in a data directory's file system: produces are refused while there are less. 0 for no reserve.</summary>
     public long MinFreeBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>Most bytes of the commit log of each data directory, by which one fsync serves many logs with group commit. 0 for none.</summary>
+    public int CommitLogBytes { get; init; } = 64 * 1024 * 1024;
+
     /// <summary>Most log files that stay open while nobody uses them; never more than half of the files that the process may open.</summary>
     public int MaxOpenFiles { get; init; } = 2_000;
 

@@ -19,6 +19,9 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
     /// <summary>Replicas that one line of the log names.</summary>
     private const int NamesInLog = 10;
 
+    /// <summary>The steps of a fail-over are told when they have had so long.</summary>
+    private static readonly TimeSpan FailoverTime = TimeSpan.FromSeconds(5);
+
     private readonly ReplicaSettings settings;
     private readonly ClusterState cluster;
     private readonly LocalPartitions partitions;
@@ -46,6 +49,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         Receive<WhenServing>(request => OnWhenServing(new EarlyRequest(request, Sender, cluster.Image.Version)));
         Receive<Maintain>(_ => TellAll(ReplicaActor.Maintain.Instance));
         Receive<ReplicaActor.ExpireProducers>(TellAll);
+        Receive<FailoverEnded>(ended => ReplicaTrace.FailedOver(ActorLogger.Of(Context), ended.Broker, ended.Applied, partitions.Failover.End()));
         Receive<Terminated>(terminated => OnTerminated(terminated.ActorRef));
     }
 
@@ -56,6 +60,8 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
 
     /// <param name="Version">Of the newest image that whoever asks may have seen.</param>
     private readonly record struct EarlyRequest(WhenServing Request, IActorRef ReplyTo, long Version);
+
+    private sealed record FailoverEnded(NodeId Broker, DateTimeOffset Applied);
 
     private sealed record Maintain
     {
@@ -116,8 +122,18 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         }
 
         heard = changed.Image;
+        MaybeTimeFailover(changed.Events);
         OnChanges(changed.Image, changed.Events);
         AnswerEarly();
+    }
+
+    private void MaybeTimeFailover(ImmutableArray<MetadataEvent> changes)
+    {
+        if (!Timers.IsTimerActive(nameof(FailoverEnded)) && changes.OfType<BrokerChanged>().FirstOrDefault(broker => broker.Fenced == true && broker.Id != settings.NodeId) is { } lost)
+        {
+            partitions.Failover.Begin();
+            Timers.StartSingleTimer(nameof(FailoverEnded), new FailoverEnded(lost.Id, settings.Clocks.Waits.GetUtcNow()), FailoverTime);
+        }
     }
 
     /// <summary>What one of many changes says of a replica may be said by others too: each replica hears once what it is after all of them.</summary>
@@ -207,7 +223,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         var config = settings.ConfigOf(image, topic.Name);
         var known = partitions.Find(id);
         var partition = known
-            ?? new Partition(new TopicPartition(topic.Name, assigned.Index), topic.Id, assigned, config, settings.NodeId) { IsNew = isNew, Region = region, Traffic = partitions.Traffic.Enter(topic.Name) };
+            ?? new Partition(new TopicPartition(topic.Name, assigned.Index), topic.Id, assigned, config, settings.NodeId) { IsNew = isNew, Region = region, Failover = partitions.Failover, Traffic = partitions.Traffic.Enter(topic.Name) };
         replicas.Set(partition, assigned.Replicas);
         Begin(partition, PartitionStates.From(image, assigned));
         if (known is null)

@@ -107,6 +107,10 @@ public sealed class ReplicaMetrics
             description: "Offsets by which the follower is behind that is furthest, of those of the node's leaders");
         meter.CreateDurations(
             "actorbroker.failover.takeover", "Milliseconds from the news that the node leads a partition to the moment from which it does", () => [new TaggedDurations(counts.Takeovers)]);
+        meter.CreateDurations(
+            "actorbroker.failover.told", "Milliseconds from the news that a broker is fenced until the node first tells a client who leads", () => [new TaggedDurations(partitions.Failover.UntilTold)]);
+        meter.CreateDurations(
+            "actorbroker.failover.append", "Milliseconds from that news to the first append to a partition that the node took over", () => [new TaggedDurations(partitions.Failover.UntilAppended)]);
     }
 
     /// <summary>The partitions with figures of their own: the same ones each time, and looked up once for all figures.</summary>

@@ -1,5 +1,4 @@
-using ActorBroker.Model;
-using ActorBroker.Storage;
+using ActorBroker.Engine;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using Akka.Actor;
@@ -10,7 +9,6 @@ namespace ActorBroker.Replicas.Partitions;
 internal sealed class AppendWriter(ReplicaContext replica, AppendQueue appends) : IFlushListener
 {
     private Func<AppendStatus, AppendOutcome>? refuse;
-    private bool isFlushing;
     private bool hasFailed;
 
     /// <param name="leader">Null when nobody else holds the partition.</param>
@@ -44,21 +42,23 @@ internal sealed class AppendWriter(ReplicaContext replica, AppendQueue appends) 
         RequestFlush();
     }
 
-    /// <summary>Asks for a flush when somebody here or on another node waits for it.</summary>
+    /// <summary>Asks for a flush where somebody here or on another node waits for it; also when all is flushed already, of which they may not have heard.</summary>
     public void RequestFlush()
     {
-        var log = replica.Log;
-        var isBehind = appends.AwaitsFlush || (log.Config.AcknowledgeAfterFlush && log.RecoveryPoint < log.View.LogEndOffset);
-        if (isBehind && !isFlushing)
+        if (appends.AwaitsFlush || replica.Log.Config.AcknowledgeAfterFlush)
         {
-            isFlushing = true;
-            replica.Logs.Committer.RequestFlush(log, this);
+            replica.Logs.RequestCommit(replica.Log, this);
         }
     }
 
-    public void EndFlush() => isFlushing = false;
-
-    void IFlushListener.OnFlushed(IFlushable log, Offset recoveryPoint) => replica.Self.Tell(new ReplicaActor.Flushed(log, recoveryPoint), ActorRefs.NoSender);
+    /// <summary>The replica has its turn on the thread that flushed: to wake another one takes as long as the turn.</summary>
+    void IFlushListener.OnFlushed(IFlushable log)
+    {
+        var turns = NearbyTurns.OfThread;
+        turns.Begin();
+        replica.Self.Tell(new ReplicaActor.Flushed(log), ActorRefs.NoSender);
+        turns.End();
+    }
 
     void IFlushListener.OnFlushFailed(IFlushable log, Exception error) => replica.Self.Tell(new ReplicaActor.FlushFailed(log, error), ActorRefs.NoSender);
 

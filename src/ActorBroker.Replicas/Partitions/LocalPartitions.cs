@@ -22,6 +22,9 @@ public sealed class LocalPartitions
     /// <summary>What was counted for the topics that are here since the start of the node or of the topic, and for the whole node under an empty name.</summary>
     public Dictionary<string, TopicTotals> SumTraffic() => Traffic.Sum();
 
+    /// <summary>The steps of the fail-over that is under way.</summary>
+    public FailoverTimeline Failover { get; } = new();
+
     /// <summary>What clients write and read here.</summary>
     internal NodeTraffic Traffic { get; } = new();
 

@@ -79,6 +79,9 @@ public sealed partial class Partition
     /// <summary>Counts for the partition's topic.</summary>
     public TopicTraffic Traffic { get; internal init; } = TopicTraffic.OfNobody;
 
+    /// <summary>Of the node; null where nobody asks (tests).</summary>
+    internal FailoverTimeline? Failover { get; init; }
+
     internal PartitionLog? Log => standing.Log;
 
     internal PartitionStanding Standing => standing;

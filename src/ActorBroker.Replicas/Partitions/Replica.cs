@@ -21,6 +21,9 @@ internal sealed class Replica
     private DamageRepair? repair;
     private bool isReplicated;
 
+    /// <summary>Whether it leads in the place of another one, and has had no append since.</summary>
+    private bool hasTakenOver;
+
     public Replica(ReplicaContext context)
     {
         this.context = context;
@@ -43,6 +46,7 @@ internal sealed class Replica
     public void TakeRole()
     {
         Role = ReplicaRole.None;
+        var isBehind = Log.FlushedOffset < Log.View.LogEndOffset;
         var image = context.Known.Image;
         var leads = image.Leader == context.Partition.Self;
         isReplicated |= image.Replicas.Length > 1;
@@ -68,6 +72,18 @@ internal sealed class Replica
         }
 
         Role = leads ? ReplicaRole.Leader : ReplicaRole.Follower;
+        if (isBehind)
+        {
+            // What a crash left unsynced counts only when it is flushed, and no append may come that would ask for it.
+            writer.RequestFlush();
+        }
+    }
+
+    /// <summary>It leads in the place of another one.</summary>
+    public void NoteTakeover()
+    {
+        hasTakenOver = true;
+        context.Partition.Failover?.NoteTakeover();
     }
 
     /// <summary>Keeps the append for the next write, or refuses it.</summary>
@@ -88,6 +104,11 @@ internal sealed class Replica
         else
         {
             appends.Gather(append);
+            if (hasTakenOver)
+            {
+                hasTakenOver = false;
+                context.Partition.Failover?.NoteAppend();
+            }
         }
     }
 
@@ -141,18 +162,18 @@ internal sealed class Replica
         follower?.OnStreamBroken(node);
     }
 
-    public void OnFlushed(Offset recoveryPoint)
+    /// <summary>Goes by what the log says now: the flush may be from before a truncation.</summary>
+    public void OnFlushed()
     {
-        writer.EndFlush();
+        var flushed = Log.FlushedOffset;
         if (!isReplicated)
         {
-            context.AdvanceHighWatermark(recoveryPoint);
+            context.AdvanceHighWatermark(flushed);
         }
 
-        leader?.OnFlushed(recoveryPoint);
-        follower?.OnFlushed(recoveryPoint);
+        leader?.OnFlushed(flushed);
+        follower?.OnFlushed(flushed);
         appends.AnswerSafe(context.Safety);
-        writer.RequestFlush();
     }
 
     /// <summary>The topic's settings have changed.</summary>
@@ -161,6 +182,7 @@ internal sealed class Replica
         Log.UpdateConfig(config);
         leader?.OnDurabilityChanged(context.Durability);
         follower?.OnDurabilityChanged(context.Durability);
+        writer.RequestFlush();
     }
 
     /// <summary>Answers by the log as it is with all that came before the question.</summary>
@@ -255,7 +277,7 @@ internal sealed class Replica
         if (ended.IsDone)
         {
             // The copy is on disk, and so is what waited for a flush of the log before it.
-            OnFlushed(Log.RecoveryPoint);
+            OnFlushed();
         }
 
         return ended;

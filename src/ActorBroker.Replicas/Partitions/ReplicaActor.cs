@@ -93,7 +93,7 @@ public sealed class ReplicaActor : UntypedActor
     /// <param name="Reply">Null when none came in time.</param>
     internal sealed record ProposalReply(IsrProposal Proposal, AlterPartitionReply? Reply);
 
-    internal sealed record Flushed(IFlushable Log, Offset RecoveryPoint);
+    internal sealed record Flushed(IFlushable Log);
 
     internal sealed record FlushFailed(IFlushable Log, Exception Error);
 
@@ -214,7 +214,7 @@ public sealed class ReplicaActor : UntypedActor
                 replica.Leader?.OnProposalReply(reply.Proposal, reply.Reply);
                 break;
             case Flushed flushed when flushed.Log == replica.Log:
-                replica.OnFlushed(flushed.RecoveryPoint);
+                replica.OnFlushed();
                 break;
             case FlushFailed failed when failed.Log == replica.Log:
                 lifetime.Fail(failed.Error);

@@ -43,9 +43,9 @@ internal sealed class ReplicaContext(PartitionLog log, LogManager logs, ReplicaS
 
     public DurabilityRule Durability => new(Partition.Config.MinInsyncReplicas, Log.Config.AcknowledgeAfterFlush);
 
-    public LogOffsets Offsets => new(Log.View.LogStartOffset, Log.View.LogEndOffset, Log.View.HighWatermark, Log.RecoveryPoint);
+    public LogOffsets Offsets => new(Log.View.LogStartOffset, Log.View.LogEndOffset, Log.View.HighWatermark, Log.FlushedOffset);
 
-    public LogSafety Safety => new(Log.View.LogStartOffset, Log.View.HighWatermark, Log.RecoveryPoint, Log.Config.AcknowledgeAfterFlush);
+    public LogSafety Safety => new(Log.View.LogStartOffset, Log.View.HighWatermark, Log.FlushedOffset, Log.Config.AcknowledgeAfterFlush);
 
     public MonotonicTime Now => MonotonicTime.Of(settings.Clocks.Waits);
 

@@ -78,6 +78,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
             if (!led && Replica?.Role == ReplicaRole.Leader)
             {
                 settings.Replication?.Counts.Takeovers.AddSince(assign.At);
+                Replica.NoteTakeover();
             }
         }
         catch (IOException e)

@@ -39,6 +39,7 @@ public sealed class MetadataHandler(Broker broker) : AsyncApiHandler<MetadataReq
             await CreateMissing(context, request.Topics!).ConfigureAwait(false);
         }
 
+        broker.Partitions.Failover.NoteClientTold();
         var image = broker.Cluster.Image;
         var visible = broker.VisibleBrokers(context.Connection.Listener.Name).ToList();
         var view = new ListenerView(context, creates, request.IncludeTopicAuthorizedOperations, image, visible.Select(entry => entry.Id).ToHashSet());

@@ -165,6 +165,7 @@ internal sealed class ProduceOperation
             && broker.PartitionOf(partition.Topic, partition.Partition) is { } known)
         {
             anyElsewhere = true;
+            broker.Partitions.Failover.NoteClientTold();
             answer.CurrentLeader.LeaderId = known.Leader.Value;
             answer.CurrentLeader.LeaderEpoch = known.LeaderEpoch.Value;
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Storage.Commits;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Reading;
@@ -12,13 +13,18 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
 {
     private long recoveryPoint = recoveryPoint.Value;
     private long firstUnflushedMs = long.MaxValue;
+    private long checkpointed = recoveryPoint.Value;
+    private FlushedEnd flushed = new(recoveryPoint, null, 0);
 
     /// <summary>Held while files are synced, replaced or moved, and from a truncation to its view, so that a flush on another thread and the writer exclude each
     /// other.</summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>Everything below survives a power failure.</summary>
+    /// <summary>Everything below is synced in the log's own files, with its indexes: a start need not verify it.</summary>
     public Offset RecoveryPoint => new(Volatile.Read(ref recoveryPoint));
+
+    /// <summary>The records below survive a power failure, there or in the commit log.</summary>
+    public Offset FlushedOffset => Volatile.Read(ref flushed).Offset;
 
     /// <summary>Milliseconds since 1970 of the first append that no flush has covered; <see cref="long.MaxValue"/> when there is none.</summary>
     public long FirstUnflushedMs => Volatile.Read(ref firstUnflushedMs);
@@ -27,7 +33,46 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     public bool HasStopped { get; private set; }
 
     /// <summary>Ends all flushes. Called with the <see cref="Gate"/>.</summary>
-    public void Stop() => HasStopped = true;
+    public void Stop()
+    {
+        HasStopped = true;
+        ForgetCommits();
+    }
+
+    /// <summary>Bytes of the segments are about to change or go: no copy of them may be replayed. Called with the <see cref="Gate"/>, so that no tail is offered until the flush after the change.</summary>
+    public void ForgetCommits()
+    {
+        Change(0, static (end, _) => end with { File = null });
+        state.ForgetCommits?.Invoke(directory);
+    }
+
+    /// <inheritdoc cref="ICommittable.FindTail"/>
+    public LogTail? FindTail()
+    {
+        var end = Volatile.Read(ref flushed);
+        var content = published.View.Content;
+        var active = content.Segments[^1];
+        return end.File == active.Log ? new LogTail(directory, active.BaseOffset, active.Log, end.Position, content.ActiveSize - end.Position, content.LogEndOffset) : null;
+    }
+
+    /// <inheritdoc cref="ICommittable.NoteCommitted"/>
+    public void NoteCommitted(in LogTail tail) => Change(
+        tail, static (end, tail) => tail.EndOffset <= end.Offset ? end : new FlushedEnd(tail.EndOffset, end.File == tail.File ? tail.File : null, tail.Position + tail.Length));
+
+    /// <summary>The recovery point, for who writes it into the checkpoint.</summary>
+    public Offset TakeCheckpoint()
+    {
+        while (true)
+        {
+            // Who moves it back meanwhile has to see that it was taken.
+            var taken = RecoveryPoint;
+            Interlocked.Exchange(ref checkpointed, Math.Max(checkpointed, taken.Value));
+            if (RecoveryPoint >= taken)
+            {
+                return taken;
+            }
+        }
+    }
 
     /// <summary>Notes an append that is published: a flush that takes the mark away has seen it.</summary>
     public void OnAppended(long nowMs)
@@ -39,10 +84,10 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     }
 
     /// <summary>What was flushed from the offset on is no longer in the log.</summary>
-    public void MoveBackTo(Offset offset) => Volatile.Write(ref recoveryPoint, Math.Min(recoveryPoint, offset.Value));
+    public void MoveBackTo(Offset offset) => Reset(Offset.Min(RecoveryPoint, offset), Offset.Min(FlushedOffset, offset), offset);
 
     /// <summary>The log was emptied, and starts at this offset.</summary>
-    public void StartAt(Offset offset) => Volatile.Write(ref recoveryPoint, offset.Value);
+    public void StartAt(Offset offset) => Reset(offset, offset, offset);
 
     /// <summary>Syncs everything that the published view shows. An error takes the directory offline and is not tried again: after a failed fsync nobody knows
     /// what the disk has.</summary>
@@ -61,6 +106,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
             var from = RecoveryPoint;
             if (content.LogEndOffset <= from && !directory.IsUnsynced && !content.Segments[^1].HasUnsyncedIndexes)
             {
+                NoteFlushed(content);
                 return from;
             }
 
@@ -81,7 +127,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
                 state.MarkOffline(e);
                 throw new DirectoryOfflineException(state.Path, e);
             }
-            Volatile.Write(ref recoveryPoint, Math.Max(from.Value, content.LogEndOffset.Value));
+            NoteFlushed(content);
             return RecoveryPoint;
         }
     }
@@ -93,7 +139,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
         {
             var content = published.View.Content;
             Volatile.Write(ref firstUnflushedMs, long.MaxValue);
-            Volatile.Write(ref recoveryPoint, Math.Max(recoveryPoint, content.LogEndOffset.Value));
+            NoteFlushed(content);
             directory.IsUnsynced = false;
             foreach (var segment in content.Segments)
             {
@@ -113,6 +159,51 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
         var first = FirstUnflushedMs;
         return first != long.MaxValue
             && (nowMs - first >= config.FlushMs || published.View.Content.LogEndOffset - RecoveryPoint >= config.FlushMessages);
+    }
+
+    private void NoteFlushed(LogContent content)
+    {
+        Volatile.Write(ref recoveryPoint, Math.Max(recoveryPoint, content.LogEndOffset.Value));
+        Change(content, static (end, content) => content.LogEndOffset < end.Offset ? end : new FlushedEnd(content.LogEndOffset, content.Segments[^1].Log, content.ActiveSize));
+    }
+
+    /// <param name="end">Where the log goes on.</param>
+    private void Reset(Offset point, Offset flushedOffset, Offset end)
+    {
+        Interlocked.Exchange(ref recoveryPoint, point.Value);
+        Volatile.Write(ref flushed, new FlushedEnd(flushedOffset, null, 0));
+        if (Volatile.Read(ref checkpointed) > end.Value)
+        {
+            CheckpointAgain();
+        }
+    }
+
+    /// <summary>With the checkpoint of before, a start would not verify what is written in the place of what was cut.</summary>
+    private void CheckpointAgain()
+    {
+        var before = Interlocked.Exchange(ref checkpointed, 0);
+        try
+        {
+            state.CheckpointRecoveryPoints?.Invoke();
+        }
+        catch (DiskFullException)
+        {
+            Volatile.Write(ref checkpointed, before);
+        }
+        catch (IOException e)
+        {
+            state.MarkOffline(e);
+        }
+    }
+
+    private void Change<T>(T by, Func<FlushedEnd, T, FlushedEnd> change)
+    {
+        FlushedEnd before;
+        do
+        {
+            before = Volatile.Read(ref flushed);
+        }
+        while (!ReferenceEquals(Interlocked.CompareExchange(ref flushed, change(before, by), before), before));
     }
 
     private static void SyncFiles(LogContent content, Offset from)
@@ -143,7 +234,19 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
         }
 
         directory.IsUnsynced = false;
+
+        // A start finds the epochs again only of those batches that it verifies.
+        if (directory.Combine(LogFileNames.LeaderEpochCheckpoint) is var epochs && state.FileSystem.FileExists(epochs))
+        {
+            using var file = state.FileSystem.Open(epochs, FileOpenMode.Existing);
+            file.Sync();
+        }
+
         state.FileSystem.SyncDirectory(directory.Path);
         state.FileSystem.SyncDirectory(state.Path);
     }
+
+    /// <summary>Where the records end that survive a power failure.</summary>
+    /// <param name="File">The segment that they end in; null when only a flush of the log's own files can move the end.</param>
+    private sealed record FlushedEnd(Offset Offset, LogFile? File, int Position);
 }

@@ -58,7 +58,8 @@ public sealed class CorruptFileException(string path, string reason) : Exception
 /// <summary>What Kafka's checkpoint text files have in common: the version, the number of entries, one line an entry.</summary>
 internal static class CheckpointText
 {
-    public static string[]? TryRead(IFileSystem fileSystem, string path, int version)
+    /// <param name="needsLineEnd">Whether a last line without one counts as cut short.</param>
+    public static string[]? TryRead(IFileSystem fileSystem, string path, int version, bool needsLineEnd = false)
     {
         if (AtomicFile.TryReadText(fileSystem, path) is not { } text)
         {
@@ -89,6 +90,6 @@ internal static class CheckpointText
             throw new CorruptFileException(path, $"{count} entries announced, {lines.Length - 2} found");
         }
 
-        return lines[2..];
+        return needsLineEnd && text[^1] != '\n' ? throw new CorruptFileException(path, "its last line is cut short") : lines[2..];
     }
 }

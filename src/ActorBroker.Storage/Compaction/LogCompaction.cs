@@ -105,6 +105,7 @@ internal sealed class LogCompaction(
         {
             lock (flusher.Gate)
             {
+                flusher.ForgetCommits();
                 foreach (var (from, to) in job.Replacements)
                 {
                     segments.Replace(from, to);

@@ -11,12 +11,12 @@ internal sealed class EpochHistory(DirectoryState state, PartitionDirectory dire
 
     public LeaderEpochCache Cache { get; private set; } = LeaderEpochCache.Empty;
 
-    /// <summary>Reads the checkpoint. False when the file is lost or unreadable: then the batches have to be asked.</summary>
+    /// <summary>Reads the checkpoint. False when the file is lost, empty or unreadable: then the batches have to be asked.</summary>
     public bool TryLoad()
     {
         try
         {
-            if (LeaderEpochCheckpointFile.TryRead(state.FileSystem, File) is { } entries)
+            if (LeaderEpochCheckpointFile.TryRead(state.FileSystem, File) is { Count: > 0 } entries)
             {
                 Cache = LeaderEpochCache.From(entries);
                 return true;

@@ -12,6 +12,7 @@ namespace ActorBroker.Storage.Epochs;
 internal static class LeaderEpochCheckpointFile
 {
     private const int Version = 0;
+    private const int SectorBytes = 512;
 
     public static void Write(IFileSystem fileSystem, string path, ReadOnlySpan<EpochStart> entries)
     {
@@ -22,14 +23,39 @@ internal static class LeaderEpochCheckpointFile
             text.Append(CultureInfo.InvariantCulture, $"{entry.Epoch} {entry.StartOffset}\n");
         }
 
-        // Not synced: the epochs are also in the batches, from which recovery takes them.
-        AtomicFile.WriteText(fileSystem, path, text.ToString(), sync: false);
+        // Synced with the next flush: until then recovery takes the epochs from the batches.
+        var bytes = Encoding.UTF8.GetBytes(text.ToString());
+        if (!TryWriteOver(fileSystem, path, bytes))
+        {
+            AtomicFile.Write(fileSystem, path, bytes, sync: false);
+        }
+    }
+
+    /// <summary>
+    /// Replacing a file takes ten times as long, for each partition whose leader changes. A crash does not tear one write into one sector; a power failure may
+    /// leave it with the old length, which reading notices.
+    /// </summary>
+    private static bool TryWriteOver(IFileSystem fileSystem, string path, byte[] bytes)
+    {
+        if (bytes.Length > SectorBytes)
+        {
+            return false;
+        }
+
+        using var file = fileSystem.Open(path, FileOpenMode.OpenOrCreate);
+        if (file.Length > bytes.Length)
+        {
+            return false;
+        }
+
+        file.Write(bytes, 0);
+        return true;
     }
 
     /// <summary>Null when there is no file; throws <see cref="CorruptFileException"/> when it is not in the format.</summary>
     public static List<EpochStart>? TryRead(IFileSystem fileSystem, string path)
     {
-        if (CheckpointText.TryRead(fileSystem, path, Version) is not { } lines)
+        if (CheckpointText.TryRead(fileSystem, path, Version, needsLineEnd: true) is not { } lines)
         {
             return null;
         }

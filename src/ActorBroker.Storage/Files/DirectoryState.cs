@@ -62,6 +62,9 @@ public sealed class DirectoryState(string path, FileHandleCache handles, Func<lo
     /// <summary>Asks for a flush of a log in the background; null where nobody flushes (tests).</summary>
     internal Action<IFlushable>? RequestFlush { get; set; }
 
+    /// <summary>Sees to it that nothing of a log is replayed from the commit log; null where there is none (tests).</summary>
+    internal Action<PartitionDirectory>? ForgetCommits { get; set; }
+
     /// <summary>Writes the recovery points of the directory's logs to disk; null where nobody keeps them (tests).</summary>
     internal Action? CheckpointRecoveryPoints { get; set; }
 

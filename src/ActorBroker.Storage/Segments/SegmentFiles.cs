@@ -16,11 +16,11 @@ internal sealed class SegmentFiles
 
     public static SegmentFiles List(FileHandleCache handles, PartitionDirectory partition)
     {
-        SwapRecovery.Run(handles, partition);
         var fileSystem = handles.FileSystem;
         var directory = partition.Path;
         var files = new SegmentFiles();
-        foreach (var entry in fileSystem.List(directory))
+        var found = fileSystem.List(directory);
+        foreach (var entry in SwapRecovery.Run(handles, partition, found) ? fileSystem.List(directory) : found)
         {
             if (entry.IsDirectory)
             {

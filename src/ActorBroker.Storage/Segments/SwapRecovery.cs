@@ -17,10 +17,11 @@ internal static class SwapRecovery
     ];
 
     /// <summary>True when files were changed.</summary>
-    public static bool Run(FileHandleCache handles, PartitionDirectory directory)
+    /// <param name="entries">What the directory has.</param>
+    public static bool Run(FileHandleCache handles, PartitionDirectory directory, IReadOnlyList<FileEntry> entries)
     {
         var fileSystem = handles.FileSystem;
-        var names = fileSystem.List(directory.Path).Where(entry => !entry.IsDirectory).Select(entry => entry.Name).ToHashSet();
+        var names = entries.Where(entry => !entry.IsDirectory).Select(entry => entry.Name).ToHashSet();
         var cleaned = names.Where(name => name.EndsWith(LogFileNames.CleanedFileSuffix, StringComparison.Ordinal)).ToList();
         var swaps = names.Where(name => name.EndsWith(LogFileNames.SwapFileSuffix, StringComparison.Ordinal)).ToList();
         if (cleaned.Count == 0 && swaps.Count == 0)

@@ -43,7 +43,7 @@ public sealed class AppendQueueTests
 
         queue.AnswerSafe(log with { HighWatermark = new Offset(1) });
         Assert.Null(append.Outcome);
-        queue.AnswerSafe(log with { RecoveryPoint = new Offset(1) });
+        queue.AnswerSafe(log with { FlushedOffset = new Offset(1) });
 
         Assert.Equal(ReplicaError.None, append.Outcome!.Value.Error);
     }

@@ -27,7 +27,7 @@ public sealed class ReplicationTests
         var outcome = await TestAppend.Send(cluster[1].Partition, "a");
 
         Assert.Equal(ReplicaError.None, outcome.Error);
-        Assert.Equal(1, cluster[2].Partition.Log!.RecoveryPoint.Value);
+        Assert.Equal(1, cluster[2].Partition.Log!.FlushedOffset.Value);
     }
 
     [Fact]

@@ -50,7 +50,8 @@ public sealed class LiveSettingsTests : IAsyncLifetime, IDisposable
 
         await Eventually.Holds(() => Bytes() < before / 2, "all but the last of them are empty");
 
-        long Bytes() => Directory.GetFiles(log, "*.log").Sum(file => new FileInfo(file).Length);
+        // The cleaner may take a file away between the list and the look at it.
+        long Bytes() => Directory.GetFiles(log, "*.log").Select(file => new FileInfo(file)).Sum(file => file.Exists ? file.Length : 0);
     }
 
     [Fact]

@@ -14,15 +14,16 @@ internal static class BrokerScenarios
 
     public static IReadOnlyList<Scenario> All { get; } =
     [
-        new("broker-alone", "a single node that is killed loses nothing", false, static stage => One(stage, BrokerFaults.All.First(static fault => fault.Name == "power-cut"), size: 1)),
+        new("broker-alone", "a single node that is killed loses nothing", false, static stage => One(stage, BrokerFaults.All.First(static fault => fault.Name == "power-cut"), "os", size: 1)),
         .. BrokerFaults.All.Select(static fault => new Scenario(
             $"broker-{fault.Name}", "nothing acknowledged is lost, doubled or out of order", fault.Name == "cut-leader-from-controller", stage => One(stage, fault), fault.NeedsCuts)),
-        new("broker-power-cut-synced", "the same with group-commit", false, stage => One(stage, BrokerFaults.All.First(static fault => fault.Name == "power-cut"), "group-commit")),
+        new("broker-power-cut-unsynced", "the same with flush.mode = os", false, stage => One(stage, BrokerFaults.All.First(static fault => fault.Name == "power-cut"), "os")),
         new("broker-full-disk-leader", "a full disk of the leader loses nothing", false, static stage => FullDisk(stage, ofLeader: true, restart: true)),
         new("broker-full-disk-follower", "a full disk of a follower loses nothing", false, static stage => FullDisk(stage, ofLeader: false, restart: true)),
         new("broker-full-disk-leader-stays", "a full disk of the leader that has room again needs no restart", false, static stage => FullDisk(stage, ofLeader: true, restart: false)),
         new("broker-full-disk-follower-stays", "a full disk of a follower that has room again needs no restart", false, static stage => FullDisk(stage, ofLeader: false, restart: false)),
         .. LossScenarios.All,
+        .. PowerFailures.All,
         Random(ShortTime),
     ];
 
@@ -33,6 +34,14 @@ internal static class BrokerScenarios
     /// <param name="settings">Kafka's property names and values, over those that all stories have.</param>
     public static BrokerCluster Start(Stage stage, int diskMiB = 0, int size = 3, params string[] settings)
     {
+        var cluster = Make(stage, diskMiB, size, settings);
+        cluster.Start();
+        return cluster;
+    }
+
+    /// <summary>The same brokers, not started yet.</summary>
+    public static BrokerCluster Make(Stage stage, int diskMiB = 0, int size = 3, params string[] settings)
+    {
         var canCut = Namespaces.WhyNot() is null;
         Network network = stage.Keep<Network>(canCut ? new Namespaces(size, withHost: true) : new Loopback());
         var cluster = stage.Keep(new BrokerCluster(network, [.. Settings, .. settings], diskMiB, size));
@@ -42,11 +51,10 @@ internal static class BrokerScenarios
             cluster.PrintTrees();
             Console.WriteLine($"    the logs of the brokers are in {cluster.Folder}");
         };
-        cluster.Start();
         return cluster;
     }
 
-    private static string One(Stage stage, BrokerFault fault, string flush = "os", int size = 3)
+    private static string One(Stage stage, BrokerFault fault, string flush = "group-commit", int size = 3)
     {
         var cluster = Start(stage, size: size);
         var load = stage.Keep(new Workload(cluster, "history", stage.Random, new Dictionary<string, string> { ["flush.mode"] = flush }));
@@ -113,7 +121,7 @@ internal static class BrokerScenarios
         var happened = new Dictionary<string, int>();
         for (var round = 1; clock.Elapsed < time; round++)
         {
-            var load = stage.Keep(new Workload(cluster, $"history-{round}", stage.Random));
+            var load = stage.Keep(new Workload(cluster, $"history-{round}", stage.Random, new Dictionary<string, string> { ["flush.mode"] = round % 2 == 1 ? "group-commit" : "os" }));
             var roundClock = Stopwatch.StartNew();
             while (roundClock.Elapsed < RoundTime && clock.Elapsed < time)
             {

@@ -1,22 +1,10 @@
-using ActorBroker.Model;
 using ActorBroker.Storage.Files;
 
-namespace ActorBroker.Storage;
+namespace ActorBroker.Storage.Commits;
 
-/// <summary>Hears of a flush that it asked for. Called on the committer's threads: only hand it on (tell an actor), never work there.</summary>
-public interface IFlushListener
-{
-    /// <summary>Everything below <paramref name="recoveryPoint"/> survives a power failure; it covers at least what was in the log when the flush was
-    /// asked for.</summary>
-    void OnFlushed(IFlushable log, Offset recoveryPoint);
-
-    /// <summary>The flush failed; the log directory is offline.</summary>
-    void OnFlushFailed(IFlushable log, Exception error);
-}
-
-/// <summary>Syncs logs off their writers' threads. Requests for a log that arrive while it is being synced are answered together by its next sync;
+/// <summary>Syncs the files of logs off their writers' threads. Requests for a log that arrive while it is being synced are answered together by its next sync;
 /// different logs are synced side by side, which a journaling file system makes one commit of. Threads start with the first request.</summary>
-public sealed class GroupCommitter(int threads) : IDisposable
+internal sealed class FlushPool(int threads) : IDisposable
 {
     private readonly Lock startGate = new();
     private readonly object gate = new();
@@ -104,10 +92,9 @@ public sealed class GroupCommitter(int threads) : IDisposable
         while (Take() is var (log, listeners))
         {
             Exception? error = null;
-            var recoveryPoint = Offset.Unknown;
             try
             {
-                recoveryPoint = log.Flush();
+                log.Flush();
             }
             catch (IOException e)
             {
@@ -117,7 +104,7 @@ public sealed class GroupCommitter(int threads) : IDisposable
             {
                 if (error is null)
                 {
-                    listener.OnFlushed(log, recoveryPoint);
+                    listener.OnFlushed(log);
                 }
                 else
                 {
