@@ -41,17 +41,48 @@ class Cluster:
 
     is_ours = property(lambda self: self.launcher.endswith("local-cluster"))
 
+    def address(self, node):
+        return "127.0.0.1:%d" % (self.port + node - 1)
+
+    def data(self, node):
+        return os.path.join(self.dir, "data-%d" % node)
+
+    def pid(self, node):
+        return next(one["pid"] for one in self.info["nodes"] if one["id"] == node)
+
+    def end(self, node, how):
+        """Sends the signal and waits until the process is gone."""
+        os.kill(self.pid(node), how)
+        self.await_end(node)
+
+    def await_end(self, node):
+        while is_running(self.pid(node)):
+            time.sleep(0.01)
+
+    def restart(self, node):
+        self.await_end(node)
+        self.info = json.loads(self.run("restart", "--node", str(node)).splitlines()[-1])
+
     def topic(self, name, partitions):
         wire.create_topic(self.bootstrap, name, partitions, self.replication)
         return name
 
     def cpu(self):
         """Seconds of processor time that the nodes have taken, to the nanosecond."""
-        return sum(time.clock_gettime(~node["pid"] << 3 | CPU_OF_PROCESS) for node in self.info["nodes"])
+        return sum(time.clock_gettime(~node["pid"] << 3 | CPU_OF_PROCESS) for node in self.info["nodes"] if is_running(node["pid"]))
 
     def resident(self):
         """MiB of memory that the nodes have."""
         return sum(int(re.search(r"VmRSS:\s+(\d+)", open("/proc/%d/status" % node["pid"]).read())[1]) for node in self.info["nodes"]) / 1024
+
+
+def is_running(pid):
+    """A process whose first thread is a zombie may still have others, and its files, for a moment."""
+    try:
+        with open("/proc/%d/stat" % pid) as stat:
+            return stat.read().rsplit(")", 1)[1].split()[0] != "Z" or len(os.listdir("/proc/%d/task" % pid)) > 1
+    except OSError:
+        return False
 
 
 def java_client(source, verb, c, *more):

@@ -2,7 +2,7 @@
 
 A script gives its measures: functions of a running node and the options, which prepare the work and return a function that does it once and returns figures by their names.
 """
-import argparse, os, signal, statistics, sys, time
+import argparse, json, os, signal, statistics, sys, time
 
 import beside_kafka
 
@@ -23,7 +23,8 @@ class Node:
         return time.clock_gettime(self.clock)
 
 
-def compare(measure, work, rounds):
+def compare(measure, work, rounds, kept):
+    """Prints the rows, and puts the figures of each round into `kept`."""
     results = {name: [] for name in work}
     for round_ in range(rounds + 1):
         for name in list(work) if round_ % 2 else reversed(list(work)):
@@ -31,6 +32,7 @@ def compare(measure, work, rounds):
             if round_:  # the first one warms up
                 results[name].append(figures)
     for key in results[name][0]:
+        kept["%s, %s" % (measure, key)] = {build: [figures[key] for figures in found] for build, found in results.items()}
         values = [sorted(figures[key] for figures in found) for found in results.values()]
         print("| %s, %s | %s |" % (measure, key, " | ".join("%.3g (%.3g to %.3g)" % (statistics.median(v), v[0], v[-1]) for v in values)), flush=True)
 
@@ -41,17 +43,21 @@ def main(description, measures, port, add_options=lambda parser: None):
     p.add_argument("--only", default=",".join(measures))
     p.add_argument("--rounds", type=int, default=9)
     p.add_argument("--port", type=int, default=port)
+    p.add_argument("--json")
     add_options(p)
     a = p.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # and with it the nodes
-    nodes = {}
+    nodes, kept = {}, {}
     try:
         for i, build in enumerate(a.builds):
             name, program = build.split("=", 1)
             nodes[name] = Node(*program.split(","), port=a.port + 400 * i)
         print("| %s |\n|%s" % (" | ".join(["median of %d" % a.rounds, *nodes]), "---|" * (1 + len(nodes))), flush=True)
         for measure in a.only.split(","):
-            compare(measure, {name: measures[measure](node, a) for name, node in nodes.items()}, a.rounds)
+            compare(measure, {name: measures[measure](node, a) for name, node in nodes.items()}, a.rounds, kept)
+        if a.json:
+            with open(a.json, "w") as file:
+                json.dump(kept, file, indent=1)
     finally:
         for node in nodes.values():
             node.cluster.__exit__()

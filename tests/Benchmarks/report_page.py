@@ -1,0 +1,101 @@
+"""Writes docs/performance.md and its plots from the figures of tests/Benchmarks/report."""
+import html, json, math, os, re, statistics
+
+import beside_kafka
+import report_text
+
+OURS, THEIRS = "ActorBroker", "Kafka"
+WORSE = 1.25  # less than this is what two runs differ by
+
+
+def load(docs):
+    path = os.path.join(docs, "performance", "results.json")
+    if not os.path.exists(path):
+        return {}
+    with open(path) as file:
+        return json.load(file)
+
+
+def median(systems, name):
+    return statistics.median(systems[name]) if systems.get(name) else None
+
+
+def ratio(systems):
+    return median(systems, OURS) / median(systems, THEIRS) if median(systems, THEIRS) else None
+
+
+def standing(systems):
+    """What two runs are compared by: the ratio to Kafka; without one, the figure itself."""
+    return {"ratio": ratio(systems), "value": median(systems, OURS)}
+
+
+def more_is_better(key):
+    return bool(re.search(r"([MG]B|rec|requests)/s$|of plain text$|^(producing|fetching), ", key))
+
+
+def verdict(key, systems):
+    """-> the goal in words, and whether it is met"""
+    for pattern, of, bound in report_text.GOALS:
+        if re.search(pattern, key):
+            value = ratio(systems) if of == "ratio" else median(systems, OURS)
+            goal = "%s %g%s" % ("≥" if more_is_better(key) else "≤", bound, " ×" if of == "ratio" else "")
+            return goal, "" if value is None else "yes" if (value >= bound if more_is_better(key) else value <= bound) else "**no**"
+    return "", ""
+
+
+def cell(values):
+    if not values:
+        return ""
+    low, middle, high = map(beside_kafka.figure, (min(values), statistics.median(values), max(values)))
+    return middle if low == high else "%s (%s to %s)" % (middle, low, high)
+
+
+def table(figures):
+    yield "| measure | Kafka | ActorBroker | ratio | goal | met |\n|---|---|---|---|---|---|"
+    for key, systems in figures.items():
+        yield "| %s |" % " | ".join([key, cell(systems.get(THEIRS)), cell(systems.get(OURS)), "" if ratio(systems) is None else "%.2f" % ratio(systems), *verdict(key, systems)])
+
+
+def worse(section):
+    for key, systems in section["figures"].items():
+        now, before = standing(systems), section["before"].get(key, {})
+        by = "ratio" if now["ratio"] and before.get("ratio") else "value"
+        if now[by] and before.get(by) and (before[by] / now[by] if more_is_better(key) else now[by] / before[by]) > WORSE:
+            yield "%s (%s %.3g, before %.3g)" % (key, by, now[by], before[by])
+
+
+def plot(figures):
+    """How many times better than Kafka's each figure is, as bars on a logarithmic scale."""
+    bars = [(key, ratio(systems) if more_is_better(key) else 1 / ratio(systems)) for key, systems in figures.items() if ratio(systems)]
+    axis, step, top = 560, 45, 30
+    height = top + 20 * len(bars) + 8
+    parts = ['<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 900 %d" width="900" font-family="sans-serif" font-size="12"><rect width="900" height="%d" fill="#fff"/>' % (height, height)]
+    parts.append('<text x="10" y="18" font-weight="bold">times better than Kafka</text>')
+    for power in range(-2, 7):
+        x = axis + power * step
+        parts.append('<path d="M%d 24V%d" stroke="%s"/><text x="%d" y="18" text-anchor="middle">%g</text>' % (x, height, "#ddd" if power else "#333", x, 2 ** power))
+    for i, (key, better) in enumerate(bars):
+        y, length = top + 20 * i, max(-2.2, min(6.2, math.log2(better))) * step
+        parts.append('<text x="%d" y="%d" text-anchor="end">%s</text><rect x="%.0f" y="%d" width="%.0f" height="14" fill="%s"/><text x="%.0f" y="%d">%.3g</text>' % (
+            axis - 2.4 * step, y + 11, html.escape(key), axis + min(0, length), y, max(1, abs(length)), "#2a7ab0" if length >= 0 else "#c8552b", axis + max(0, length) + 5, y + 11, better))
+    return "\n".join(parts) + "\n</svg>\n" if bars else None
+
+
+def write(docs, results):
+    folder = os.path.join(docs, "performance")
+    os.makedirs(folder, exist_ok=True)
+    files = {os.path.join(folder, "results.json"): re.sub(r"\s*\n {4,}|\s*\n {3}(?=})", " ", json.dumps(results, indent=1)) + "\n"}
+    page = [report_text.HEAD % "; ".join(sorted({section["machine"] for section in results.values()}))]
+    for name, (title, about, remarks) in report_text.SECTIONS.items():
+        if section := results.get(name):
+            page += ["## " + title, about, "\n".join(table(section["figures"]))]
+            if drawing := plot(section["figures"]):
+                files[os.path.join(folder, name + ".svg")] = drawing
+                page.append("![%s: the ratios of the table](performance/%s.svg)" % (title, name))
+            page.append("Measured on %(date)s at commit %(commit)s, from a load average of %(load)s" % section + "; the hypervisor took %.0f %% of the processors' time." % (100 * section["stolen"]))
+            page += ["**Worse than in the run before:** %s." % "; ".join(rows) for rows in [list(worse(section))] if rows]
+            page += [remarks] if remarks else []
+    files[os.path.join(docs, "performance.md")] = "\n\n".join(page) + "\n"
+    for path, text in files.items():
+        with open(path, "w") as file:
+            file.write(text)

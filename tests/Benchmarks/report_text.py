@@ -1,0 +1,69 @@
+"""What docs/performance.md says beside its figures: the goals, what each section measures, and why a goal is missed."""
+
+HEAD = """# Performance
+
+<!-- Written by tests/Benchmarks/report; its words are in tests/Benchmarks/report_text.py. -->
+
+ActorBroker beside Apache Kafka 4.3.0: the same work on the same machine, taking turns, each with its defaults. Only the ratios mean something on another machine or day.
+
+    tests/Benchmarks/report [--only SECTION,…] [--rounds 3]
+
+The machine: %s. Clients and nodes share it, over loopback. CPU and memory are the nodes' alone. A figure is the median of the rounds, with the lowest and the highest beside it; where there is
+no range, there was one round. All of them are in [results.json](performance/results.json). Transactions, groups, clients, commands and single parts have benchmarks of their own: [benchmarks.md](benchmarks.md)."""
+
+# the measures, whether the bound is for the ratio to Kafka or for the figure itself, and the bound
+GOALS = [
+    (r"^produce RF3.*MB/s|^Java producer RF3 rec/s", "ratio", 3),
+    (r"^produce RF3.*CPU|^Java producer RF3 broker CPU", "ratio", 0.3),
+    (r"^(one|four|small|single|tail), GB/s", "ratio", 1.5),
+    (r"^(one|four|small|single|tail|session), CPU", "ratio", 0.6),
+    (r"^one node, 500 requests/s, p50", "ratio", 0.6),
+    (r"^produce RF3 acks=all 500 req/s p50", "ratio", 0.5),
+    (r"^RF3 acks=all, p99 at half", "value", 20),
+    (r"^kill -9 of a leader, median", "value", 0.3),
+    (r"^kill -9 of a leader, longest|^kill -9 of leader and.*median", "value", 0.6),
+    (r"^kill -9 of leader and.*longest", "value", 1),
+    (r"silent.*median", "value", 1.2),
+    (r"silent.*longest|^fail-over of 3,300|^idle CPU, 10,000 to|meanwhile, to that before", "value", 2),
+    (r"^orderly stop.*median", "value", 0.05),
+    (r"^memory of an idle replica", "value", 64),
+    (r"^(producing|fetching), 10,000 to", "value", 0.9),
+    (r"^start after a clean stop", "value", 3),
+    (r"^(creating|deleting) 10,000", "value", 10),
+    (r"10,000 idle connections", "value", 8),
+    (r", TLS MB/s", "ratio", 1.5),
+    (r", TLS CPU s/GB$", "ratio", 0.6),
+    (r"TLS of plain text", "value", 0.6),
+]
+
+# section: its title, what is measured, and remarks on the figures
+SECTIONS = {
+    "node": ("One node", """\
+A restart of an empty node until it answers Metadata, and memory and CPU ten seconds later. Producing with acks=1 over prepared batches: 64 KiB eight to a request, 16 KiB one to a request, 100-byte records four batches to a request;
+then 500 requests of ten 1 KiB records a second, and reading everything back. Recovery is the time until 100 partitions answer again after `kill -9`. Neither broker syncs before it acknowledges.""", ""),
+    "cluster": ("Three nodes", """\
+The same loads with three replicas and acks=all, and Kafka's own tools for measuring. **ActorBroker has each record on three disks before it acknowledges it; Kafka does not sync.**""", """\
+Kafka's producer needs much of the two cores itself, and its run is over in five seconds, while the nodes still compile their code: under a steady load of 16 KiB batches they went from 32 to 100 MB/s within ten seconds.
+The p50 has an fsync on three nodes in it, and half a millisecond of the generator's for both brokers."""),
+    "reading": ("Reading", """\
+Consumers that only receive, from the page cache. *one* reads eight partitions of 64 KiB batches, and *four* are four of these; *small* has batches of 16 KiB; *single* reads one partition in answers of 1 MiB;
+*tail* is 100 consumers at the end of one partition; *session* is a fetch session of 1,000 partitions, of which one after the other gets a record.""", """\
+Both brokers hand the records to sendfile(2), and nearly all of the time is the kernel's ([profile](benchmarks.md#reading)). Equal reads of *one* took from 1.2 to 4.9 GB/s within one minute on this machine, so three rounds
+say little: nine rounds on another day gave ratios of 1.89, 1.22, 1.68, 1.31 and 1.24 for the five throughputs. The build of that day and this one, in turns, did not differ by more than two processes of the same build."""),
+    "cold": ("Reading cold data beside a producer", "A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests a second to another topic.", ""),
+    "requests": ("Small requests", """\
+Requests of ten 1 KiB records, each sent when it is due to the microsecond, after twelve seconds of full load. The generator of the first two sections waits in whole milliseconds, which adds half of one to both brokers.""", """\
+Three nodes of Kafka had not warmed up by then and took fewer than 500 requests a second, so their p50 is that of a queue; the one to compare with is under *Three nodes*.
+Another round, with one request under way at a time, gave a ratio of 0.53 for the p50 of one node, and 19.8 ms for our p99 with three."""),
+    "failover": ("Fail-over", """\
+The longest time between two acknowledgements of a producer that asks for metadata every 10 ms while it waits: three nodes, acks=all. ActorBroker has 30 runs of each kind, so that the longest stands for p99; Kafka has one.""", """\
+Silence has to last a second. A silent controller costs half a second more: 200 ms until the others remove its node, and the start of its successor. The rule that gives no leaders to a broker that is lost again and again is off for this measure."""),
+    "partitions": ("Many partitions", "One node with 10,000 partitions, beside the same node with 100: batches of 16 KiB to all partitions in turn, 50 to a request. The last row is of three nodes with 10,000 replicas each, one of which is killed.", """\
+With 10,000 partitions each write and read opens its file again (`storage.max-open-files` is 2,000), and an answer has 64 KiB of each partition where it has 1 MiB with 100. The generator, which is Python, then takes more
+processor time to read than the node does to answer. Of the start, about 1.6 s open the logs; the rest begins the replicas, each with a new leader epoch."""),
+    "connections": ("Many connections", "One node. The busy producers have one request of one 1 KiB record under way each. Memory is what the resident set grows by; the system's socket buffers are not in it.", ""),
+    "catch-up": ("A follower that has lost its logs", "One of three nodes comes back without its 512 MiB in eight partitions, while a producer sends 200 requests a second to the two others.", """\
+The three nodes share two cores and one disk, and the follower is fed as fast as it goes. `catch-up-bytes-per-second` bounds that."""),
+    "tls": ("TLS", "TLS 1.3 and plain text at one node, with batches of 64 KiB.", """\
+The client encrypts on the same two cores: if TLS cost the node nothing, producing would still have only 0.58 of its throughput in plain text ([profile](benchmarks.md#tls)). The rounds of producing differ by more than the goal is missed by."""),
+}
