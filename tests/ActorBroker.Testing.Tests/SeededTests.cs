@@ -19,6 +19,14 @@ public sealed class SeededTests
     }
 
     [Fact]
+    public async Task No_group_waits_for_a_member_whose_id_was_lost()
+    {
+        var trace = await SeededRun.RunAsync(Shop, seed: 1329548978, faultRate: 0.2);
+
+        Assert.Contains("reader hears JoinGroup MemberIdRequired", trace);
+    }
+
+    [Fact]
     public async Task A_failure_comes_again_from_its_trace()
     {
         static async Task Fail(SeededRun run)

@@ -7,7 +7,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Benchmarks;
 
-/// <summary>The part <c>seeds</c> of the verb <c>testing</c>: runs a test with one seed again and again, and counts the different traces.</summary>
+/// <summary>The part <c>seeds</c> of the verb <c>testing</c>: runs a test with one seed again and again, and counts the different traces; and between those runs other seeds, twice each.</summary>
 internal static class SeededRuns
 {
     private const int Seed = 7;
@@ -40,6 +40,10 @@ internal static class SeededRuns
             }
 
             traces[text] = traces.GetValueOrDefault(text) + 1;
+            if (run % 5 == 0 && !IsRepeated(Random.Shared.Next()))
+            {
+                return 1;
+            }
         }
 
         foreach (var (text, count) in traces)
@@ -48,6 +52,19 @@ internal static class SeededRuns
         }
 
         return 0;
+    }
+
+    private static bool IsRepeated(int seed)
+    {
+        var (first, second) = (SeededRun.RunAsync(ShopAsync, seed, faultRate: 0.2).Result, SeededRun.RunAsync(ShopAsync, seed, faultRate: 0.2).Result);
+        if (first.SequenceEqual(second))
+        {
+            return true;
+        }
+
+        Console.Write($"seed {seed}, ");
+        ShowDifference(first, second);
+        return false;
     }
 
     private static List<(string Hash, int Runs)> RunElsewhere(int runs)

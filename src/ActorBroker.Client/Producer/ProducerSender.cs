@@ -38,6 +38,9 @@ internal sealed class ProducerSender : IAsyncDisposable
     private ProducerIdentity identity = ProducerIdentity.None;
     private int totalInFlight;
     private int awake;
+
+    /// <summary>Done when the last request has ended; null until the producer is closed.</summary>
+    private TaskCompletionSource? drained;
     private volatile bool needsIdentity;
     private volatile bool needsMetadata;
 
@@ -62,7 +65,7 @@ internal sealed class ProducerSender : IAsyncDisposable
     {
         get
         {
-            if (needsIdentity || needsMetadata || stopping.IsCancellationRequested)
+            if (needsIdentity || needsMetadata)
             {
                 return true;
             }
@@ -145,11 +148,14 @@ internal sealed class ProducerSender : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync().ConfigureAwait(false);
-        Wake();
+        wake.Release(); // Wake() does nothing to a loop that is awake, and that may have looked at the token already.
         await loop.ConfigureAwait(false);
-        while (Volatile.Read(ref totalInFlight) > 0)
+        Volatile.Write(ref awake, 1); // nobody is left to be woken
+        var last = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref drained, last);
+        if (Volatile.Read(ref totalInFlight) > 0)
         {
-            await wake.WaitAsync(100).ConfigureAwait(false);
+            await last.Task.ConfigureAwait(false);
         }
 
         foreach (var batch in queues.All.SelectMany(queue => queue.TakeAll()))
@@ -167,7 +173,7 @@ internal sealed class ProducerSender : IAsyncDisposable
         var attempt = 0;
         while (!stopping.IsCancellationRequested)
         {
-            Volatile.Write(ref awake, 0);
+            Interlocked.Exchange(ref awake, 0);
             int waitMs;
             try
             {
@@ -380,7 +386,11 @@ internal sealed class ProducerSender : IAsyncDisposable
         {
             ClientTelemetry.CountRequest("send", connection.Address, started, failure);
             requestsInFlight.AddOrUpdate(connection.Address.NodeId, 0, static (_, count) => count - 1);
-            Interlocked.Decrement(ref totalInFlight);
+            if (Interlocked.Decrement(ref totalInFlight) == 0)
+            {
+                Volatile.Read(ref drained)?.TrySetResult();
+            }
+
             if (HasWork)
             {
                 Wake();

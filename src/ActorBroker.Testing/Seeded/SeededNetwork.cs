@@ -79,7 +79,13 @@ internal sealed class SeededNetwork : IDisposable
         }
 
         thread.Join();
-        connections.ForEach(static connection => connection.End());
+        Connection[] left;
+        lock (gate)
+        {
+            left = [.. connections]; // clients that were not closed make new ones
+        }
+
+        Array.ForEach(left, static connection => connection.End());
         ending.Dispose();
     }
 
@@ -118,20 +124,17 @@ internal sealed class SeededNetwork : IDisposable
 
             var next = waiting[random.Next(waiting.Length)];
             var connection = next.Connection;
-            (next.IsRequest ? connection.ToNode : connection.ToClient).Remove(next);
-            var loses = next is { IsRequest: false, Frame: not null } && connection.LosesAnswer;
-            if (next is { IsRequest: true, Frame: not null, IsFirst: false } && random.NextDouble() < faultRate)
+            if (next.Api == ApiKey.ApiVersions)
             {
-                if (random.Next(2) == 0)
-                {
-                    loses = true;
-                }
-                else
-                {
-                    connection.LosesAnswer = true;
-                }
+                // Connections that a client opens at the same time cannot be told apart yet, so they are opened together.
+                var twins = Array.FindAll(waiting, one => one.Text == next.Text);
+                trace.AddRange(twins.Select(static one => one.Text));
+                Array.ForEach(twins, static one => one.Leave());
+                return () => Array.ForEach(twins, static one => one.Deliver());
             }
 
+            var loses = Loses(next);
+            next.Leave();
             trace.Add(loses ? $"{next.Text}: lost, with its connection" : next.Text);
             if (loses)
             {
@@ -148,40 +151,71 @@ internal sealed class SeededNetwork : IDisposable
                 }
             }
 
-            return () => (next.IsRequest ? connection.Requests : connection.Answers).Deliver(next.Frame);
+            return next.Deliver;
         }
     }
 
-    private string Describe(Connection connection, byte[] frame)
+    /// <summary>
+    /// Decides whether a word is lost. Two never are, since the group would wait for a member that nobody is, and sessions do not run out here: the answer that gives a member its id, and its request to leave.
+    /// Nor is a connection lost while several parts of a client wait on it: which of them tries again first would be chance.
+    /// </summary>
+    private bool Loses(Waiting next)
+    {
+        if (next.Frame is null || next.Connection.IsShared)
+        {
+            return false;
+        }
+
+        if (!next.IsRequest)
+        {
+            return next.Connection.LosesAnswer && !next.Text.EndsWith(nameof(ErrorCode.MemberIdRequired), StringComparison.Ordinal);
+        }
+
+        if (random.NextDouble() >= faultRate)
+        {
+            return false;
+        }
+
+        var losesRequest = random.Next(2) == 0 && next.Api != ApiKey.LeaveGroup;
+        next.Connection.LosesAnswer |= !losesRequest;
+        return losesRequest;
+    }
+
+    private (ApiKey Api, string Text) Describe(Connection connection, byte[] frame)
     {
         var reader = new ProtocolReader(frame.AsMemory(sizeof(int)));
         var header = ProtocolFrames.ReadRequestHeader(ref reader);
         connection.Asked[header.CorrelationId] = (header.ApiKey, header.Version);
         var request = ApiCatalog.CreateRequest(header.ApiKey);
         request.Read(ref reader, header.Version);
-        return $"{connection.Client} asks {header.ApiKey} {topics(request)}".TrimEnd();
+        return (header.ApiKey, $"{connection.Client} asks {header.ApiKey} {topics(request)}".TrimEnd());
     }
 
     /// <summary>With its error, where an answer has one as a whole.</summary>
-    private static string DescribeAnswer(Connection connection, byte[] frame)
+    private static (ApiKey Api, string Text) DescribeAnswer(Connection connection, byte[] frame)
     {
         connection.Asked.Remove(BinaryPrimitives.ReadInt32BigEndian(frame.AsSpan(sizeof(int))), out var asked);
         var answer = ApiCatalog.CreateResponse(asked.Api);
         if (answer is not IErrorResponse failing || asked.Api == ApiKey.ApiVersions)
         {
-            return $"{connection.Client} hears {asked.Api}";
+            return (asked.Api, $"{connection.Client} hears {asked.Api}");
         }
 
         var reader = new ProtocolReader(frame.AsMemory(sizeof(int)));
         ProtocolFrames.ReadResponseHeader(ref reader, asked.Api, asked.Version);
         answer.Read(ref reader, asked.Version);
-        return $"{connection.Client} hears {asked.Api}{(failing.ErrorCode == ErrorCode.None ? "" : $" {failing.ErrorCode}")}";
+        return (asked.Api, $"{connection.Client} hears {asked.Api}{(failing.ErrorCode == ErrorCode.None ? "" : $" {failing.ErrorCode}")}");
     }
 
     /// <summary>Something that waits to come through.</summary>
     /// <param name="Frame">Null for the end of the connection.</param>
-    /// <param name="Api">Of a request.</param>
-    private sealed record Waiting(Connection Connection, bool IsRequest, byte[]? Frame, ApiKey Api, string Text, bool IsFirst);
+    /// <param name="Api">Null for the end, too.</param>
+    private sealed record Waiting(Connection Connection, bool IsRequest, byte[]? Frame, ApiKey? Api, string Text)
+    {
+        public void Leave() => (IsRequest ? Connection.ToNode : Connection.ToClient).Remove(this);
+
+        public void Deliver() => (IsRequest ? Connection.Requests : Connection.Answers).Deliver(Frame);
+    }
 
     private sealed class Connection
     {
@@ -207,11 +241,12 @@ internal sealed class SeededNetwork : IDisposable
         /// <summary>By their correlation ids, the requests without an answer.</summary>
         public Dictionary<int, (ApiKey Api, short Version)> Asked { get; } = [];
 
-        public bool HasAsked { get; set; }
-
         public bool LosesAnswer { get; set; }
 
         public int Ends { get; set; }
+
+        /// <summary>Whether the client waits for answers of several APIs.</summary>
+        public bool IsShared => Asked.Values.Select(static one => one.Api).Union(ToClient.Select(static one => one.Api).OfType<ApiKey>()).Skip(1).Any();
 
         public bool HasSomething => ToNode.Count > 0 || ToClient.Count > 0;
 
@@ -233,17 +268,14 @@ internal sealed class SeededNetwork : IDisposable
         {
             lock (network.gate)
             {
-                var isFirst = !HasAsked;
-                HasAsked = true;
-                var text = (frame, isRequest) switch
+                var (api, text) = (frame, isRequest) switch
                 {
-                    (null, true) => $"{Client} ends a connection",
-                    (null, false) => $"the node ends a connection of {Client}",
+                    (null, true) => (default(ApiKey?), $"{Client} ends a connection"),
+                    (null, false) => (null, $"the node ends a connection of {Client}"),
                     (_, true) => network.Describe(this, frame),
                     _ => DescribeAnswer(this, frame),
                 };
-                var api = isRequest && frame is not null ? (ApiKey)BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(int))) : default;
-                (isRequest ? ToNode : ToClient).Add(new Waiting(this, isRequest, frame, api, text, isFirst));
+                (isRequest ? ToNode : ToClient).Add(new Waiting(this, isRequest, frame, api, text));
                 Monitor.PulseAll(network.gate);
             }
         }

@@ -33,14 +33,20 @@ internal sealed class Stillness
     /// <summary>Returns in such a moment.</summary>
     public void Await(CancellationToken cancellation)
     {
-        var (before, since) = (-1L, 0L);
+        var (before, tick, since) = (-1L, 0L, 0L);
         while (!cancellation.IsCancellationRequested)
         {
             var now = ThreadPool.PendingWorkItemCount > 0 ? -1 : OperatingSystem.IsLinux() ? LookAtThreads() : LookAtPool();
             if (now < 0 || now != before)
             {
-                (before, since) = (now, Stopwatch.GetTimestamp());
+                (before, tick, since) = (now, Environment.TickCount64, 0);
                 Thread.Sleep(0);
+            }
+            else if (since == 0)
+            {
+                // Timers go by a clock that moves in steps of up to 16 ms. A pause of a millisecond ends after the next one.
+                since = Environment.TickCount64 > tick ? Stopwatch.GetTimestamp() : 0;
+                Thread.Sleep(1);
             }
             else if (Stopwatch.GetElapsedTime(since) > ShortestPause)
             {
