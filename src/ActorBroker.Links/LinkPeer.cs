@@ -107,7 +107,7 @@ internal sealed class LinkPeer
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
         {
             isRefused = e is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-            OnFailed(e is ObjectDisposedException ? $"nobody accepted it within {ConnectLimit.TotalSeconds} s" : e.Message);
+            OnFailed(e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.NotSocket } ? $"nobody accepted it within {ConnectLimit.TotalSeconds} s" : e.Message);
         }
 
         socket.Dispose();

@@ -174,10 +174,10 @@ public sealed class PartitionLog : ICommittable
         return true;
     }
 
-    /// <summary>Notes that a leader of <paramref name="epoch"/> begins at the log end. Called when a replica becomes leader.</summary>
+    /// <summary>Notes that a leader of <paramref name="epoch"/> begins at the log end. Called when a replica becomes leader; no file is written until it appends.</summary>
     public void AssignEpoch(LeaderEpoch epoch)
     {
-        epochs.Add(epoch, offsets.End);
+        epochs.Begin(epoch, offsets.End);
         Publish();
     }
 
@@ -328,6 +328,10 @@ public sealed class PartitionLog : ICommittable
     /// <summary>All producers that the log remembers.</summary>
     public IReadOnlyList<KnownProducer> DescribeProducers() => [.. producers.Table.Entries.Select(static producer => new KnownProducer(
         producer.Key, producer.Value.Epoch, producer.Value.LastSequence, producer.Value.LastTimestamp, producer.Value.CoordinatorEpoch, producer.Value.TransactionFirstOffset))];
+
+    /// <summary>Whether the log knows the producer of the first batch, and lacks nothing that was sent before it.</summary>
+    public bool IsNextOfItsProducer(ReadOnlySpan<byte> batches) =>
+        BatchHeader.TryRead(batches, out var header) && producers.Table.Find(header.ProducerId)?.Epoch == header.ProducerEpoch && producers.Table.Check(header, out _) != AppendStatus.OutOfOrderSequence;
 
     /// <summary>Whether the producer has a transaction open here in this epoch. Any thread.</summary>
     public bool HasTransaction(ProducerId producer, ProducerEpoch epoch) => producers.Table.HasTransaction(producer, epoch);

@@ -31,6 +31,21 @@ public sealed class LeaderEpochTests
     }
 
     [Fact]
+    public void A_new_leaders_epoch_is_written_with_its_first_batch()
+    {
+        var log = new LogFixture();
+        log.Log.Append(Batches.Plain(), new LeaderEpoch(1), log.NowMs);
+        var path = Path.Combine(log.Log.DirectoryPath, LogFileNames.LeaderEpochCheckpoint);
+
+        log.Log.AssignEpoch(new LeaderEpoch(2));
+        Assert.Equal(new LeaderEpoch(2), log.View.LatestEpoch);
+        Assert.Equal("0\n1\n1 0\n", AtomicFile.TryReadText(log.Disk, path));
+
+        log.Log.Append(Batches.Plain(), new LeaderEpoch(2), log.NowMs);
+        Assert.Equal("0\n2\n1 0\n2 1\n", AtomicFile.TryReadText(log.Disk, path));
+    }
+
+    [Fact]
     public void A_batch_of_an_epoch_that_began_before_does_not_begin_it_again()
     {
         var epochs = LeaderEpochCache.From([Start(1, 0), Start(2, 10), Start(3, 20)]);

@@ -25,7 +25,7 @@ public sealed class OffsetMapTests
     [Fact]
     public void The_last_offset_of_each_key_is_kept()
     {
-        var map = new OffsetMap(1 << 20, 1000);
+        using var map = new OffsetMap(1 << 20, 1000);
         var expected = new Dictionary<string, long>();
         var random = new Random(1);
         for (var i = 0; i < 5000; i++)
@@ -43,7 +43,7 @@ public sealed class OffsetMapTests
     [Fact]
     public void A_full_map_still_takes_the_keys_that_it_has()
     {
-        var map = new OffsetMap(20 * OffsetMap.EntrySize, 1000);
+        using var map = new OffsetMap(20 * OffsetMap.EntrySize, 1000);
         var count = 0;
         while (map.TryPut(BitConverter.GetBytes(count), count))
         {

@@ -146,6 +146,6 @@ def measure(cluster, a):
     """Kafka takes ten seconds for each, and gets fewer runs."""
     figures = {}
     for kind in KINDS:
-        gaps = sorted(gap(cluster, kind, run) for run in range(a.failovers if cluster.is_ours else max(1, a.failovers // 30)))
+        gaps = sorted(gap(cluster, kind, run) for run in range(a.failovers if cluster.is_ours else max(1, a.failovers // 10)))
         figures["%s, median s" % kind], figures["%s, longest s" % kind] = gaps[len(gaps) // 2], gaps[-1]
     return figures

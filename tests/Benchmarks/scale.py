@@ -6,6 +6,7 @@ import wire
 
 DELETE_TOPICS, CREATE_PARTITIONS, MANY, FEW = 20, 37, 10_000, 100
 SETTLING, IDLING = 6, 4
+WARMING = 14  # seconds for each node: they compile on the same cores
 
 
 def idle(c):
@@ -136,9 +137,9 @@ def small_requests(c, a):
     """After 16 KiB requests as fast as they go, by which both have compiled their code, and which tell what half of the maximum is."""
     name, acks = ("one node", 1) if c.nodes == 1 else ("RF3 acks=all", -1)
     c.topic("small", 6)
-    end = time.time() + 12
+    end = time.time() + WARMING * c.nodes
     while time.time() < end:
-        made = wire.produce(c.bootstrap, "small", 32 << 20, 10_400, 1024, acks, 1, 2)
+        made = wire.produce(c.bootstrap, "small", 16 << 20, 10_400, 1024, acks, 1, 2)
     os.sync()
     times, cpu = paced(c, "small", acks, 1500)
     half = wire.latency(c.bootstrap, "small", int(made["requests"] / made["seconds"] / 2), 3, acks=acks)

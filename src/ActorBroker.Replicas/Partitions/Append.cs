@@ -50,8 +50,12 @@ public abstract class Append
     /// <summary>Of a transaction's marker: the <c>transaction.version</c> of its producer. From 2 on the marker has a newer epoch than the transaction (KIP-890).</summary>
     public short TransactionVersion { get; protected set; }
 
+    /// <summary>Whether anything of its connection was refused: only then <see cref="OvertakesRefused"/> is asked.</summary>
+    public virtual bool MayOvertakeRefused => false;
+
     /// <summary>Whether an earlier one of the same producer was refused while this one was on its way: the log must not take it first.</summary>
-    public virtual bool OvertakesRefused => false;
+    /// <param name="isNext">Whether the log has all that the producer sent before.</param>
+    public virtual bool OvertakesRefused(bool isNext) => false;
 
     /// <summary>Called when the batches are in the log and wait for replicas or the disk, before <see cref="Complete"/> and on the same terms.</summary>
     public virtual void Written()

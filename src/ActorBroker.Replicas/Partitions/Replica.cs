@@ -97,9 +97,10 @@ internal sealed class Replica
         {
             append.Complete(refused);
         }
-        else if (append.OvertakesRefused)
+        else if (append.MayOvertakeRefused && append.OvertakesRefused(context.Log.IsNextOfItsProducer(append.Batches.Span)))
         {
-            append.Complete(AppendOutcome.Failed(ReplicaError.OutOfOrderSequence, "An earlier batch of the producer was refused, and has to come first."));
+            // Not "out of order": librdkafka gives up at that, if the batch was also under way on a connection that broke.
+            append.Complete(AppendOutcome.Failed(ReplicaError.NotLeader, "An earlier batch of the producer was refused, and has to come first."));
         }
         else
         {

@@ -23,6 +23,7 @@ public sealed class CleanerActor : HandlerActor
     private readonly StorageMetrics metrics;
     private readonly TimeProvider time;
     private readonly CancellationTokenSource stopping = new();
+    private readonly WorkerThread worker = new("log-cleaner");
 
     /// <summary>The next look; null while a log is compacted.</summary>
     private ICancelable? next;
@@ -49,6 +50,7 @@ public sealed class CleanerActor : HandlerActor
         next?.Cancel();
         stopping.Cancel();
         stopping.Dispose();
+        worker.Dispose();
     }
 
     /// <summary>The pause may be shorter now.</summary>
@@ -96,7 +98,7 @@ public sealed class CleanerActor : HandlerActor
 
         var partition = begun.Partition;
         var cancellation = stopping.Token;
-        Task.Factory.StartNew(() => Run(job, partition, cancellation), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(Self);
+        Task.Factory.StartNew(() => Run(job, partition, cancellation), CancellationToken.None, TaskCreationOptions.HideScheduler, worker).PipeTo(Self);
     }
 
     private static Ran Run(CompactionJob job, Partition partition, CancellationToken cancellation)

@@ -5,16 +5,22 @@ namespace ActorBroker.Server.Network;
 
 /// <summary>
 /// What could not be appended just now of what the idempotent producers of a connection sent. They send several batches ahead. When the first is refused, as by a partition that has no leader yet, and the second finds
-/// one, a log that has never heard of the producer would take the second, and the first never again. So what comes behind a refused batch is out of order until that batch comes again. Any thread.
+/// one, a log that has never heard of the producer would take the second, and the first never again. So what was under way behind a refused batch is refused too. That batch may never come here again,
+/// when another leader has taken it. Any thread.
 /// </summary>
 internal sealed class RefusedBatches
 {
     /// <summary>A client that names more producers than this at once is not one that waits for its batches.</summary>
     private const int Most = 1_000;
 
-    private readonly Dictionary<(TopicPartition Partition, long ProducerId, short Epoch), int> sequences = [];
+    /// <summary>Idempotent producers have no more requests under way.</summary>
+    private const int MostUnderWay = 5;
+
+    private readonly Dictionary<(TopicPartition Partition, long ProducerId, short Epoch), (int Sequence, int Behind)> sequences = [];
     private readonly Lock gate = new();
     private volatile bool isEmpty = true;
+
+    public bool IsEmpty => isEmpty;
 
     /// <param name="batches">What was refused; only the first batch is looked at.</param>
     public void Add(in TopicPartition partition, ReadOnlySpan<byte> batches)
@@ -27,16 +33,17 @@ internal sealed class RefusedBatches
         lock (gate)
         {
             var key = (partition, batch.ProducerId, batch.ProducerEpoch);
-            if (sequences.Count < Most && (!sequences.TryGetValue(key, out var first) || IsBefore(batch.BaseSequence, first)))
+            if (sequences.Count < Most && (!sequences.TryGetValue(key, out var first) || !IsBefore(first.Sequence, batch.BaseSequence)))
             {
-                sequences[key] = batch.BaseSequence;
+                sequences[key] = (batch.BaseSequence, 0);
                 isEmpty = false;
             }
         }
     }
 
     /// <summary>Whether a batch lies behind a refused one. The refused one itself is forgotten: it has its next chance.</summary>
-    public bool IsBehind(in TopicPartition partition, ReadOnlySpan<byte> batches)
+    /// <param name="isNext">Whether the log has all that the producer sent before this batch.</param>
+    public bool IsBehind(in TopicPartition partition, ReadOnlySpan<byte> batches, bool isNext)
     {
         if (isEmpty || !TryRead(batches, out var batch) || batch.ProducerId < 0)
         {
@@ -51,8 +58,9 @@ internal sealed class RefusedBatches
                 return false;
             }
 
-            if (IsBefore(first, batch.BaseSequence))
+            if (!isNext && first.Behind < MostUnderWay && IsBefore(first.Sequence, batch.BaseSequence))
             {
+                sequences[key] = first with { Behind = first.Behind + 1 };
                 return true;
             }
 

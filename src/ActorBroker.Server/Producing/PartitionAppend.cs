@@ -34,7 +34,9 @@ internal sealed class PartitionAppend : Append
     /// <summary>Of the batch, which is validated.</summary>
     public int BaseSequence => RecordBatchView.TryRead(Batches.Span, out var batch, out _) ? batch.BaseSequence : RecordBatch.NoSequence;
 
-    public override bool OvertakesRefused => operation.IsBehindRefused(partition.Id, Batches.Span);
+    public override bool MayOvertakeRefused => !operation.Refused.IsEmpty;
+
+    public override bool OvertakesRefused(bool isNext) => operation.Refused.IsBehind(partition.Id, Batches.Span, isNext);
 
     /// <summary>Checks the batches by the topic's settings, and converts those of old producers.</summary>
     public bool TryValidate(RecordsPayload? records, short version, long nowMs, out ProduceError refused)

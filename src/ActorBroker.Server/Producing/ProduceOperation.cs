@@ -33,6 +33,8 @@ internal sealed class ProduceOperation
         context.Times?.AwaitWrite();
     }
 
+    internal RefusedBatches Refused => context.Connection.RefusedBatches;
+
     /// <summary>Validates every partition's batches and sends them to their leaders.</summary>
     /// <param name="transaction">Takes those that are part of a transaction; null when there are none.</param>
     public void Start(ProduceRequest request, TransactionalAppends? transaction = null)
@@ -147,11 +149,9 @@ internal sealed class ProduceOperation
     {
         if (error.IsRetriable() && error != ErrorCode.NotEnoughReplicasAfterAppend)
         {
-            context.Connection.RefusedBatches.Add(partition, batches);
+            Refused.Add(partition, batches);
         }
     }
-
-    internal bool IsBehindRefused(in TopicPartition partition, ReadOnlySpan<byte> batches) => context.Connection.RefusedBatches.IsBehind(partition, batches);
 
     /// <summary>From version 10 a producer that asked the wrong node learns where the leader is (KIP-951): by the image, which knows it before the replica does.</summary>
     internal void Fail(ProduceResponse.PartitionProduceResponse answer, in ProduceError error, TopicPartition partition)

@@ -113,9 +113,10 @@ internal sealed class LeaderAppender(LogBounds offsets, SegmentRolling rolling, 
         var first = staged.EndOffset;
         if (epoch > epochs.Cache.LatestEpoch)
         {
-            epochs.Add(epoch, first);
+            epochs.Begin(epoch, first);
         }
 
+        epochs.WriteBegun();
         var next = first;
         var rest = batches.Span;
         while (rest.Length > 0)

@@ -53,7 +53,7 @@ public sealed class CompactionJob
             // lost: it has to be on disk before the first gap is.
             log.Flush();
             log.Directory.CheckpointRecoveryPoints?.Invoke();
-            var map = new OffsetMap(limits.OffsetMapBytes, Estimate.EndOffset - Estimate.FirstDirtyOffset);
+            using var map = new OffsetMap(limits.OffsetMapBytes, Estimate.EndOffset - Estimate.FirstDirtyOffset);
             var end = BuildMap(map, cancellation);
             Rewrite(map, end, cancellation);
         }

@@ -1,8 +1,10 @@
+using System.Runtime.InteropServices;
+
 namespace ActorBroker.Storage.Compaction;
 
 /// <summary>The last offset of each key, in bounded memory: keys are kept as 128 bits of a keyed hash, since two keys that collide would lose one
-/// of them. Open addressing with linear probing.</summary>
-internal sealed class OffsetMap
+/// of them. Open addressing with linear probing. Its memory, up to hundreds of megabytes, is not the garbage collector's, and goes back to the system when it is disposed.</summary>
+internal sealed unsafe class OffsetMap : IDisposable
 {
     /// <summary>Bytes that an entry takes: hash and offset.</summary>
     public const int EntrySize = 24;
@@ -11,8 +13,9 @@ internal sealed class OffsetMap
     private const long Empty = -1;
 
     private readonly SipHash hash = SipHash.WithRandomKey();
-    private readonly Slot[] slots;
     private readonly int capacity;
+    private Slot* memory;
+    private int length;
     private int count;
 
     /// <param name="maxBytes">Limit on the memory.</param>
@@ -20,15 +23,18 @@ internal sealed class OffsetMap
     public OffsetMap(long maxBytes, long expectedEntries)
     {
         var slots = Math.Clamp((long)(expectedEntries / LoadFactor) + 2, 16, Math.Max(16, maxBytes / EntrySize));
-        this.slots = new Slot[Math.Min(slots, Array.MaxLength / 2)];
-        this.slots.AsSpan().Fill(new Slot(0, 0, Empty));
-        capacity = (int)(this.slots.Length * LoadFactor);
+        length = (int)Math.Min(slots, Array.MaxLength / 2);
+        memory = (Slot*)NativeMemory.Alloc((nuint)length, EntrySize);
+        Slots.Fill(new Slot(0, 0, Empty));
+        capacity = (int)(length * LoadFactor);
     }
 
     public int Count => count;
 
     /// <summary>Keys that still fit.</summary>
     public int Room => capacity - count;
+
+    private Span<Slot> Slots => new(memory, length);
 
     /// <summary>Notes the key's offset. False when the map is full and the key is not in it.</summary>
     public bool TryPut(ReadOnlySpan<byte> key, long offset)
@@ -50,8 +56,16 @@ internal sealed class OffsetMap
     /// <summary>The key's last offset, or -1.</summary>
     public long Get(ReadOnlySpan<byte> key) => Find(key, out _, out _).Offset;
 
+    public void Dispose()
+    {
+        NativeMemory.Free(memory);
+        memory = null;
+        length = 0;
+    }
+
     private ref Slot Find(ReadOnlySpan<byte> key, out ulong high, out ulong low)
     {
+        var slots = Slots;
         hash.Compute(key, out low, out high);
         var index = (int)Math.BigMul(high, (ulong)slots.Length, out _);
         while (true)

@@ -7,6 +7,9 @@ namespace ActorBroker.Storage.Epochs;
 /// <summary>The leader epochs of a log, in memory and in its leader-epoch-checkpoint. Used by the log's writer.</summary>
 internal sealed class EpochHistory(DirectoryState state, PartitionDirectory directory)
 {
+    /// <summary>Whether the newest epoch is in memory only.</summary>
+    private bool isUnwritten;
+
     private string File => directory.Combine(LogFileNames.LeaderEpochCheckpoint);
 
     public LeaderEpochCache Cache { get; private set; } = LeaderEpochCache.Empty;
@@ -30,7 +33,28 @@ internal sealed class EpochHistory(DirectoryState state, PartitionDirectory dire
 
     /// <summary>Notes a batch of an epoch, see <see cref="LeaderEpochCache.With"/>. The epoch is on disk when this returns: before the batches that carry
     /// it.</summary>
-    public void Add(LeaderEpoch epoch, Offset startOffset) => Replace(Cache.With(epoch, startOffset));
+    public void Add(LeaderEpoch epoch, Offset startOffset)
+    {
+        Replace(Cache.With(epoch, startOffset));
+        WriteBegun();
+    }
+
+    /// <summary>Notes an epoch that has no batch yet, in memory: a start would cut it from the file again. <see cref="WriteBegun"/> has to come before its first batch.</summary>
+    public void Begin(LeaderEpoch epoch, Offset startOffset)
+    {
+        var epochs = Cache.With(epoch, startOffset);
+        isUnwritten |= !ReferenceEquals(epochs, Cache);
+        Cache = epochs;
+    }
+
+    /// <summary>Writes what <see cref="Begin"/> has noted, if that was not done yet.</summary>
+    public void WriteBegun()
+    {
+        if (isUnwritten)
+        {
+            Write(Cache);
+        }
+    }
 
     /// <summary>The log is cut to what these epochs wrote. On a full disk only memory is changed: a restart cuts them again.</summary>
     public void CutTo(LeaderEpochCache epochs)
@@ -63,6 +87,6 @@ internal sealed class EpochHistory(DirectoryState state, PartitionDirectory dire
     {
         state.Guard(() => LeaderEpochCheckpointFile.Write(state.FileSystem, File, epochs.Entries));
         directory.IsUnsynced = true;
-        Cache = epochs;
+        (Cache, isUnwritten) = (epochs, false);
     }
 }

@@ -18,6 +18,11 @@ public sealed partial class RealFileSystem : IFileSystem
 
     public IFile Open(string path, FileOpenMode mode)
     {
+        if (SystemLibrary.IsLinux && Posix.TryOpen(path, mode) is { } handle)
+        {
+            return new RealFile(path, handle);
+        }
+
         var fileMode = mode switch
         {
             FileOpenMode.Existing or FileOpenMode.Reading => FileMode.Open,
@@ -26,7 +31,6 @@ public sealed partial class RealFileSystem : IFileSystem
         };
         try
         {
-            // ReadWrite sharing: .NET would otherwise take an advisory lock with another system call per open.
             return new RealFile(path, File.OpenHandle(path, fileMode, mode == FileOpenMode.Reading ? FileAccess.Read : FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
         }
         catch (IOException e) when (IsDiskFull(e))
@@ -278,10 +282,29 @@ public sealed partial class RealFileSystem : IFileSystem
     private static partial class Posix
     {
         private const int ReadOnlyFlag = 0;
+        private const int ReadWriteFlag = 2;
+        private const int CreateFlag = 0x40;
+        private const int TruncateFlag = 0x200;
+        private const int CloseOnExecFlag = 0x80000;
+        private const int EverybodyReadsAndWrites = 0b110_110_110;
         private const int Interrupted = 4;
         private const int NoSuchCall = 22;
 
         private static readonly Version FirstWithErrors = new(5, 8);
+
+        /// <summary>.NET makes five more system calls to open and close a file, most of them for an advisory lock; a node with many logs opens one for each append. Null when it fails: .NET says why.</summary>
+        [SupportedOSPlatform("linux")]
+        public static SafeFileHandle? TryOpen(string path, FileOpenMode mode)
+        {
+            var flags = mode switch
+            {
+                FileOpenMode.Reading => ReadOnlyFlag,
+                FileOpenMode.Existing => ReadWriteFlag,
+                FileOpenMode.OpenOrCreate => ReadWriteFlag | CreateFlag,
+                _ => ReadWriteFlag | CreateFlag | TruncateFlag,
+            };
+            return Environment.Is64BitProcess && Open(path, flags | CloseOnExecFlag, EverybodyReadsAndWrites) is >= 0 and var descriptor ? new SafeFileHandle(descriptor, ownsHandle: true) : null;
+        }
 
         [UnsupportedOSPlatform("windows")]
         public static void SyncDirectory(string path)
@@ -363,7 +386,7 @@ public sealed partial class RealFileSystem : IFileSystem
 
         [UnsupportedOSPlatform("windows")]
         [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-        private static partial int Open(string path, int flags);
+        private static partial int Open(string path, int flags, int permissions = 0);
 
         [UnsupportedOSPlatform("windows")]
         [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
