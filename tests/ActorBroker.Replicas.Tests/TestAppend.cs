@@ -9,7 +9,9 @@ internal sealed class TestAppend(bool overtakesRefused = false) : Append
 {
     private readonly TaskCompletionSource<AppendOutcome> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public override bool OvertakesRefused => overtakesRefused;
+    public override bool MayOvertakeRefused => overtakesRefused;
+
+    public override bool OvertakesRefused(bool isNext) => true;
 
     public static Task<AppendOutcome> Send(Partition partition, string value, RequiredAcks acks = RequiredAcks.All, string? key = null, bool afterRefused = false)
     {

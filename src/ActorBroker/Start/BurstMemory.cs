@@ -7,7 +7,7 @@ namespace ActorBroker.Start;
 /// <summary>
 /// Gives memory back to the system when a burst of work is over, the first of which is the start: the garbage collector looks only while memory is asked for, and would keep what the burst needed for as long as the node rests.
 /// So does the C library with what the runtime needed to compile. Little work, as for open pages of the console, would also fill tens of megabytes before the collector looks: then the youngest memory is collected sooner.
-/// A node with steady work is left alone.
+/// Large arrays, which only a full collection frees, count as a burst when enough of them have come together. A node with steady work is left alone.
 /// </summary>
 internal sealed class BurstMemory : IDisposable
 {
@@ -29,6 +29,9 @@ internal sealed class BurstMemory : IDisposable
     private long collectedAt;
     private int collections;
     private long compiled;
+
+    /// <summary>The least that the heap had since memory was last given back.</summary>
+    private long heapBytes;
     private bool isAfterBurst = true;
 
     public BurstMemory() => timer = new Timer(static self => ((BurstMemory)self!).Look(), this, Interval, Interval);
@@ -54,10 +57,14 @@ internal sealed class BurstMemory : IDisposable
         var methods = JitInfo.GetCompiledMethodCount();
         isAfterBurst |= recent >= BurstBytes || methods - compiled >= BurstMethods;
         compiled = methods;
+        var heap = GC.GetTotalMemory(forceFullCollection: false);
+        heapBytes = Math.Min(heapBytes, heap);
+        isAfterBurst |= heap - heapBytes >= BurstBytes + YoungBytes;
         if (isAfterBurst && recent < QuietBytes)
         {
             isAfterBurst = false;
             Release();
+            heapBytes = GC.GetTotalMemory(forceFullCollection: false);
         }
         else if (recent < QuietBytes && now - collectedAt >= YoungBytes && GC.CollectionCount(0) == collections)
         {

@@ -57,7 +57,7 @@ public sealed class ReplicaTests
         var overtaking = await TestAppend.Send(partition, "second", afterRefused: true);
         var first = await TestAppend.Send(partition, "first");
 
-        Assert.Equal((ReplicaError.OutOfOrderSequence, ReplicaError.None), (overtaking.Error, first.Error));
+        Assert.Equal((ReplicaError.NotLeader, ReplicaError.None), (overtaking.Error, first.Error));
         Assert.Equal(["first"], TestAppend.ReadAll(partition));
     }
 
