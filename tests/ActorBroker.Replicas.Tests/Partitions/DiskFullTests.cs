@@ -85,23 +85,24 @@ public sealed class DiskFullTests
     }
 
     [Fact]
-    public async Task A_replica_serves_a_new_epoch_only_when_it_has_noted_it()
+    public async Task A_replica_takes_records_of_a_new_epoch_only_when_it_has_noted_it()
     {
         await using var node = await StartWithReserve();
         var partition = await node.CreateTopic("t");
+        await TestAppend.Send(partition, "kept");
         var image = node.Cluster.Image;
         var before = image.FindTopic("t")!.Partitions[0];
         var next = before with { LeaderEpoch = new LeaderEpoch(before.LeaderEpoch.Value + 1), Epoch = new PartitionEpoch(before.Epoch.Value + 1) };
 
         disk.RefusesFiles = true;
         partition.Replica.Tell(new ReplicaActor.Assign(next, PartitionStates.From(image, next)));
-        await Eventually.Holds(() => partition.LeaderEpoch == next.LeaderEpoch);
-        Assert.False(partition.IsServing);
-        Assert.Equal(ReplicaError.NotLeader, (await TestAppend.Send(partition, "refused")).Error);
+        await Eventually.Holds(() => partition.LeaderEpoch == next.LeaderEpoch && partition.IsServing);
+        Assert.Equal(ReplicaError.DiskFull, (await TestAppend.Send(partition, "refused")).Error);
+        Assert.Equal(["kept"], TestAppend.ReadAll(partition));
 
         disk.RefusesFiles = false;
-        await Eventually.Holds(() => partition.IsServing);
-        Assert.Equal(0, (await TestAppend.Send(partition, "accepted")).BaseOffset.Value);
+        await node.LookForRoom();
+        Assert.Equal(1, (await TestAppend.Send(partition, "accepted")).BaseOffset.Value);
     }
 
     private Task<TestNode> StartWithReserve() => TestNode.Start(static options => options with { Storage = options.Storage with { MinFreeBytes = 1000 } }, disk);
