@@ -52,18 +52,17 @@ Both brokers hand the records to sendfile(2), and nearly all of the time is the 
 say little: nine rounds on another day gave ratios of 1.89, 1.22, 1.68, 1.31 and 1.24 for the five throughputs. The build of that day and this one, in turns, did not differ by more than two processes of the same build."""),
     "cold": ("Reading cold data beside a producer", "A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests a second to another topic.", ""),
     "requests": ("Small requests", """\
-Requests of ten 1 KiB records, each sent when it is due to the microsecond, after twelve seconds of full load. The generator of the first two sections waits in whole milliseconds, which adds half of one to both brokers.""", """\
-Three nodes of Kafka had not warmed up by then and took fewer than 500 requests a second, so their p50 is that of a queue; the one to compare with is under *Three nodes*.
-Another round, with one request under way at a time, gave a ratio of 0.53 for the p50 of one node, and 19.8 ms for our p99 with three."""),
+Requests of ten 1 KiB records, each sent when it is due to the microsecond, after 14 seconds of full load for each node. The generator of the first two sections waits in whole milliseconds, which adds half of one to both brokers.""", """\
+Three nodes of Kafka take little more than 500 requests a second here, so their p50 is that of a queue; the one to compare with is under *Three nodes*."""),
     "failover": ("Fail-over", """\
-The longest time between two acknowledgements of a producer that asks for metadata every 10 ms while it waits: three nodes, acks=all. ActorBroker has 30 runs of each kind, so that the longest stands for p99; Kafka has one.""", """\
+The longest time between two acknowledgements of a producer that asks for metadata every 10 ms while it waits: three nodes, acks=all. ActorBroker has 30 runs of each kind, so that the longest stands for p99; Kafka has three.""", """\
 Silence has to last a second. A silent controller costs half a second more: 200 ms until the others remove its node, and the start of its successor. The rule that gives no leaders to a broker that is lost again and again is off for this measure."""),
     "partitions": ("Many partitions", "One node with 10,000 partitions, beside the same node with 100: batches of 16 KiB to all partitions in turn, 50 to a request. The last row is of three nodes with 10,000 replicas each, one of which is killed.", """\
 With 10,000 partitions each write and read opens its file again (`storage.max-open-files` is 2,000), and an answer has 64 KiB of each partition where it has 1 MiB with 100. The generator, which is Python, then takes more
-processor time to read than the node does to answer. Of the start, about 1.6 s open the logs; the rest begins the replicas, each with a new leader epoch."""),
+processor time to read than the node does to answer. See the [profile](benchmarks.md#many-partitions)."""),
     "connections": ("Many connections", "One node. The busy producers have one request of one 1 KiB record under way each. Memory is what the resident set grows by; the system's socket buffers are not in it.", ""),
     "catch-up": ("A follower that has lost its logs", "One of three nodes comes back without its 512 MiB in eight partitions, while a producer sends 200 requests a second to the two others.", """\
 The three nodes share two cores and one disk, and the follower is fed as fast as it goes. `catch-up-bytes-per-second` bounds that."""),
     "tls": ("TLS", "TLS 1.3 and plain text at one node, with batches of 64 KiB.", """\
-The client encrypts on the same two cores: if TLS cost the node nothing, producing would still have only 0.58 of its throughput in plain text ([profile](benchmarks.md#tls)). The rounds of producing differ by more than the goal is missed by."""),
+The client encrypts on the same two cores: it takes as much processor time as the node ([profile](benchmarks.md#tls)). Each second of producing now has a topic of its own, so these rows do not compare with those of the run before."""),
 }
