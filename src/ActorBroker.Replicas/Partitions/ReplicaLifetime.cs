@@ -86,7 +86,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
             Fail(e);
             if (Replica is not null)
             {
-                // A full disk has no room for the new epoch. Until it has, the replica is neither leader nor follower of it.
+                // The disk is full. Until it has room, the replica is neither leader nor follower of the new epoch.
                 actor.RemindAfter(settings.RetryInterval, assign);
             }
         }

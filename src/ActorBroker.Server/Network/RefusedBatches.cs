@@ -20,6 +20,7 @@ internal sealed class RefusedBatches
     private readonly Lock gate = new();
     private volatile bool isEmpty = true;
 
+    /// <summary>Takes no lock: it is asked for each append.</summary>
     public bool IsEmpty => isEmpty;
 
     /// <param name="batches">What was refused; only the first batch is looked at.</param>
@@ -45,7 +46,7 @@ internal sealed class RefusedBatches
     /// <param name="isNext">Whether the log has all that the producer sent before this batch.</param>
     public bool IsBehind(in TopicPartition partition, ReadOnlySpan<byte> batches, bool isNext)
     {
-        if (isEmpty || !TryRead(batches, out var batch) || batch.ProducerId < 0)
+        if (!TryRead(batches, out var batch) || batch.ProducerId < 0)
         {
             return false;
         }
