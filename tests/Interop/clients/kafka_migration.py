@@ -9,6 +9,7 @@ from secured import PROGRAM, ROOT
 
 SECURITY = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 PARTITIONS = 4
+OUR_DEFAULT = "flush.mode=group-commit"  # of hocon/cluster.conf; listed with each topic, as all static settings of brokers are
 
 
 class Ours:
@@ -65,7 +66,7 @@ def fill(bootstrap, nodes):
 def described(bootstrap):
     """What is to be the same wherever the cluster runs."""
     def sorted_lines(*arguments):
-        return sorted(re.sub(r"(?<=Configs: )\S+", lambda settings: ",".join(sorted(settings[0].split(","))), line.strip()) for line in tool(bootstrap, *arguments).splitlines() if line.strip())
+        return sorted(re.sub(r"(?<=Configs: )\S+", lambda settings: ",".join(sorted(set(settings[0].split(",")) - {OUR_DEFAULT})), line.strip()) for line in tool(bootstrap, *arguments).splitlines() if line.strip())
     return {
         "topics": [re.sub(r"\s*(Leader|Isr|Elr|LastKnownElr): ?\S*", "", line) for line in sorted_lines("topics", "--describe", "--topic", "orders")],
         "ends": sorted_lines("get-offsets", "--topic", "orders"),
