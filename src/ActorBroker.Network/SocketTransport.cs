@@ -42,6 +42,9 @@ public sealed partial class SocketTransport : IByteTransport
         readiness = SocketWatch.IsThere ? new SocketReadiness(socket) : null;
     }
 
+    /// <summary>Whether a receive would not have to wait: there are bytes, or the end.</summary>
+    public bool HasData => socket.Poll(0, SelectMode.SelectRead);
+
     public int TryReceive(Memory<byte> destination)
     {
         var received = socket.Receive(destination.Span, SocketFlags.None, out var error);
@@ -75,7 +78,7 @@ public sealed partial class SocketTransport : IByteTransport
         spin.Begin();
         do
         {
-            if (socket.Poll(0, SelectMode.SelectRead))
+            if (HasData)
             {
                 return true;
             }
@@ -117,7 +120,7 @@ public sealed partial class SocketTransport : IByteTransport
             {
                 if (!SystemLibrary.IsLinux)
                 {
-                    return socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
+                    return HasData && socket.Available == 0;
                 }
 
                 Span<byte> state = stackalloc byte[1];

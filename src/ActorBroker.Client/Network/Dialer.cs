@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using ActorBroker.Network;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
@@ -47,6 +48,7 @@ internal static class Dialer
                 socket.Connect(new IPEndPoint(ip, address.Port));
             }
 
+            TcpPacing.TurnOffWithinMachine(socket);
             return socket;
         }
         catch (Exception problem) when (problem is SocketException or ObjectDisposedException)

@@ -25,10 +25,13 @@ internal sealed class SocketStream(SocketTransport socket) : SequentialStream
     /// <summary>Whether more is to come than a record of TLS, so that it is received in larger pieces.</summary>
     public bool ExpectsMuch { get; set; }
 
-    /// <summary>With an empty buffer it completes when there is something to read.</summary>
+    /// <summary>
+    /// With an empty buffer it completes when there is something to read. .NET's TLS asks so before each record that it has nothing of, so the socket is looked at first: to be told of what is there already
+    /// takes two other threads.
+    /// </summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         Handshake is { } handshake ? handshake.ReadAsync(buffer)
-        : buffer.IsEmpty ? ahead.IsEmpty ? AwaitDataAsync() : new ValueTask<int>(0)
+        : buffer.IsEmpty ? ahead.IsEmpty && !socket.HasData ? AwaitDataAsync() : new ValueTask<int>(0)
         : ExpectsMuch || !ahead.IsEmpty ? ahead.ReadAsync(buffer)
         : socket.ReceiveAsync(buffer);
 

@@ -34,6 +34,30 @@ public sealed class TlsTransportTests : IDisposable
         Assert.True(sent.AsSpan().SequenceEqual(received));
     }
 
+    /// <summary>To be told of a record that is there already would take two other threads.</summary>
+    [Fact]
+    public async Task Records_that_have_arrived_are_taken_without_waiting()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new TcpClient { NoDelay = true };
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        var socket = await listener.AcceptSocketAsync();
+        using var transport = new TlsTransport(socket);
+        await using var stream = await OpenAsync(client, transport);
+        var record = new byte[100];
+
+        for (var i = 0; i < 200; i++)
+        {
+            await stream.WriteAsync(record);
+            Assert.True(socket.Poll(TimeSpan.FromSeconds(30), SelectMode.SelectRead));
+            var receiving = transport.ReceiveAsync(record);
+
+            Assert.True(receiving.IsCompleted);
+            Assert.Equal(record.Length, await receiving);
+        }
+    }
+
     /// <summary>Parts are gathered until enough is there to be encrypted, and the encrypted records until enough is there to be sent.</summary>
     [Theory]
     [InlineData(1)]
