@@ -2,7 +2,7 @@
 
 A script gives its measures: functions of a running cluster and the options, which return figures by their names.
 """
-import argparse, json, os, re, shutil, signal, statistics, subprocess, sys, tempfile, time
+import argparse, json, mmap, os, re, shutil, signal, statistics, subprocess, sys, tempfile, time
 
 here = os.path.dirname(os.path.realpath(__file__))
 root = os.path.realpath(os.path.join(here, "..", ".."))
@@ -83,6 +83,11 @@ def is_running(pid):
             return stat.read().rsplit(")", 1)[1].split()[0] != "Z" or len(os.listdir("/proc/%d/task" % pid)) > 1
     except OSError:
         return False
+
+
+def warm_memory(size):
+    """Touches so many bytes and frees them. A virtual machine may give memory that is free for a while back to its host; who takes it next, for the page cache too, pays up to 3 CPU s/GB for that."""
+    mmap.mmap(-1, size, mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
 
 
 def java_client(source, verb, c, *more):

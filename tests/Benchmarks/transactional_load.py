@@ -31,9 +31,17 @@ def call(s, api, version, body):
     return receive(s)
 
 
-def send(s, api, version, *parts):
+def framed(api, version, *parts):
     header = struct.pack(">hhi", api, version, 7) + wire._str("load") + b"\0"
-    left = [memoryview(part) for part in (struct.pack(">i", len(header) + sum(map(len, parts))) + header, *parts)]
+    return [struct.pack(">i", len(header) + sum(map(len, parts))) + header, *parts]
+
+
+def send(s, api, version, *parts):
+    send_parts(s, framed(api, version, *parts))
+
+
+def send_parts(s, parts):
+    left = list(map(memoryview, parts))
     while left:
         sent = s.sendmsg(left)
         while left and sent >= len(left[0]):
@@ -112,16 +120,20 @@ class Producer:
         self.turn += 1
         if len(leader.waiting) == self.IN_FLIGHT:
             self.hear(leader)
+        body = self.next_request(leader)
+        send(leader.socket, PRODUCE, 12, *body)
+        leader.waiting.append(body)
+        self.bytes += sum(map(len, body))
+
+    def next_request(self, leader):
+        """-> the parts of its body"""
         parts = [leader.next() for _ in range(min(self.PARTITIONS, len(leader.partitions)))]
         body = [compact(self.id) + struct.pack(">hi", -1, 30000) + b"\2" + compact(self.topic) + unsigned_varint(len(parts) + 1)]
         for partition in parts:
             header = self.batch.header(TRANSACTIONAL if self.id else 0, self.producer, self.epoch, self.sequences[partition])
             self.sequences[partition] += self.batch.count
             body += struct.pack(">i", partition) + unsigned_varint(len(header) + len(self.batch.records) + 1) + header, self.batch.records, b"\0"
-        body.append(b"\0\0")
-        send(leader.socket, PRODUCE, 12, *body)
-        leader.waiting.append(body)
-        self.bytes += sum(map(len, body))
+        return [*body, b"\0\0"]
 
     def hear(self, leader):
         """The oldest answer. What was refused for now is sent again, in order, when nothing else is on its way."""
