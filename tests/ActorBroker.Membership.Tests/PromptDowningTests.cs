@@ -93,13 +93,55 @@ public sealed class PromptDowningTests
         var view = View(1, members: [1, 2, 3, 4, 5], unreachable: [2, 3]);
         downing.HasAnswered(Node(4).Address, At(0));
         downing.Decide(view, At(100));
-        Assert.Equal([1, 4, 5], downing.ToAsk.Select(voter => voter.Port!.Value - 1_000).Order());
+        Assert.Equal([4, 5], Ids(downing.Ask(view, At(100))));
         downing.HasAnswered(Node(5).Address, At(200));
 
         Assert.Empty(downing.Decide(view, At(60_000)));
 
         downing.HasAnswered(Node(4).Address, At(60_000));
         Assert.Equal([2, 3], Ids(downing.Decide(view, At(60_000))));
+    }
+
+    [Fact]
+    public void Only_voters_that_have_not_answered_are_asked_again_and_less_and_less_often()
+    {
+        var downing = Downing();
+        var view = View(1, members: [1, 2, 3, 4], unreachable: [4]);
+        downing.Decide(view, At(0));
+        Assert.Equal([2, 3], Ids(downing.Ask(view, At(0))));
+        downing.HasAnswered(Node(2).Address, At(10));
+
+        var again = Enumerable.Range(1, 200).Select(tick => (Ms: 50 * tick, Asked: Ids(downing.Ask(view, At(50 * tick))))).Where(one => one.Asked.Length > 0).ToList();
+
+        Assert.Equal([200, 400, 800, 1_600, 3_200, 6_400, 9_900], again.Select(one => one.Ms));
+        Assert.All(again, one => Assert.Equal([3], one.Asked));
+    }
+
+    [Fact]
+    public void Voters_ask_when_their_turn_begins_and_brokers_that_do_not_lead_never()
+    {
+        var (voter, broker) = (Downing(), Downing());
+        var (ofVoter, ofBroker) = (View(3, members: [1, 2, 3, 4, 5], unreachable: [4], isLeader: false), View(5, members: [1, 2, 3, 4, 5], unreachable: [4], isLeader: false));
+        voter.Decide(ofVoter, At(0));
+        broker.Decide(ofBroker, At(0));
+
+        Assert.Empty(voter.Ask(ofVoter, At(1_390)));
+        Assert.Equal([1, 2], Ids(voter.Ask(ofVoter, At(1_400))));
+        Assert.Empty(broker.Ask(ofBroker, At(60_000)));
+    }
+
+    [Fact]
+    public void Voters_are_asked_anew_at_once_when_another_member_falls_silent()
+    {
+        var downing = Downing();
+        var (first, second) = (View(1, members: [1, 2, 3, 4, 5], unreachable: [4]), View(1, members: [1, 2, 3, 4, 5], unreachable: [4, 5]));
+        downing.Decide(first, At(0));
+        downing.Ask(first, At(0));
+        downing.HasAnswered(Node(2).Address, At(10));
+
+        downing.Decide(second, At(20));
+
+        Assert.Equal([2, 3], Ids(downing.Ask(second, At(20))));
     }
 
     [Fact]
@@ -156,6 +198,8 @@ public sealed class PromptDowningTests
     private static UniqueAddress Node(int id) => new(new Address("akka.tcp", "test", "127.0.0.1", 1_000 + id), id);
 
     private static int[] Ids(IEnumerable<UniqueAddress> nodes) => [.. nodes.Select(node => node.Uid).Order()];
+
+    private static int[] Ids(IEnumerable<Address> voters) => [.. voters.Select(voter => voter.Port!.Value - 1_000).Order()];
 
     private static MembershipView View(int self, int[] members, int[]? unreachable = null, bool isLeader = true) =>
         new([.. members.Select(Node)], [.. (unreachable ?? []).Select(Node)], Node(self).Address, isLeader);

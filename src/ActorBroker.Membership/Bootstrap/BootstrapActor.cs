@@ -21,6 +21,12 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     /// <summary>The actor's name at the top of the user guardian.</summary>
     public const string Name = "bootstrap";
 
+    /// <summary>Up to so many other voters are asked at the intervals below; more of them less often, since all ask all.</summary>
+    private const int FewVoters = 4;
+
+    /// <summary>Voters are asked twice within <see cref="BootstrapBallot.Hearing"/>, however many they are.</summary>
+    private const int MostSlowdown = 5;
+
     private static readonly TimeSpan LookingInterval = TimeSpan.FromMilliseconds(100);
     /// <summary>Nodes that are started together find each other within their first moments.</summary>
     private static readonly TimeSpan FirstLookingInterval = TimeSpan.FromMilliseconds(20);
@@ -75,6 +81,12 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     /// <summary>Neither a member, nor one that leaves or was downed: that one joins nothing any more.</summary>
     private bool IsOutside => !cluster.IsTerminated && cluster.SelfMember.Status is (MemberStatus.Joining or MemberStatus.Removed);
+
+    private bool IsJoining => joiningSince is { } since && Now - since < JoiningLimit;
+
+    private TimeSpan TickInterval => IsMember
+        ? WatchingInterval
+        : (Now < FirstMoments ? FirstLookingInterval : LookingInterval) * Math.Clamp((voters.Count - 1.0) / FewVoters, 1, MostSlowdown);
 
     private sealed record Looked(VoterOptions Voter, AddressState State);
 
@@ -167,14 +179,14 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     private void OnTick()
     {
-        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, IsMember ? WatchingInterval : Now < FirstMoments ? FirstLookingInterval : LookingInterval);
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TickInterval);
         if (IsMember)
         {
             Watch();
             return;
         }
 
-        if (!IsOutside)
+        if (!IsOutside || IsJoining)
         {
             return;
         }
@@ -257,7 +269,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     /// <returns>Whether it was time.</returns>
     private bool Join(Address address, string message)
     {
-        if (joiningSince is { } since && Now - since < JoiningLimit)
+        if (IsJoining)
         {
             return false;
         }

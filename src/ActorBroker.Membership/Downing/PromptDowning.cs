@@ -26,17 +26,19 @@ public sealed record MembershipView(ImmutableHashSet<UniqueAddress> Members, Imm
 /// <param name="stableAfter">How long those that are not heard must have been the same.</param>
 public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAfter)
 {
+    /// <summary>Between questions to a voter that has not answered, in turns.</summary>
+    private const double ShortestPause = 0.25;
+    private const double LongestPause = 5;
+
     private readonly ImmutableArray<Address> voters = [.. voters.Distinct().Order(Member.AddressOrdering)];
     private readonly HashSet<UniqueAddress> ended = [];
     private readonly Dictionary<Address, TimeSpan> answered = [];
     private ImmutableHashSet<UniqueAddress> silent = [];
     private TimeSpan silentSince;
+    private TimeSpan askAgainAt;
 
     /// <summary>Whether time alone may change the decision.</summary>
     public bool IsWaiting => ended.Count > 0 || !silent.IsEmpty;
-
-    /// <summary>The voters whose answers count; empty while nobody is silent.</summary>
-    public ImmutableArray<Address> ToAsk => silent.IsEmpty ? [] : [.. voters.Where(voter => silent.All(member => member.Address != voter))];
 
     /// <summary>A voter that is a member has answered.</summary>
     public void HasAnswered(Address voter, TimeSpan now) => answered[voter] = now;
@@ -56,7 +58,7 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
         if (!unheard.SetEquals(silent))
         {
             silent = unheard;
-            silentSince = now;
+            silentSince = askAgainAt = now;
         }
 
         ImmutableArray<Address> reached = [.. view.Members.Except(ended).Except(silent).Select(static member => member.Address)];
@@ -67,6 +69,22 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
 
         var isSure = now - silentSince >= PatienceOf(view) && IsMajority(reached.Where(address => address == view.Self || HasAnsweredSince(address)));
         return [.. ended, .. isSure ? silent : []];
+    }
+
+    /// <summary>
+    /// The voters to ask now, after <see cref="Decide"/>: those whose answers count and are missing, once this node's turn has begun, and again after longer and longer pauses.
+    /// Members fall silent when machines are overloaded, and questions of all to all would keep them so.
+    /// </summary>
+    public ImmutableArray<Address> Ask(MembershipView view, TimeSpan now)
+    {
+        var sinceTurn = now - silentSince - (PatienceOf(view) - stableAfter);
+        if (silent.IsEmpty || sinceTurn < TimeSpan.Zero || now < askAgainAt)
+        {
+            return [];
+        }
+
+        askAgainAt = now + (stableAfter * Math.Clamp(sinceTurn / stableAfter, ShortestPause, LongestPause));
+        return [.. voters.Where(voter => voter != view.Self && !HasAnsweredSince(voter) && silent.All(member => member.Address != voter))];
     }
 
     private bool HasAnsweredSince(Address address) => answered.TryGetValue(address, out var at) && at >= silentSince;

@@ -26,6 +26,9 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly HashSet<UniqueAddress> probed = [];
+
+    /// <summary>Those whom the cluster was told to down, and has not yet: it is told once.</summary>
+    private readonly HashSet<UniqueAddress> downed = [];
     private readonly PromptDowning downing;
     private readonly TimeSpan connectLimit;
     private readonly TimeProvider time;
@@ -136,10 +139,10 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         }
     }
 
-    private void AskVoters()
+    private void AskVoters(MembershipView view)
     {
         var question = new BootstrapQuestion(MemberNode.NodeOf(cluster.SelfMember), cluster.SelfUniqueAddress.Uid);
-        foreach (var voter in downing.ToAsk.Remove(cluster.SelfAddress))
+        foreach (var voter in downing.Ask(view, Now))
         {
             Context.ActorSelection(new RootActorPath(voter) / "user" / BootstrapActor.Name).Tell(question, Self);
         }
@@ -158,13 +161,14 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
             [.. state.Unreachable.Select(static member => member.UniqueAddress)],
             cluster.SelfAddress,
             cluster.SelfAddress == state.Leader);
-        foreach (var member in downing.Decide(view, Now))
+        downed.IntersectWith(view.Members);
+        foreach (var member in downing.Decide(view, Now).Where(downed.Add))
         {
             MembershipTrace.Downing(log, member.Address);
             cluster.Down(member.Address);
         }
 
-        AskVoters();
+        AskVoters(view);
 
         if (!downing.IsWaiting && looksLeft <= 0)
         {

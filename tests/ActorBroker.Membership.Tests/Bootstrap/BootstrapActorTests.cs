@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorBroker.Harness;
 using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Model;
@@ -43,6 +44,32 @@ public sealed class BootstrapActorTests
         }
     }
 
+    /// <summary>Twenty voters that all asked all fifty times a second left their machine no time for heartbeats.</summary>
+    [Fact]
+    public async Task Each_of_many_voters_is_asked_at_most_ten_times_a_second()
+    {
+        const int Questions = 15;
+        var ports = FreePorts.Some(2);
+        VoterOptions[] voters = [.. Enumerable.Range(1, 21).Select(id => new VoterOptions(new NodeId(id), new HostPort("127.0.0.1", ports[Math.Min(id - 1, 1)])))];
+        ActorSystem[] systems = [.. ports.Select(Start)];
+        try
+        {
+            var heard = 0;
+            Action count = () => Interlocked.Increment(ref heard);
+            systems[1].ActorOf(Props.Create(() => new Listener(count)), BootstrapActor.Name);
+            var since = Stopwatch.StartNew();
+
+            Bootstrap(systems[0], voters[0], voters);
+
+            await Eventually.Holds(() => Volatile.Read(ref heard) >= Questions * (voters.Length - 1), $"each voter was asked {Questions} times");
+            Assert.True(since.ElapsedMilliseconds >= (Questions - 2) * 100, $"{Questions} questions in {since.ElapsedMilliseconds} ms");
+        }
+        finally
+        {
+            await Task.WhenAll(systems.Select(system => system.Terminate()));
+        }
+    }
+
     private static ActorSystem Start(int port) => ActorSystem.Create("test", ConfigurationFactory.ParseString($$"""
         akka {
           loglevel = OFF
@@ -63,5 +90,10 @@ public sealed class BootstrapActorTests
     {
         var address = AkkaCluster.Get(whom).SelfUniqueAddress;
         ((IRemoteActorRefProvider)((ExtendedActorSystem)by).Provider).Quarantine(address.Address, address.Uid);
+    }
+
+    private sealed class Listener : ReceiveActor
+    {
+        public Listener(Action onQuestion) => Receive<BootstrapQuestion>(_ => onQuestion());
     }
 }
