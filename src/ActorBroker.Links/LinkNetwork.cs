@@ -250,7 +250,6 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
         try
         {
             socket.NoDelay = true;
-            TcpPacing.TurnOffWithinMachine(socket);
             connection = Open(Handshake.Answer(socket, ProblemOf));
         }
         catch (LinkRefusedException e)

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
-using ActorBroker.Network;
 
 namespace ActorBroker.Links;
 
@@ -95,7 +94,6 @@ internal sealed class LinkPeer
         try
         {
             Sockets.Connect(socket, address.Host, address.Port, ConnectLimit);
-            TcpPacing.TurnOffWithinMachine(socket);
             return network.Open(network.Handshake.Greet(socket, node));
         }
         catch (LinkRefusedException e)

@@ -17,6 +17,7 @@ public static class ListeningSocket
         try
         {
             socket.Bind(new IPEndPoint(ip, address.Port));
+            TcpPacing.TurnOffForLoopback(socket, ip);
             socket.Listen(backlog);
             return socket;
         }

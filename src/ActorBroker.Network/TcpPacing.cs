@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace ActorBroker.Network;
 
 /// <summary>
-/// Where Linux's congestion control is BBR, a timer spaces the segments of each connection so that they fill no queue on their way. Within one machine there is no such queue: the timers cost more than
-/// the segments, and the rate that BBR finds is half of what is possible. See docs/decisions/0023-no-pacing-within-a-machine.md.
+/// Where Linux's congestion control is BBR, a timer spaces the segments of each connection so that they fill no queue on their way. The loopback has no such queue: the timers cost more than
+/// the segments, and the rate that BBR finds is half of what is possible. See docs/decisions/0023-no-pacing-on-the-loopback.md.
 /// </summary>
 public static class TcpPacing
 {
@@ -15,11 +15,12 @@ public static class TcpPacing
     private const int TcpCongestion = 13;
     private const int NameBytes = 16;
 
-    /// <summary>Gives a connection whose other end is on this machine Reno in the place of BBR; every user of Linux may choose that one. All other connections stay as they are.</summary>
-    /// <param name="socket">Connected. If it has ended or the system refuses, nothing happens.</param>
-    public static void TurnOffWithinMachine(Socket socket)
+    /// <summary>Gives a socket for a loopback address Reno in the place of BBR; every user of Linux may choose that one. All other sockets stay as they are, and so does this one if the system refuses.</summary>
+    /// <param name="socket">Before it listens or connects: a connection that has begun with BBR keeps some of its pacing. Accepted connections are like their listener.</param>
+    /// <param name="address">Where it will listen, or connect to.</param>
+    public static void TurnOffForLoopback(Socket socket, IPAddress address)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!OperatingSystem.IsLinux() || !IPAddress.IsLoopback(address))
         {
             return;
         }
@@ -27,18 +28,14 @@ public static class TcpPacing
         try
         {
             Span<byte> name = stackalloc byte[NameBytes];
-            if (name[..socket.GetRawSocketOption(TcpLevel, TcpCongestion, name)].StartsWith("bbr"u8)
-                && socket is { LocalEndPoint: IPEndPoint local, RemoteEndPoint: IPEndPoint remote } && IsWithinMachine(local.Address, remote.Address))
+            if (name[..socket.GetRawSocketOption(TcpLevel, TcpCongestion, name)].StartsWith("bbr"u8))
             {
                 socket.SetRawSocketOption(TcpLevel, TcpCongestion, "reno"u8);
             }
         }
         catch (SocketException)
         {
-            // It works with pacing too, and who uses it next hears if it has ended.
+            // It works with pacing too.
         }
     }
-
-    /// <summary>Who connects to an address of its own machine is given that same address for its end, or one of the loopback.</summary>
-    internal static bool IsWithinMachine(IPAddress local, IPAddress remote) => IPAddress.IsLoopback(remote) || remote.Equals(local);
 }

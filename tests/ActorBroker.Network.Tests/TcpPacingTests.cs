@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Network.Tests;
 
@@ -9,34 +10,35 @@ public sealed class TcpPacingTests
     private const int TcpLevel = 6;
     private const int TcpCongestion = 13;
 
-    /// <summary>Of these the system may lack some, or keep them from this user: the connection has the system's choice then.</summary>
+    /// <summary>The system may lack a congestion control, or keep it from this user: the socket has the system's choice then.</summary>
     [Theory]
-    [InlineData("bbr")]
-    [InlineData("cubic")]
-    [InlineData("reno")]
-    public async Task Only_BBR_is_replaced(string wanted)
+    [InlineData("bbr", "127.0.0.1", true)]
+    [InlineData("bbr", "127.0.1.7", true)]
+    [InlineData("cubic", "127.0.0.1", true)]
+    [InlineData("bbr", "0.0.0.0", false)]
+    [InlineData("bbr", "192.0.2.1", false)]
+    public void Only_BBR_is_replaced_and_only_for_the_loopback(string wanted, string address, bool isLoopback)
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         _ = Record.Exception(() => socket.SetRawSocketOption(TcpLevel, TcpCongestion, Encoding.ASCII.GetBytes(wanted)));
         var before = CongestionControl(socket);
 
-        TcpPacing.TurnOffWithinMachine(socket);
+        TcpPacing.TurnOffForLoopback(socket, IPAddress.Parse(address));
 
-        Assert.Equal(before == "bbr" ? "reno" : before, CongestionControl(socket));
+        Assert.Equal(before == "bbr" && isLoopback ? "reno" : before, CongestionControl(socket));
     }
 
-    [Theory]
-    [InlineData("127.0.0.2", "127.0.0.1", true)]
-    [InlineData("::1", "::1", true)]
-    [InlineData("::ffff:127.0.0.2", "::ffff:127.0.0.1", true)]
-    [InlineData("192.0.2.1", "192.0.2.1", true)]
-    [InlineData("192.0.2.1", "192.0.2.2", false)]
-    [InlineData("2001:db8::1", "2001:db8::2", false)]
-    public void Connections_to_other_machines_are_told_apart(string local, string remote, bool isWithin) =>
-        Assert.Equal(isWithin, TcpPacing.IsWithinMachine(IPAddress.Parse(local), IPAddress.Parse(remote)));
+    [Fact]
+    public async Task Connections_that_a_listener_on_the_loopback_accepts_are_not_paced()
+    {
+        using var listener = ListeningSocket.Open(new HostPort("127.0.0.1", 0), backlog: 1);
+        using var client = new TcpClient();
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndPoint!);
+
+        using var accepted = await listener.AcceptAsync();
+
+        Assert.NotEqual("bbr", CongestionControl(accepted));
+    }
 
     private static string? CongestionControl(Socket socket)
     {

@@ -45,10 +45,10 @@ internal static class Dialer
             }
             else
             {
+                TcpPacing.TurnOffForLoopback(socket, ip);
                 socket.Connect(new IPEndPoint(ip, address.Port));
             }
 
-            TcpPacing.TurnOffWithinMachine(socket);
             return socket;
         }
         catch (Exception problem) when (problem is SocketException or ObjectDisposedException)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Model.Options;
+using ActorBroker.Network;
 
 namespace ActorBroker.Server.Network;
 
@@ -68,6 +69,7 @@ internal sealed class Listener
             // The runtime sets SO_REUSEADDR itself on Unix, so that a restart need not wait for old connections. Setting ReuseAddress here would also
             // set SO_REUSEPORT, and two brokers could share the port.
             socket.Bind(new IPEndPoint(address, options.Port));
+            TcpPacing.TurnOffForLoopback(socket, address);
             socket.Listen(backlog);
             return socket;
         }

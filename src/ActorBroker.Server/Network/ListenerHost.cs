@@ -421,7 +421,6 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     private void Configure(Socket socket)
     {
         socket.NoDelay = true;
-        TcpPacing.TurnOffWithinMachine(socket);
         if (network.SocketReceiveBufferBytes > 0)
         {
             socket.ReceiveBufferSize = network.SocketReceiveBufferBytes;
