@@ -41,7 +41,7 @@ SECTIONS = {
     "node": ("One node", """\
 A restart of an empty node until it answers Metadata, and memory and CPU ten seconds later. Producing with acks=1 over prepared batches: 64 KiB eight to a request, 16 KiB one to a request, 100-byte records four batches to a request;
 then 500 requests of ten 1 KiB records a second, and reading everything back. Recovery is the time until 100 partitions answer again after `kill -9`. Neither broker syncs before it acknowledges.""", """\
-Consuming scatters widely, and Kafka was faster this time. The builds before and after the last changes to files and epochs, in turns, eight new processes each, read 2,596 MB/s (1,822 to 3,746) and 2,835 (2,236 to 3,656),
+These figures are from before our sockets left BBR on the loopback, which made consuming slow and unsteady; see *Reading*. The builds before and after the last changes to files and epochs, in turns, eight new processes each, read 2,596 MB/s (1,822 to 3,746) and 2,835 (2,236 to 3,656),
 for 0.39 and 0.43 CPU s/GB, and produced 1,301 and 1,371 MB/s. Our p99.9 was 3.0 ms in the run before; it is that of a few requests."""),
     "cluster": ("Three nodes", """\
 The same loads with three replicas and acks=all, and Kafka's own tools for measuring. **ActorBroker has each record on three disks before it acknowledges it; Kafka does not sync.**""", """\
@@ -50,8 +50,8 @@ The p50 has an fsync on three nodes in it, and half a millisecond of the generat
     "reading": ("Reading", """\
 Consumers that only receive, from the page cache. *one* reads eight partitions of 64 KiB batches, and *four* are four of these; *small* has batches of 16 KiB; *single* reads one partition in answers of 1 MiB;
 *tail* is 100 consumers at the end of one partition; *session* is a fetch session of 1,000 partitions, of which one after the other gets a record.""", """\
-Both brokers hand the records to sendfile(2), and nearly all of the time is the kernel's ([profile](benchmarks.md#reading)). Equal reads of *one* took from 1.2 to 4.9 GB/s within one minute on this machine, so three rounds
-say little: nine rounds on another day gave ratios of 1.89, 1.22, 1.68, 1.31 and 1.24 for the five throughputs. The build of that day and a later one, in turns, did not differ by more than two processes of the same build."""),
+Both brokers hand the records to sendfile(2), and nearly all of the time is the kernel's ([profile](benchmarks.md#reading)). This machine's congestion control is BBR, which our sockets leave on the loopback and Kafka's
+keep; the profile has both under Reno too. In *tail* one thread of Python receives for all 100 consumers. The rounds of *session* are too far apart to tell whether it meets its goal."""),
     "cold": ("Reading cold data beside a producer", "A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests a second to another topic.", ""),
     "requests": ("Small requests", """\
 Requests of ten 1 KiB records, each sent when it is due to the microsecond, after 14 seconds of full load for each node. The generator of the first two sections waits in whole milliseconds, which adds half of one to both brokers.""", """\
@@ -66,6 +66,9 @@ processor time to read than the node does to answer. See the [profile](benchmark
     "catch-up": ("A follower that has lost its logs", "One of three nodes comes back without its 512 MiB in eight partitions, while a producer sends 200 requests a second to the two others.", """\
 The three nodes share two cores and one disk, and the follower is fed as fast as it goes. `catch-up-bytes-per-second` bounds that. Our p99 meanwhile is as in the run before (37 ms);
 the ratios got worse because Kafka's, and ours before the catching up, were lower. No profile explains it yet."""),
-    "tls": ("TLS", "TLS 1.3 and plain text at one node, with batches of 64 KiB.", """\
-The client encrypts on the same two cores: it takes as much processor time as the node ([profile](benchmarks.md#tls)). Each second of producing now has a topic of its own, so these rows do not compare with those of the run before."""),
+    "tls": ("TLS", """\
+TLS 1.3 and plain text at one node, with batches of 64 KiB. In *produce* and *consume* four clients do their cryptography outside of the measured time, as if they had a machine of their own. In the other rows they do it
+meanwhile, on the node's two cores, and take about as much processor time as the node.""", """\
+The first two measures are new, and do not compare with the rows of the same names in the run before. The machine was nearly twice as fast in one of our rounds as in the two others, so that ratios near their goals decide nothing.
+Consuming over TLS is far from 0.6 of plain text, where sendfile(2) touches no byte: the cipher alone costs as much as all of that ([profile](benchmarks.md#tls))."""),
 }
