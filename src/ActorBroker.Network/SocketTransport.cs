@@ -26,7 +26,6 @@ public sealed partial class SocketTransport : IByteTransport
 
     /// <summary>Linux's TCP_INFO, whose first byte is the state of the connection.</summary>
     private const int TcpInfo = 11;
-    private const int TcpLevel = 6;
     private const byte Established = 1;
 
     private readonly Socket socket;
@@ -124,7 +123,7 @@ public sealed partial class SocketTransport : IByteTransport
                 }
 
                 Span<byte> state = stackalloc byte[1];
-                return socket.GetRawSocketOption(TcpLevel, TcpInfo, state) == 1 && state[0] != Established;
+                return socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, state) == 1 && state[0] != Established;
             }
             catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
             {

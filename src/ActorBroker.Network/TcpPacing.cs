@@ -9,8 +9,6 @@ namespace ActorBroker.Network;
 /// </summary>
 public static class TcpPacing
 {
-    private const int TcpLevel = 6;
-
     /// <summary>Linux's TCP_CONGESTION, a name of up to 16 bytes.</summary>
     private const int TcpCongestion = 13;
     private const int NameBytes = 16;
@@ -28,9 +26,9 @@ public static class TcpPacing
         try
         {
             Span<byte> name = stackalloc byte[NameBytes];
-            if (name[..socket.GetRawSocketOption(TcpLevel, TcpCongestion, name)].StartsWith("bbr"u8))
+            if (name[..socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpCongestion, name)].StartsWith("bbr"u8))
             {
-                socket.SetRawSocketOption(TcpLevel, TcpCongestion, "reno"u8);
+                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpCongestion, "reno"u8);
             }
         }
         catch (SocketException)
