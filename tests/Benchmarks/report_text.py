@@ -46,7 +46,10 @@ for 0.39 and 0.43 CPU s/GB, and produced 1,301 and 1,371 MB/s. Our p99.9 was 3.0
     "cluster": ("Three nodes", """\
 The same loads with three replicas and acks=all, and Kafka's own tools for measuring. **ActorBroker has each record on three disks before it acknowledges it; Kafka does not sync.**""", """\
 Kafka's producer needs much of the two cores itself, and its run is over in five seconds, while the nodes still compile their code: under a steady load of 16 KiB batches they went from 32 to 100 MB/s within ten seconds.
-The p50 has an fsync on three nodes in it, and half a millisecond of the generator's for both brokers. The worse ratios are mostly Kafka's better figures; our p99 was 6.4 ms in the run before."""),
+The p50 has an fsync on three nodes in it, and half a millisecond of the generator's for both brokers. The worse ratios are mostly Kafka's better figures; our p99 was 6.4 ms in the run before.
+
+These figures are from before the links left BBR on the loopback. The builds before and after, in turns and without Kafka, in two short runs: 64 KiB batches went from 125 and 131 MB/s to 161 and 184. At 500 requests a second
+p50 went from 1.4 ms to 2.05 and 1.35, and **p99 from 12.6 and 12.1 ms to 19.6 and 16.4**. That p99 is the fourth longest of 400 requests; a longer run has to show whether it got worse."""),
     "reading": ("Reading", """\
 Consumers that only receive, from the page cache. *one* reads eight partitions of 64 KiB batches, and *four* are four of these; *small* has batches of 16 KiB; *single* reads one partition in answers of 1 MiB;
 *tail* is 100 consumers at the end of one partition; *session* is a fetch session of 1,000 partitions, of which one after the other gets a record.""", """\
