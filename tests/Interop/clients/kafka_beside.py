@@ -14,8 +14,9 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(HERE)))
 KAFKA = os.environ["INTEROP_KAFKA"]
 MEANT = os.path.join(ROOT, "docs", "kafka-tools.md")
 SETTINGS = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS", "auto.create.topics.enable=false"]
+PATIENCE = ["akka.cluster.failure-detector.acceptable-heartbeat-pause=9s"]  # Kafka's: a node that stalls on a busy machine shall not be missing from one of the two answers.
 LOCAL = {"dump-log", "storage"}  # Tools that ask no cluster.
-READS = re.compile(r"--list|--describe|--status|--replication|--members|--verify|^get-offsets|^log-dirs|^\S+ (list|describe|find)")
+READS = re.compile(r"--list|--describe|--status|--replication|--members|--verify|^get-offsets|^log-dirs|^broker-api-versions|^\S+ (list|describe|find)")
 MEASURES = {"producer-perf-test", "consumer-perf-test", "e2e-latency", "verifiable-producer", "verifiable-consumer", "verifiable-share-consumer", "transactions", "metadata-quorum"}  # Their numbers are of the moment.
 ENDLESS = {"replica-verification": re.compile("max lag is 0 for partition")}  # Tools that go on until they are stopped, with what they have to say before.
 SETTLE_SECONDS = 15
@@ -37,14 +38,14 @@ NUMBER = (re.compile(r"\d[\d.:]*"), "<number>")
 class Cluster:
     """Three nodes, and a process in which Kafka's tools run against them."""
 
-    def __init__(self, name, launcher, port, env):
-        self.name, self.launcher, self.port, self.env = name, launcher, port, env
+    def __init__(self, name, launcher, port, settings, env=None):
+        self.name, self.launcher, self.port, self.settings, self.env = name, launcher, port, settings, env
         self.dir = tempfile.mkdtemp(prefix="beside-%s." % name)
         self.bootstrap = ",".join("127.0.0.1:%d" % (port + i) for i in range(3))
         self.clients, self.tools = [], Tools()
 
     def start(self):
-        sets = [part for setting in SETTINGS for part in ("--set", setting)]
+        sets = [part for setting in self.settings for part in ("--set", setting)]
         subprocess.run([self.launcher, "start", "--dir", self.dir, "--nodes", "3", "--port", str(self.port), *sets], env=self.env, stdout=subprocess.DEVNULL, check=True)
         await_condition(lambda: self.run("metadata-quorum describe --replication")[1].count("Follower") == 2, self.name + " has three controllers", seconds=120)
         await_condition(lambda: self.run("broker-api-versions")[1].count("(id: ") == 3, self.name + " has three brokers", seconds=120)
@@ -365,7 +366,7 @@ def compare(tool, clusters, both, table, used):
 def main():
     port = random.randrange(15000, 25000)
     launcher = os.path.join(ROOT, "deploy", "local-cluster")
-    clusters = [Cluster("ours", launcher, port, None), Cluster("kafka", os.path.join(KAFKA, "cluster"), port + 10, dict(os.environ, KAFKA_HEAP="-Xms256m -Xmx512m"))]
+    clusters = [Cluster("ours", launcher, port, SETTINGS + PATIENCE), Cluster("kafka", os.path.join(KAFKA, "cluster"), port + 10, SETTINGS, dict(os.environ, KAFKA_HEAP="-Xms256m -Xmx512m"))]
     table, used = meant(), set()
     with concurrent.futures.ThreadPoolExecutor(2) as both:
         try:
