@@ -11,7 +11,8 @@ namespace ActorBroker.Controllers;
 
 /// <summary>
 /// Runs on each controller node and tells the controller of brokers whose node the cluster cannot reach, or has no more, so that they are fenced
-/// before their sessions end. It compares what is with what should be, at each change and at each tick: nothing is lost with a message. Who is known to have ended is told at once.
+/// before their sessions end. It compares what is with what should be, at each change and at each tick: nothing is lost with a message. Who is known to have ended is told at once,
+/// and a controller that begins on this node is told everything again at once.
 /// Supervision: restarted; it has no state that it cannot find again.
 /// </summary>
 public sealed class BrokerWatchActor : HandlerActor, IWithTimers
@@ -45,6 +46,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         Receive<PeerEnded>(OnPeerEnded);
         Receive<ClusterEvent.IClusterDomainEvent>(_ => Compare());
         Receive<ClusterEvent.CurrentClusterState>(_ => Compare());
+        Receive<ControllerActor.Serves>(_ => OnNewController());
         Receive<Tick>(_ => Compare());
         Receive<ControllerReply>(static _ => { });
     }
@@ -60,6 +62,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
     {
         members.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(PeerEnded));
+        Context.System.EventStream.Subscribe(Self, typeof(ControllerActor.Serves));
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
     }
 
@@ -77,6 +80,13 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         {
             Tell(broker, $"its process has ended: {ended.Reason}");
         }
+    }
+
+    /// <summary>The one before is often the broker that is lost, and was told of its own loss.</summary>
+    private void OnNewController()
+    {
+        told.Clear();
+        Compare();
     }
 
     private void Compare()
