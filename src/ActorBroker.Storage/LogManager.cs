@@ -239,17 +239,15 @@ public sealed class LogManager : IDisposable
     /// <summary>Asks for the flushes that are due (interval mode) and removes files whose delay is over. Call it about once a second.</summary>
     public void Tick(long nowMs)
     {
-        foreach (var (_, log) in logs)
-        {
-            if (log.IsFlushDue(nowMs) && !log.Directory.IsOffline)
-            {
-                flushes.RequestFlush(log, listener: null);
-            }
-        }
         foreach (var directory in directories)
         {
             directory.Use(d =>
             {
+                if (d.State.HasFlushIntervals)
+                {
+                    LogsOf(d).FindAll(log => log.IsFlushDue(nowMs)).ForEach(log => flushes.RequestFlush(log, listener: null));
+                }
+
                 d.RefreshSpace(options.MinFreeBytes);
                 d.State.Deletions.RunDue(nowMs);
             });

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Model;
 using ActorBroker.Storage.Appending;
 using ActorBroker.Storage.Checkpoints;
@@ -42,10 +43,10 @@ public sealed class PartitionLog : ICommittable
 
     private PartitionLog(LogOpening opening, TopicPartition partition, LogConfig config)
     {
-        this.config = config;
         Partition = partition;
         TopicId = opening.Partition.TopicId;
         state = opening.State;
+        UpdateConfig(config);
         directory = opening.Directory;
         offsets = opening.Offsets;
         segments = opening.Segments;
@@ -126,7 +127,15 @@ public sealed class PartitionLog : ICommittable
         return new PartitionLog(opening, partition, config);
     }
 
-    public void UpdateConfig(LogConfig config) => Volatile.Write(ref this.config, config);
+    [MemberNotNull(nameof(config))]
+    public void UpdateConfig(LogConfig config)
+    {
+        Volatile.Write(ref this.config, config);
+        if (config.HasFlushInterval)
+        {
+            state.HasFlushIntervals = true;
+        }
+    }
 
     /// <summary>Gives the directory its topic id when it has none (directories of old Kafka versions).</summary>
     public void AssignTopicId(TopicId id)

@@ -116,6 +116,20 @@ public sealed class CommitLogTests
     }
 
     [Fact]
+    public void A_log_that_gets_an_interval_later_is_flushed_by_it()
+    {
+        using var node = new CommitFixture();
+        node.Append(0);
+        node.Logs.Tick(1_000);
+        Assert.Equal(0, node[0].RecoveryPoint.Value);
+
+        node[0].UpdateConfig(LogConfig.Default with { FlushMode = FlushMode.Interval, FlushMs = 1_000 });
+        node.Logs.Tick(1_000);
+
+        Assert.True(SpinWait.SpinUntil(() => node[0].RecoveryPoint.Value == 1, TimeSpan.FromSeconds(30)));
+    }
+
+    [Fact]
     public void A_clean_stop_leaves_only_the_files_of_Kafka()
     {
         using var node = new CommitFixture();

@@ -1,11 +1,11 @@
 """Measures of a running cluster for tests/Benchmarks/report: many partitions, many connections, small requests, cold readers, and a follower that has lost its logs. Each returns figures by their names."""
-import contextlib, glob, multiprocessing, os, resource, select, shutil, signal, struct, time
+import contextlib, glob, multiprocessing, os, resource, select, shutil, signal, struct, tempfile, time
 
 import failovers
 import wire
 
 DELETE_TOPICS, CREATE_PARTITIONS, MANY, FEW = 20, 37, 10_000, 100
-SETTLING, IDLING = 6, 4
+SETTLING, IDLING, LOWEST_PRIORITY = 6, 4, 19
 WARMING = 14  # seconds for each node: they compile on the same cores
 
 
@@ -170,22 +170,43 @@ def cold_reader(c, a):
 
 
 def catch_up(c, a):
-    """The producer writes to a topic of its own, which the two other nodes have."""
+    """The producer writes to a topic of its own, which the two other nodes have. The second time the follower takes little from them, as if it had a machine of its own: its logs are in memory, and its threads have the lowest priority."""
     wire.create_topic(c.bootstrap, "lost", 8, 3)
     made = wire.produce(c.bootstrap, "lost", 1 << 29, 65536, 1024, -1, 8, 2)
     victim = failovers.controller(c.address(1)) % 3 + 1
     other = c.address(victim % 3 + 1)
     c.end(victim, signal.SIGTERM)
-    for folder in glob.glob(os.path.join(c.data(victim), "lost-*")):
-        shutil.rmtree(folder)
     wire.create_topic(other, "steady", 4, 2)
     wire.produce(other, "steady", 64 << 20, 10_400, 1024, -1, 1, 2)
+    seconds, alone, during = recover(c, victim, other)
+    figures = {"a follower without its logs catches up, MB/s": made["bytes"] / seconds / 1e6, "100 GB at that rate, minutes": 100e9 / made["bytes"] * seconds / 60,
+               "p99 of a producer meanwhile, ms": during, "p99 of a producer meanwhile, to that before": during / alone}
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as memory:
+        os.symlink(shutil.move(c.data(victim), memory), c.data(victim))
+        _, alone, during = recover(c, victim, other, give_way)
+    return figures | {"follower apart: p99 of a producer meanwhile, ms": during, "follower apart: p99 of a producer meanwhile, to that before": during / alone}
+
+
+def recover(c, victim, other, on_start=lambda pid: None):
+    """Starts a stopped node without its logs, and stops it when it has them again. -> the seconds for that, and a producer's p99 before and meanwhile"""
+    for folder in glob.glob(os.path.join(c.data(victim), "lost-*")):
+        shutil.rmtree(folder)
     os.sync()
     alone = wire.latency(other, "steady", 200, 3)
     c.restart(victim)
+    on_start(c.pid(victim))
     failovers.until("the first records arrive", lambda: any(map(os.path.getsize, glob.glob(os.path.join(c.data(victim), "lost-*", "*.log")))))
     with beside(wire.latency, other, "steady", 200, 2) as result:
         seconds = timed(lambda: failovers.until("all replicas are in sync", lambda: failovers.is_whole(other, "lost")))
         during = result()
-    return {"a follower without its logs catches up, MB/s": made["bytes"] / seconds / 1e6, "100 GB at that rate, minutes": 100e9 / made["bytes"] * seconds / 60,
-            "p99 of a producer meanwhile, ms": during["p99"], "p99 of a producer meanwhile, to that before": during["p99"] / alone["p99"]}
+    c.end(victim, signal.SIGTERM)
+    return seconds, alone["p99"], during["p99"]
+
+
+def give_way(pid):
+    """Where the system shares processors among sessions first, it is the session's priority that counts."""
+    with contextlib.suppress(FileNotFoundError), open("/proc/%d/autogroup" % pid, "w") as group:
+        group.write(str(LOWEST_PRIORITY))
+    for thread in os.listdir("/proc/%d/task" % pid):
+        with contextlib.suppress(ProcessLookupError):
+            os.setpriority(os.PRIO_PROCESS, int(thread), LOWEST_PRIORITY)

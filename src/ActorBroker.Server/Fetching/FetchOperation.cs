@@ -49,6 +49,13 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
     /// <summary>Answers at once when it can, else parks.</summary>
     public void Start()
     {
+        // A session often has many partitions without news. To park it beforehand costs a quarter of a look at them, and saves a whole one when it has to wait.
+        if (incremental && request.MaxWaitMs > 0 && FindPartitions() is { Count: > 0 } all && all.Count == targets.Count)
+        {
+            Park(all);
+            return;
+        }
+
         var read = reader.Read(targets);
         if (request.MaxWaitMs <= 0 || targets.Count == 0 || read.Satisfies(minBytes))
         {
@@ -57,11 +64,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         }
 
         read.Release();
-        // Nothing of the request points into its frame: a parked fetch should not pin network memory.
-        context.ReleaseBuffer();
-        Park();
-        // What came between the first look and this was not counted: look again.
-        Evaluate();
+        Park(FindPartitions());
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -88,7 +91,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         stopping.Unregister();
     }
 
-    private void Park()
+    private List<Partition> FindPartitions()
     {
         var partitions = new List<Partition>(targets.Count);
         foreach (var target in targets)
@@ -99,6 +102,13 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             }
         }
 
+        return partitions;
+    }
+
+    private void Park(List<Partition> partitions)
+    {
+        // Nothing of the request points into its frame: a parked fetch should not pin network memory.
+        context.ReleaseBuffer();
         waiting = broker.Purgatory.Enter(partitions, Wake);
 
         // A connection whose client is gone is noticed when its answer is sent: nobody waits longer than a connection may be idle.
@@ -106,6 +116,8 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         var waitMs = longestMs < 0 ? request.MaxWaitMs : Math.Min(request.MaxWaitMs, longestMs);
         deadline = new Timer(static operation => ((FetchOperation)operation!).Expire(), this, waitMs, Timeout.Infinite);
         stopping = context.Connection.Stopping.UnsafeRegister(static operation => ((FetchOperation)operation!).Expire(), this);
+        // What came before this was not counted.
+        Evaluate();
     }
 
     private void Expire()

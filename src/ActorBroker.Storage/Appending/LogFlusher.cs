@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorBroker.Model;
-using ActorBroker.Model.Configs;
 using ActorBroker.Storage.Commits;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
@@ -151,7 +150,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     /// <summary>Whether a background flush is due by flush.ms or flush.messages.</summary>
     public bool IsDue(LogConfig config, long nowMs)
     {
-        if (config.FlushMode == FlushMode.Os && config.FlushMessages == long.MaxValue && config.FlushMs == long.MaxValue)
+        if (!config.HasFlushInterval)
         {
             return false;
         }

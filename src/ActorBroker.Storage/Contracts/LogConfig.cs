@@ -63,6 +63,9 @@ public sealed record LogConfig
     /// to work at all, such as its metadata.</summary>
     public bool UsesReserve { get; init; }
 
+    /// <summary>Whether flushes become due by time or by count.</summary>
+    public bool HasFlushInterval => FlushMessages != long.MaxValue || FlushMs != long.MaxValue;
+
     /// <summary>Whether an append may be acknowledged only when a flush has covered it.</summary>
     public bool AcknowledgeAfterFlush => FlushMode == FlushMode.GroupCommit || FlushMessages == 1;
 

@@ -105,6 +105,29 @@ public sealed class FetchRequestTests(RunningNode node) : IClassFixture<RunningN
         Assert.Equal(ErrorCode.FetchSessionIdNotFound, unknown.ErrorCode);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task A_session_that_may_wait_gets_what_was_there_and_what_comes(bool isAdded, bool comesLater)
+    {
+        using var reader = await WireClient.Connect(node.Address);
+        using var writer = await WireClient.Connect(node.Address);
+        string[] topics = [$"waited-{isAdded}-{comesLater}", $"added-{isAdded}-{comesLater}"];
+        Guid[] ids = [await writer.CreateTopic(topics[0]), await writer.CreateTopic(topics[1])];
+        var open = WireClient.FetchRequest("", 0, id: ids[0]);
+        open.SessionEpoch = 0;
+        var next = Incremental((await reader.Call<FetchResponse>(open, 13)).SessionId, 1);
+        (next.MinBytes, next.MaxWaitMs) = (1, 10 * Long);
+        next.Topics = isAdded ? WireClient.FetchRequest("", 0, id: ids[1]).Topics : [];
+
+        var early = comesLater ? reader.Call<FetchResponse>(next, 13) : null;
+        await writer.Produce(topics[isAdded ? 1 : 0], WireClient.Batch("a"));
+        var answer = await (early ?? reader.Call<FetchResponse>(next, 13)).WaitAsync(Eventually.Deadline);
+
+        Assert.Single(WireClient.Values(answer.Responses[^1].Partitions[0]));
+    }
+
     [Fact]
     public async Task A_session_ends_with_its_last_partition_or_when_the_client_says_so()
     {
