@@ -44,10 +44,10 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         this.absenceLimit = absenceLimit;
         this.time = time;
         Receive<PeerEnded>(OnPeerEnded);
-        Receive<ClusterEvent.IClusterDomainEvent>(_ => Compare());
-        Receive<ClusterEvent.CurrentClusterState>(_ => Compare());
-        Receive<ControllerActor.Serves>(_ => OnNewController());
-        Receive<Tick>(_ => Compare());
+        Receive<ClusterEvent.IClusterDomainEvent>(_ => Compare(controller));
+        Receive<ClusterEvent.CurrentClusterState>(_ => Compare(controller));
+        Receive<ControllerSupervisor.Began>(OnNewController);
+        Receive<Tick>(_ => Compare(controller));
         Receive<ControllerReply>(static _ => { });
     }
 
@@ -62,7 +62,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
     {
         members.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(PeerEnded));
-        Context.System.EventStream.Subscribe(Self, typeof(ControllerActor.Serves));
+        Context.System.EventStream.Subscribe(Self, typeof(ControllerSupervisor.Began));
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
     }
 
@@ -78,18 +78,18 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         var node = ended.Node ?? (members.State.Members.FirstOrDefault(member => member.Address == ended.Address) is { } member ? MemberNode.NodeOf(member) : NodeId.None);
         if (members.IsUp && node != self && cluster.Image.Brokers.TryGetValue(node, out var broker) && !broker.Fenced)
         {
-            Tell(broker, $"its process has ended: {ended.Reason}");
+            Tell(controller, broker, $"its process has ended: {ended.Reason}");
         }
     }
 
     /// <summary>The one before is often the broker that is lost, and was told of its own loss.</summary>
-    private void OnNewController()
+    private void OnNewController(ControllerSupervisor.Began began)
     {
         told.Clear();
-        Compare();
+        Compare(began.Supervisor);
     }
 
-    private void Compare()
+    private void Compare(IActorRef to)
     {
         if (!members.IsUp)
         {
@@ -109,11 +109,11 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
             }
             else if (unreachable.Contains(broker.Id))
             {
-                Tell(broker, "its node cannot be reached");
+                Tell(to, broker, "its node cannot be reached");
             }
             else if (met.GetValueOrDefault(broker.Id, new BrokerEpoch(-1)) == broker.Epoch || IsAbsentTooLong(broker))
             {
-                Tell(broker, "its node is no member of the cluster");
+                Tell(to, broker, "its node is no member of the cluster");
             }
         }
     }
@@ -129,7 +129,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
     }
 
     /// <summary>Once in a tick is enough: the answer shows in the image.</summary>
-    private void Tell(BrokerImage broker, string reason)
+    private void Tell(IActorRef to, BrokerImage broker, string reason)
     {
         if (told.TryGetValue(broker.Id, out var last) && MonotonicTime.Of(time) - last < TickInterval.TotalMilliseconds)
         {
@@ -143,6 +143,6 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
             ControllerTrace.Fencing(ActorLogger.Of(Context), broker.Id, reason);
         }
 
-        controller.Tell(new FenceBroker(broker.Id, broker.Epoch, reason), Self);
+        to.Tell(new FenceBroker(broker.Id, broker.Epoch, reason), Self);
     }
 }

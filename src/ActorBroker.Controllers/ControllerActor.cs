@@ -78,7 +78,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>Told to the supervisor, and published on this node's event stream: commands may come.</summary>
+    /// <summary>Told to the supervisor: commands may come.</summary>
     internal sealed record Serves
     {
         public static Serves Instance { get; } = new();
@@ -185,7 +185,6 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
         Announce();
         setup.Metrics.Begin();
         Context.Parent.Tell(Serves.Instance, Self);
-        Context.System.EventStream.Publish(Serves.Instance);
     }
 
     private void OnCommand(ControllerCommand command, IActorRef sender)

@@ -22,7 +22,6 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 {
     private const string ChildName = "core";
 
-
     private readonly ControllerSetup setup;
     private readonly IActorRef journal;
     private readonly ILogger log = ActorLogger.Of(Context);
@@ -52,6 +51,9 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    /// <summary>Published on this node's event stream: commands may be sent to this supervisor, also before the singleton's proxy has found it.</summary>
+    internal sealed record Began(IActorRef Supervisor);
+
     private sealed record StartAgain
     {
         public static StartAgain Instance { get; } = new();
@@ -67,6 +69,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
         Start();
+        Context.System.EventStream.Publish(new Began(Self));
     }
 
     protected override void PostStop()

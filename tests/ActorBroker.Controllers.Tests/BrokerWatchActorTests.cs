@@ -10,7 +10,7 @@ namespace ActorBroker.Controllers.Tests;
 public sealed class BrokerWatchActorTests() : TestKit("akka { loglevel = OFF, actor.provider = cluster, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }")
 {
     [Fact]
-    public void A_new_controller_is_told_of_a_lost_broker_without_waiting_for_a_tick()
+    public void A_new_controller_is_told_of_a_lost_broker_without_waiting_for_a_tick_or_the_proxy()
     {
         var lost = new BrokerImage(new NodeId(2), new BrokerEpoch(5), Guid.NewGuid(), [], null, Fenced: false);
         var cluster = new ClusterState("cluster", ClusterImage.Empty with { Brokers = ClusterImage.Empty.Brokers.Add(lost.Id, lost) });
@@ -19,8 +19,9 @@ public sealed class BrokerWatchActorTests() : TestKit("akka { loglevel = OFF, ac
         Sys.ActorOf(Props.Create(() => new BrokerWatchActor(new NodeId(1), cluster, TestActor, TimeSpan.Zero, standingClock)));
         var first = ExpectMsg<FenceBroker>(Eventually.Deadline);
 
-        Sys.EventStream.Publish(ControllerActor.Serves.Instance);
+        var successor = CreateTestProbe();
+        Sys.EventStream.Publish(new ControllerSupervisor.Began(successor.Ref));
 
-        Assert.Equal(first, ExpectMsg<FenceBroker>(Eventually.Deadline));
+        Assert.Equal(first, successor.ExpectMsg<FenceBroker>(Eventually.Deadline));
     }
 }

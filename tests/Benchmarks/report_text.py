@@ -41,37 +41,39 @@ SECTIONS = {
     "node": ("One node", """\
 A restart of an empty node until it answers Metadata, and memory and CPU ten seconds later. Producing with acks=1 over prepared batches: 64 KiB eight to a request, 16 KiB one to a request, 100-byte records four batches to a request;
 then 500 requests of ten 1 KiB records a second, and reading everything back. Recovery is the time until 100 partitions answer again after `kill -9`. Neither broker syncs before it acknowledges.""", """\
-These figures are from before our sockets left BBR on the loopback, which made consuming slow and unsteady; see *Reading*. The builds before and after the last changes to files and epochs, in turns, eight new processes each, read 2,596 MB/s (1,822 to 3,746) and 2,835 (2,236 to 3,656),
-for 0.39 and 0.43 CPU s/GB, and produced 1,301 and 1,371 MB/s. Our p99.9 was 3.0 ms in the run before; it is that of a few requests."""),
+The p99.9 is that of a few requests, and its rounds lie five times apart or more for both brokers. Both started more slowly than in the run before (3.0 and 0.47 s)."""),
     "cluster": ("Three nodes", """\
 The same loads with three replicas and acks=all, and Kafka's own tools for measuring. **ActorBroker has each record on three disks before it acknowledges it; Kafka does not sync.**""", """\
-Kafka's producer needs much of the two cores itself, and its run is over in five seconds, while the nodes still compile their code: under a steady load of 16 KiB batches they went from 32 to 100 MB/s within ten seconds.
-The p50 has an fsync on three nodes in it, and half a millisecond of the generator's for both brokers. The worse ratios are mostly Kafka's better figures; our p99 was 6.4 ms in the run before.
-
-These figures are from before the links left BBR on the loopback. The builds before and after, in turns and without Kafka, in two short runs: 64 KiB batches went from 125 and 131 MB/s to 161 and 184. At 500 requests a second
-p50 went from 1.4 ms to 2.05 and 1.35, and **p99 from 12.6 and 12.1 ms to 19.6 and 16.4**. That p99 is the fourth longest of 400 requests; a longer run has to show whether it got worse."""),
+Kafka's producer takes as much processor time as our three nodes together, which are new and still compile their code ([profile](benchmarks.md#kafkas-producer)).
+The hypervisor took much, and both brokers were slower than in the run before, where ours had 78 MB/s of 100-byte records and a p50 of 1.5 ms. **Kafka did not keep up with 500 requests a second, so its latencies are those of a queue, and their ratios prove nothing.**
+In the run before the ratio of p50 was 0.37."""),
     "reading": ("Reading", """\
 Consumers that only receive, from the page cache. *one* reads eight partitions of 64 KiB batches, and *four* are four of these; *small* has batches of 16 KiB; *single* reads one partition in answers of 1 MiB;
 *tail* is 100 consumers at the end of one partition; *session* is a fetch session of 1,000 partitions, of which one after the other gets a record.""", """\
+**The hypervisor took a third of the time, which hurt Kafka more: these ratios flatter us.** The run before, on a quiet machine, had 1.95, 1.70, 1.76, 2.55 and 1.31 for throughput, and 0.66 for the CPU time of *session*.
+
 Both brokers hand the records to sendfile(2), and nearly all of the time is the kernel's ([profile](benchmarks.md#reading)). This machine's congestion control is BBR, which our sockets leave on the loopback and Kafka's
-keep; the profile has both under Reno too. In *tail* one thread of Python receives for all 100 consumers. The rounds of *session* are too far apart to tell whether it meets its goal."""),
-    "cold": ("Reading cold data beside a producer", "A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests a second to another topic.", ""),
+keep; the profile has both under Reno too. In *tail* one thread of Python receives for all 100 consumers."""),
+    "cold": ("Reading cold data beside a producer", "A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests a second to another topic.", "The hypervisor's pauses are most of these latencies: on a quiet machine ours were 2 ms alone and 5 beside the consumer."),
     "requests": ("Small requests", """\
 Requests of ten 1 KiB records, each sent when it is due to the microsecond, after 14 seconds of full load for each node. The generator of the first two sections waits in whole milliseconds, which adds half of one to both brokers.""", """\
-Three nodes of Kafka take little more than 500 requests a second here, so their p50 is that of a queue; the one to compare with is under *Three nodes*."""),
+Three nodes of Kafka take little more than 500 requests a second here, so their p50 is that of a queue. Both goals are met narrowly, and were missed in the run before, with 0.72 and 20.3 ms ([profile](benchmarks.md#small-requests-to-three-nodes)).
+The most requests of one node vary severalfold between rounds: 11,000 to 57,000 in the run before. Why their median fell is not known."""),
     "failover": ("Fail-over", """\
 The longest time between two acknowledgements of a producer that asks for metadata every 10 ms while it waits: three nodes, acks=all. ActorBroker has 30 runs of each kind, so that the longest stands for p99; Kafka has three.""", """\
-Silence has to last a second. A silent controller costs half a second more: 200 ms until the others remove its node, and the start of its successor. The rule that gives no leaders to a broker that is lost again and again is off for this measure."""),
+Silence has to last a second. A silent controller costs half a second more: its node has to be removed before a successor starts ([profile](benchmarks.md#a-silent-controller)). The rule that gives no leaders to a broker that is lost again and again is off for this measure.
+The one worse ratio is Kafka's better figure."""),
     "partitions": ("Many partitions", "One node with 10,000 partitions, beside the same node with 100: batches of 16 KiB to all partitions in turn, 50 to a request. The last row is of three nodes with 10,000 replicas each, one of which is killed.", """\
 With 10,000 partitions each write and read opens its file again (`storage.max-open-files` is 2,000), and an answer has 64 KiB of each partition where it has 1 MiB with 100. The generator, which is Python, then takes more
-processor time to read than the node does to answer. See the [profile](benchmarks.md#many-partitions)."""),
-    "connections": ("Many connections", "One node. The busy producers have one request of one 1 KiB record under way each. Memory is what the resident set grows by; the system's socket buffers are not in it.", ""),
-    "catch-up": ("A follower that has lost its logs", "One of three nodes comes back without its 512 MiB in eight partitions, while a producer sends 200 requests a second to the two others.", """\
-The three nodes share two cores and one disk, and the follower is fed as fast as it goes. `catch-up-bytes-per-second` bounds that. Our p99 meanwhile is as in the run before (37 ms);
-the ratios got worse because Kafka's, and ours before the catching up, were lower. No profile explains it yet."""),
+processor time to read than the node does to answer. See the [profile](benchmarks.md#many-partitions).
+The worse ratios are more Kafka's better figures than our lower ones, which were 573 and 920 MB/s in the run before."""),
+    "connections": ("Many connections", "One node. The busy producers have one request of one 1 KiB record under way each. Memory is what the resident set grows by; the system's socket buffers are not in it.", "The worse ratio is Kafka's better figure."),
+    "catch-up": ("A follower that has lost its logs", "One of three nodes comes back without its 512 MiB in eight partitions, while a producer sends 200 requests a second to the two others. *Apart* stands in for a machine of its own: the follower has its logs in memory, and the lowest priority.", """\
+The three nodes share two cores and one disk, and the follower is fed as fast as it goes: that is what the producer feels ([profile](benchmarks.md#catching-up)). `catch-up-bytes-per-second` bounds it.
+We caught up at 386 MB/s in the run before; why it was less now is not known."""),
     "tls": ("TLS", """\
 TLS 1.3 and plain text at one node, with batches of 64 KiB. In *produce* and *consume* four clients do their cryptography outside of the measured time, as if they had a machine of their own. In the other rows they do it
 meanwhile, on the node's two cores, and take about as much processor time as the node.""", """\
-The first two measures are new, and do not compare with the rows of the same names in the run before. The machine was nearly twice as fast in one of our rounds as in the two others, so that ratios near their goals decide nothing.
+These figures are from an earlier run than the others. Its first two measures were new, and do not compare with the rows of the same names in the run before. The machine was nearly twice as fast in one of our rounds as in the two others, so that ratios near their goals decide nothing.
 Consuming over TLS is far from 0.6 of plain text, where sendfile(2) touches no byte: the cipher alone costs as much as all of that ([profile](benchmarks.md#tls))."""),
 }
