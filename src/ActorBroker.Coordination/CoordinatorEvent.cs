@@ -13,6 +13,9 @@ public abstract record CoordinatorEvent
     {
         /// <summary>Waits for nothing but its write, so that the client hears within the write timeout, if only that it is not known to be stored.</summary>
         public virtual bool IsBoundedWrite => false;
+
+        /// <summary>A read that must show every write which was acknowledged before it, also by a coordinator that has taken over unnoticed.</summary>
+        public virtual bool MustBeCurrent => false;
     }
 
     /// <summary>A write ended. Those that succeed do so in the order in which they were asked for.</summary>

@@ -29,6 +29,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 {
     private readonly Dictionary<string, IActorRef> owners = [];
     private readonly RestingCores<TRecord, TReply> resting = new(setup.Kind, directory, Context.Self);
+    private readonly LeadershipCheck<TReply> leadership = new(Context, setup.WriteTimeout);
     private readonly ILogger logger = ActorLogger.Of(Context);
 
     /// <summary>What happened during a load, which may have come too late for it. To hear of it again harms nobody.</summary>
@@ -82,6 +83,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     protected override void PostStop()
     {
         load?.Cancel();
+        Refuse(leadership.Abandon(), CoordinatorError.CoordinatorNotAvailable);
         resting.Clear();
         CountAsLoading(false);
     }
@@ -92,6 +94,9 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         {
             case CoordinatorCall<TReply> call:
                 OnCall(call);
+                break;
+            case LeadershipChecked result when log is not null:
+                OnChecked(result, log);
                 break;
             case CoreRemoved removed:
                 OnRemoved(removed);
@@ -129,7 +134,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
             case LoadFailed failed when failed.Load == load:
                 OnLoadFailed(failed);
                 break;
-            case TryLoad or Prune or LoadCompleted or LoadFailed:
+            case TryLoad or Prune or LoadCompleted or LoadFailed or LeadershipChecked:
                 break; // of an earlier load
             default:
                 Unhandled(message);
@@ -147,7 +152,42 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         {
             call.Complete(setup.Kind.ReplyWhileLoading(call.Request));
         }
-        else if (owners.TryGetValue(call.Id, out var owner))
+        else if (call.Request.MustBeCurrent && log!.HasOtherReplicas)
+        {
+            leadership.Add(call, log);
+        }
+        else
+        {
+            PassOn(call);
+        }
+    }
+
+    private void OnChecked(LeadershipChecked result, ICoordinatorLog log)
+    {
+        var calls = leadership.End(result, log);
+        if (result.Refusal != CoordinatorError.None)
+        {
+            Refuse(calls, result.Refusal);
+            return;
+        }
+
+        foreach (var call in calls)
+        {
+            PassOn(call);
+        }
+    }
+
+    private void Refuse(IReadOnlyList<CoordinatorCall<TReply>> calls, CoordinatorError error)
+    {
+        foreach (var call in calls)
+        {
+            call.Complete(setup.Kind.Refuse(call.Request, error));
+        }
+    }
+
+    private void PassOn(CoordinatorCall<TReply> call)
+    {
+        if (owners.TryGetValue(call.Id, out var owner))
         {
             owner.Tell(call, Self);
         }
@@ -269,6 +309,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         epoch = LeaderEpoch.Unknown;
         mode = Mode.Resigned;
         CountAsLoading(false);
+        Refuse(leadership.Abandon(), CoordinatorError.NotCoordinator);
         TellAll(new CoordinatorEvent.Unload()); // each answers that it is removed, and is stopped then
         owners.Clear();
         resting.Clear();

@@ -25,6 +25,9 @@ public interface ICoordinatorLog : IPartitionAppender
     /// <summary>Everything below is committed.</summary>
     Offset HighWatermark { get; }
 
+    /// <summary>Whether another node may come to lead the partition.</summary>
+    bool HasOtherReplicas { get; }
+
     /// <summary>Whole batches from <paramref name="from"/> on, at least one; empty at the end.</summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
     byte[] Read(Offset from, int maxBytes);
@@ -43,6 +46,8 @@ public sealed class PartitionCoordinatorLog(Partition partition, LeaderEpoch epo
     public Offset LogEndOffset => partition.LogEndOffset;
 
     public Offset HighWatermark => partition.HighWatermark;
+
+    public bool HasOtherReplicas => partition.HasOtherReplicas;
 
     public void Append(Append request) => partition.Append(request);
 

@@ -4,7 +4,7 @@ using ActorBroker.Model.Options;
 
 namespace ActorBroker.Network;
 
-/// <summary>Opens sockets that listen for what is no client of Kafka's.</summary>
+/// <summary>Opens sockets that listen.</summary>
 public static class ListeningSocket
 {
     /// <summary>Takes a port. Without a host it is that of all addresses of this machine.</summary>
@@ -13,11 +13,25 @@ public static class ListeningSocket
     public static Socket Open(HostPort address, int backlog)
     {
         var ip = address.Host.Length == 0 ? IPAddress.Any : IPAddress.TryParse(address.Host, out var given) ? given : Dns.GetHostAddresses(address.Host)[0];
-        var socket = new Socket(ip.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        return Open(new IPEndPoint(ip, address.Port), backlog);
+    }
+
+    /// <summary>Takes a port at an address. All addresses of IPv6 include those of IPv4.</summary>
+    /// <inheritdoc cref="Open(HostPort, int)"/>
+    public static Socket Open(IPEndPoint address, int backlog)
+    {
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            socket.Bind(new IPEndPoint(ip, address.Port));
-            TcpPacing.TurnOffForLoopback(socket, ip);
+            if (address.Address.Equals(IPAddress.IPv6Any))
+            {
+                socket.DualMode = true;
+            }
+
+            // The runtime sets SO_REUSEADDR itself on Unix, so that a restart need not wait for old connections. Setting ReuseAddress here would also
+            // set SO_REUSEPORT, and two brokers could share the port.
+            socket.Bind(address);
+            TcpPacing.TurnOffForLoopback(socket, address.Address);
             socket.Listen(backlog);
             return socket;
         }

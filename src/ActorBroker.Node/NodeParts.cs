@@ -10,6 +10,7 @@ using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Hosting;
 using ActorBroker.Replicas.Metrics;
 using ActorBroker.Replicas.Partitions;
+using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Replicas.Upkeep;
 using ActorBroker.Replication;

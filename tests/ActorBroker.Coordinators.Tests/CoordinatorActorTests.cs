@@ -285,6 +285,76 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
         Assert.Equal(CoordinatorError.None, await CommitAsync(3));
     }
 
+    [Fact]
+    public async Task Stable_offsets_are_told_when_followers_took_a_batch_that_was_written_after_the_question()
+    {
+        await StartAsync();
+        await CommitAsync(1);
+        log.Hold = true;
+
+        var asked = Enumerable.Range(0, 5).Select(_ => FetchStableAsync()).ToList();
+
+        Assert.Equal(1, await CommittedAsync()); // who does not ask for stable ones does not wait
+        Assert.DoesNotContain(asked, static answer => answer.IsCompleted);
+        Assert.Equal(1, log.HeldCount);
+
+        log.Release();
+
+        Assert.All(await Task.WhenAll(asked), static answer => Assert.Equal(1, Assert.Single(answer.Offsets).Offset.Value));
+        Assert.Equal(3, log.LogEndOffset.Value); // the commit, a check for the first, and one for all that came meanwhile
+
+        LeadIn(new LeaderEpoch(1));
+        await Eventually.Holds(() => log.ReadCount == 3 && !directory.IsLoading);
+        Assert.Equal(1, await CommittedAsync());
+    }
+
+    [Theory]
+    [InlineData(ReplicaError.NotLeader, CoordinatorError.NotCoordinator)]
+    [InlineData(ReplicaError.Offline, CoordinatorError.NotCoordinator)]
+    [InlineData(ReplicaError.NotEnoughReplicas, CoordinatorError.None)]
+    [InlineData(ReplicaError.DiskFull, CoordinatorError.None)]
+    public async Task Stable_offsets_are_refused_by_who_does_not_lead_and_told_where_nothing_can_be_written(ReplicaError error, CoordinatorError answered)
+    {
+        await StartAsync();
+        log.Error = error;
+
+        Assert.Equal(answered, (await FetchStableAsync()).Error);
+    }
+
+    [Fact]
+    public async Task Stable_offsets_are_refused_when_followers_are_silent()
+    {
+        writeTimeout = TimeSpan.FromMilliseconds(50);
+        await StartAsync();
+        log.Hold = true;
+
+        Assert.All(await Task.WhenAll(FetchStableAsync(), FetchStableAsync()), static answer => Assert.Equal(CoordinatorError.CoordinatorNotAvailable, answer.Error));
+    }
+
+    [Fact]
+    public async Task Who_waits_for_stable_offsets_is_sent_to_the_next_coordinator()
+    {
+        await StartAsync();
+        log.Hold = true;
+        var asked = Task.WhenAll(FetchStableAsync(), FetchStableAsync());
+
+        coordinator.Tell(new ResignPartition(), ActorRefs.NoSender);
+
+        Assert.All(await asked, static answer => Assert.Equal(CoordinatorError.NotCoordinator, answer.Error));
+    }
+
+    [Fact]
+    public async Task The_only_replica_tells_stable_offsets_without_a_write()
+    {
+        log.HasOtherReplicas = false;
+        await StartAsync();
+
+        Assert.Equal(CoordinatorError.None, (await FetchStableAsync()).Error);
+        Assert.Equal(0, log.LogEndOffset.Value);
+    }
+
+    private Task<GroupReply.FetchOffsets> FetchStableAsync() => AskAsync<GroupReply.FetchOffsets>(new GroupRequest.FetchOffsets(CoordinatorCall.NextToken(), [Partition], RequireStable: true));
+
     private void LeadIn(LeaderEpoch epoch)
     {
         log.LeaderEpoch = epoch;

@@ -18,6 +18,8 @@ internal sealed class MemoryCoordinatorLog : ICoordinatorLog
 
     public LeaderEpoch LeaderEpoch { get; set; }
 
+    public bool HasOtherReplicas { get; set; } = true;
+
     /// <summary>Appends that wait for <see cref="Release"/>.</summary>
     public int HeldCount
     {

@@ -12,7 +12,7 @@ if (args is ["node", var name, .. var files])
 }
 
 string[] flags = ["--short", "--transactions", "--shares"];
-var options = new Options([.. args.Where(argument => !flags.Contains(argument))], "only", "rounds", "minutes", "seed");
+var options = new Options([.. args.Where(argument => !flags.Contains(argument))], "only", "rounds", "minutes", "faults", "seed");
 var minutes = options.Number("minutes", 0);
 var time = TimeSpan.FromMinutes(minutes);
 return new Suite(options, args.Contains("--short")).Run((minutes, args.Contains("--transactions"), args.Contains("--shares")) switch

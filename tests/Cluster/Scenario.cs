@@ -38,6 +38,9 @@ internal sealed class Stage(int rounds, Random random) : IDisposable
 
     public Random Random => random;
 
+    /// <summary>The only faults that random ones are chosen from; empty for all.</summary>
+    public IReadOnlyList<string> Faults { get; init; } = [];
+
     /// <summary>Shows what is to be seen of what failed.</summary>
     public Action? OnFailure { get; set; }
 

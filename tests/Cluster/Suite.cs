@@ -45,7 +45,7 @@ internal sealed class Suite(Options options, bool isShort)
     private void Tell(Scenario scenario, Random random)
     {
         var clock = Stopwatch.StartNew();
-        using var stage = this.stage = new Stage(options.Number("rounds", 5), random);
+        using var stage = this.stage = new Stage(options.Number("rounds", 5), random) { Faults = options.Text("faults", "").Split(',', StringSplitOptions.RemoveEmptyEntries) };
         try
         {
             var detail = scenario.Tell(stage);

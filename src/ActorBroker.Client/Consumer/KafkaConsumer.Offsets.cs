@@ -197,7 +197,7 @@ public sealed partial class KafkaConsumer
                     var connection = await session.ConnectAsync(ConnectionPurpose.General, token).ConfigureAwait(false);
                     return await operation(connection, token).ConfigureAwait(false);
                 }
-                catch (KafkaException problem) when (problem.Error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.NetworkException)
+                catch (KafkaException problem) when (problem.Error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.NetworkException or ErrorCode.RequestTimedOut)
                 {
                     session.ForgetCoordinator();
                     throw;

@@ -87,6 +87,9 @@ public abstract record GroupRequest : CoordinatorEvent.Request
 
         /// <summary>Its epoch; -1 where it does not say.</summary>
         public int MemberEpoch { get; init; } = -1;
+
+        /// <summary>Who asks for stable offsets goes on from them: an old one has records processed twice.</summary>
+        public override bool MustBeCurrent => RequireStable;
     }
 
     public sealed record DeleteOffsets(RequestToken Token, IReadOnlyList<TopicPartition> Partitions) : GroupRequest(Token)

@@ -42,9 +42,10 @@ internal sealed class TransactionServiceActor(Func<TransactionEnd, TopicPartitio
         switch (message)
         {
             case MetadataChanged changed:
-                if (changed.Events.Any(static change => change is TopicDeleted))
+                // A new topic of the same name has none of them. And who went on to another leader does not ask here again: its next end, which may look the same, must not pass for written.
+                if (changed.Events.Any(static change => change is TopicDeleted or PartitionChanged { Leader: not null }))
                 {
-                    writes.Clear(); // a new topic of the same name has none of them
+                    writes.Clear();
                 }
 
                 break;

@@ -1,4 +1,4 @@
-using ActorBroker.Replicas.Partitions;
+using ActorBroker.Replicas.Dispatch;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Hosting;

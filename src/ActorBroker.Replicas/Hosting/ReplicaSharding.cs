@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Model;
+using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Storage;
 using Akka.Actor;

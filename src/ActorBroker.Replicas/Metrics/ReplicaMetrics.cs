@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using ActorBroker.Metadata;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Replicas.Partitions;
+using ActorBroker.Replicas.Replicating;
 
 namespace ActorBroker.Replicas.Metrics;
 

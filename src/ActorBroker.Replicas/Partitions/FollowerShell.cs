@@ -1,5 +1,6 @@
 using ActorBroker.Links;
 using ActorBroker.Model;
+using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Contracts;
 

@@ -1,6 +1,7 @@
 using ActorBroker.Links;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Contracts;
 using Akka.Actor;

@@ -2,6 +2,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Records;
+using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Storage;
 using Akka.Actor;
 
@@ -42,6 +43,8 @@ public sealed partial class Partition
     public NodeId Leader => standing.Image.Leader;
 
     public LeaderEpoch LeaderEpoch => standing.Image.LeaderEpoch;
+
+    public bool HasOtherReplicas => standing.Image.Replicas.Length > 1;
 
     public TopicConfig Config => standing.Config;
 

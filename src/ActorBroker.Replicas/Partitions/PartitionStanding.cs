@@ -2,6 +2,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Records;
+using ActorBroker.Replicas.Replicating;
 using ActorBroker.Storage;
 using Akka.Actor;
 

@@ -2,6 +2,7 @@ using ActorBroker.Engine;
 using ActorBroker.Links;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replicas.Upkeep;
 using ActorBroker.Replication;
 using ActorBroker.Storage;

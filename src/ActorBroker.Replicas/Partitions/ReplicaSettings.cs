@@ -1,6 +1,7 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Replicas.Replicating;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Partitions;

@@ -1,6 +1,7 @@
 using ActorBroker.Engine;
 using ActorBroker.Links;
 using ActorBroker.Model;
+using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Hosting;
 using ActorBroker.Replicas.Partitions;
 using Akka.Actor;

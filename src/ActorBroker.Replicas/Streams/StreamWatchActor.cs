@@ -5,6 +5,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Partitions;
+using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replication;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;

@@ -25,7 +25,7 @@ internal sealed class Listener
         Options = options;
         try
         {
-            Socket = Listen(options, backlog);
+            Socket = ListeningSocket.Open(new IPEndPoint(Resolve(options.Host), options.Port), backlog);
         }
         catch (SocketException exception)
         {
@@ -54,31 +54,6 @@ internal sealed class Listener
     }
 
     private static bool IsWildcard(string host) => host is "" or "0.0.0.0" or "::";
-
-    private static Socket Listen(ListenerOptions options, int backlog)
-    {
-        var address = Resolve(options.Host);
-        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            if (address.Equals(IPAddress.IPv6Any))
-            {
-                socket.DualMode = true;
-            }
-
-            // The runtime sets SO_REUSEADDR itself on Unix, so that a restart need not wait for old connections. Setting ReuseAddress here would also
-            // set SO_REUSEPORT, and two brokers could share the port.
-            socket.Bind(new IPEndPoint(address, options.Port));
-            TcpPacing.TurnOffForLoopback(socket, address);
-            socket.Listen(backlog);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 
     private static IPAddress Resolve(string host)
     {

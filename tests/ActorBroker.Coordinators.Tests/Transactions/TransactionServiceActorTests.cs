@@ -46,14 +46,16 @@ public sealed class TransactionServiceActorTests : TestKit
         Assert.Equal(PeerNodes.Partitions(0, 9), written);
     }
 
-    [Fact]
-    public void What_was_written_does_not_count_for_a_new_topic_of_the_same_name()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void What_was_written_does_not_count_for_a_new_topic_of_the_same_name_nor_after_another_node_led(bool isDeleted)
     {
         Ask(9);
         Assert.Equal([EndOutcome.NotWritten], ExpectMsg<EndsWritten>().Outcomes);
         slow.SetResult(ReplicaError.None);
 
-        Sys.EventStream.Publish(new MetadataChanged(ClusterImage.Empty, [new TopicDeleted(PeerNodes.Topic)]));
+        Sys.EventStream.Publish(new MetadataChanged(ClusterImage.Empty, [isDeleted ? new TopicDeleted(PeerNodes.Topic) : new PartitionChanged(PeerNodes.Topic, 9, Leader: new NodeId(2))]));
         Ask(9);
 
         Assert.Equal([EndOutcome.Written], ExpectMsg<EndsWritten>().Outcomes);

@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Hosting;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Storage;

@@ -1,6 +1,7 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Hosting;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Storage;

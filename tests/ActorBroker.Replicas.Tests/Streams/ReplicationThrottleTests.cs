@@ -1,6 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
-using ActorBroker.Replicas.Partitions;
+using ActorBroker.Replicas.Replicating;
 
 namespace ActorBroker.Replicas.Tests.Streams;
 

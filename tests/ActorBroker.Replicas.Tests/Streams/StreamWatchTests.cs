@@ -4,6 +4,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Partitions;
+using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Replication;
 using Akka.Actor;

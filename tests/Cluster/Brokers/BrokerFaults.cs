@@ -80,13 +80,25 @@ internal static class BrokerFaults
         new("lose-data", false, LoseData),
         new("power-cut", false, PowerCut),
         new("clock-steps", false, SetClocks),
-        new("cut-leader", true, context => Cut(context, context.Leader(), static (network, node, others) => network.Split([node], others))),
+        new("cut-leader", true, context => CutOff(context, context.Leader())),
         new("cut-leader-out", true, context => Cut(context, context.Leader(), static (network, node, others) => Each(others, other => network.Cut(node, other)))),
         new("cut-leader-in", true, context => Cut(context, context.Leader(), static (network, node, others) => Each(others, other => network.Cut(other, node)))),
-        new("cut-controller", true, context => Cut(context, context.Controller(), static (network, node, others) => network.Split([node], others))),
+        new("cut-controller", true, context => CutOff(context, context.Controller())),
         new("cut-leader-from-controller", true, CutLeaderFromController),
         new("cut-pair", true, context => Cut(context, context.Leader(), static (network, node, others) => network.Split([node], [others[0]]))),
     ];
+
+    /// <summary>Those that are possible on this machine, and wanted.</summary>
+    /// <exception cref="FaultException">One that is wanted is not among them.</exception>
+    public static List<BrokerFault> Choose(IReadOnlyList<BrokerFault> faults, Stage stage, BrokerCluster cluster)
+    {
+        var possible = faults.Where(fault => !fault.NeedsCuts || cluster.Network.CanCut).ToList();
+        return stage.Faults.Count == 0 ? possible : [.. stage.Faults.Select(name => possible.Find(fault => fault.Name == name)
+            ?? throw new FaultException($"there is no fault {name} here; the names are {string.Join(", ", possible.Select(static fault => fault.Name))}"))];
+    }
+
+    /// <summary>The node and the others hear nothing of each other for a while. Clients reach all.</summary>
+    public static string CutOff(FaultContext context, int node) => Cut(context, node, static (network, alone, others) => network.Split([alone], others));
 
     private static void Each(IReadOnlyList<int> nodes, Action<int> action)
     {

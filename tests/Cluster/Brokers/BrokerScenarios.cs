@@ -116,7 +116,7 @@ internal static class BrokerScenarios
             Console.WriteLine($"cluster  broker-random: only faults that need no network namespaces, which cannot be made here ({reason})");
         }
 
-        List<BrokerFault> faults = [.. BrokerFaults.All.Where(fault => !fault.NeedsCuts || cluster.Network.CanCut)];
+        var faults = BrokerFaults.Choose(BrokerFaults.All, stage, cluster);
         var clock = Stopwatch.StartNew();
         var happened = new Dictionary<string, int>();
         for (var round = 1; clock.Elapsed < time; round++)

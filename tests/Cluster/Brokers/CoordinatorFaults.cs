@@ -13,6 +13,7 @@ internal static class CoordinatorFaults
     [
         new("kill-coordinator", false, context => BrokerFaults.Kill(context, Coordinator(context, stateTopics))),
         new("pause-coordinator", false, context => BrokerFaults.Pause(context, Coordinator(context, stateTopics))),
+        new("cut-coordinator", true, context => CutOffCoordinators(context, stateTopics[context.Random.Next(stateTopics.Length)])),
         new("move-partitions", false, MovePartitions),
         new("lose-tail", false, LoseTail),
     ];
@@ -25,6 +26,33 @@ internal static class CoordinatorFaults
         Patience.Await($"{topic} has leaders", Patient, () =>
             (leaders = [.. ClusterView.Leaders(context.Cluster).Where(leader => leader.Key.Topic == topic).Select(static leader => leader.Value)]).Count > 0);
         return leaders[context.Random.Next(leaders.Count)];
+    }
+
+    /// <summary>One node leads all of a topic and nothing else, and is cut off from the others. So clients have no other reason to leave it, and go on working meanwhile.</summary>
+    private static string CutOffCoordinators(FaultContext context, string stateTopic)
+    {
+        var node = context.Cluster.Ids.ElementAt(context.Random.Next(context.Cluster.Size));
+        var others = context.Others(node).ToArray();
+        var partitions = ClusterView.Leaders(context.Cluster).Keys.ToList();
+        foreach (var partition in partitions)
+        {
+            context.Random.Shuffle(others);
+            int[] replicas = partition.Topic == stateTopic ? [node, .. others] : [.. others, node];
+            Try($"{partition} prefers another leader", () => ControllerCalls.Reassign(context.Cluster.EndPoints[1], partition.Topic, partition.Partition, replicas));
+        }
+
+        ElectPreferred(context, partitions);
+        context.Load.AwaitProgress();
+        context.Last(1_000, 2_000); // clients find the coordinators
+        return $"{BrokerFaults.CutOff(context, node)}, which led {stateTopic}";
+    }
+
+    private static void ElectPreferred(FaultContext context, IEnumerable<TopicPartition> partitions)
+    {
+        foreach (var topic in partitions.GroupBy(static partition => partition.Topic))
+        {
+            Try($"{topic.Key} has its preferred leaders", () => ControllerCalls.ElectPreferred(context.Cluster.EndPoints[1], topic.Key, topic.Max(static partition => partition.Partition) + 1));
+        }
     }
 
     /// <summary>Some partitions, those of coordinators among them, lose a replica, get it back, and another leader, while they are written.</summary>
@@ -47,11 +75,7 @@ internal static class CoordinatorFaults
         }
 
         context.Load.AwaitWhole("partitions were moved");
-        foreach (var topic in moving.GroupBy(static partition => partition.Topic))
-        {
-            Try($"{topic.Key} has its preferred leaders", () => ControllerCalls.ElectPreferred(context.Cluster.EndPoints[1], topic.Key, topic.Max(static partition => partition.Partition) + 1));
-        }
-
+        ElectPreferred(context, moving);
         context.Load.AwaitProgress();
         return $"{moving.Count} partitions, {moving.Count(static partition => IsInternal(partition))} of them of coordinators";
     }

@@ -17,7 +17,7 @@ internal sealed class JudgedRounds(string[] settings, string[] stateTopics, Func
     public string Run(Stage stage, TimeSpan time)
     {
         var cluster = BrokerScenarios.Start(stage, settings: settings);
-        List<BrokerFault> faults = [.. BrokerFaults.All.Concat(CoordinatorFaults.Of(stateTopics)).Where(fault => !fault.NeedsCuts || cluster.Network.CanCut)];
+        var faults = BrokerFaults.Choose([.. BrokerFaults.All, .. CoordinatorFaults.Of(stateTopics)], stage, cluster);
         var figures = new RunFigures();
         var clock = Stopwatch.StartNew();
         List<string> problems = [];

@@ -13,7 +13,7 @@ internal static class TransactionScenarios
     ];
 
     private static readonly TimeSpan ShortTime = TimeSpan.FromSeconds(45);
-    private static readonly JudgedRounds Rounds = new(Settings, ["__transaction_state"], static (cluster, round, random) => new TransactionLoad(cluster, new LoadContext(new TransactionTopics(round), cluster.Bootstrap), random));
+    private static readonly JudgedRounds Rounds = new(Settings, ["__transaction_state", "__consumer_offsets"], static (cluster, round, random) => new TransactionLoad(cluster, new LoadContext(new TransactionTopics(round), cluster.Bootstrap), random));
 
     public static IReadOnlyList<Scenario> All { get; } = [Random(ShortTime)];
 

@@ -3,7 +3,7 @@ using ActorBroker.Replication;
 using ActorBroker.Storage.Files;
 using Akka.Actor;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>What replicas of partitions with several replicas need of their node.</summary>
 /// <param name="Streams">To the other nodes.</param>

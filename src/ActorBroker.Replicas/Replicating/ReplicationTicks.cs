@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>
 /// The leaders of a node that want to be told when some time has passed: one timer serves them all, it runs only while somebody waits, and a leader

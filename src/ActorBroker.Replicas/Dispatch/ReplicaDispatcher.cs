@@ -1,4 +1,4 @@
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Dispatch;
 
 /// <summary>
 /// The dispatcher of replicas. The thread that received what other nodes say, or a small request of a client, lets the replicas have

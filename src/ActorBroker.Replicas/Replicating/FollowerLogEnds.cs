@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Model;
 using ActorBroker.Replication;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>How far the followers of a partition are, as its leader knows: written by the replica, read by handlers without asking it.</summary>
 /// <param name="before">What was known of the same leader's followers when they were others.</param>

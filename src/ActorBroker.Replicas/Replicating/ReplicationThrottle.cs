@@ -1,4 +1,4 @@
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>
 /// A rate that several senders share. Each gets a place behind those before it, and may send when the rate has come so far; the rate may change at any time,

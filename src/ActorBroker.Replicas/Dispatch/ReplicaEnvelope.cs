@@ -1,4 +1,4 @@
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Dispatch;
 
 /// <summary>A message for a replica that is told by name. Our own, and not Akka.NET's, so that a node in no cluster loads nothing of sharding.</summary>
 internal sealed record ReplicaEnvelope(string EntityId, object Message);

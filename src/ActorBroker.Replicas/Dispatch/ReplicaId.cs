@@ -1,7 +1,7 @@
 using System.Globalization;
 using ActorBroker.Model;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Dispatch;
 
 /// <summary>The name of a replica as a sharded entity, <c>topicId/partition@broker</c>.</summary>
 internal static class ReplicaId

@@ -2,7 +2,7 @@ using ActorBroker.Model;
 using ActorBroker.Records;
 using ActorBroker.Replication;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>Checks the batches that go from a leader to its followers, at both ends.</summary>
 internal static class PushedBatches

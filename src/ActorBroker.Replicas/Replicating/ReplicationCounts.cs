@@ -1,6 +1,6 @@
 using ActorBroker.Model.Metrics;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>What the replicas of a node count together. Any thread.</summary>
 public sealed class ReplicationCounts

@@ -1,7 +1,7 @@
 using ActorBroker.Links;
 using ActorBroker.Model;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>Sends what replicas say to other nodes. Any thread.</summary>
 public sealed class ReplicationStreams(ILinks links)

@@ -6,7 +6,7 @@ using ActorBroker.Model.Configs;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Replicating;
 
 /// <summary>
 /// The rates at which replicas that catch up are fed, as <c>leader.replication.throttled.rate</c> and <c>follower.replication.throttled.rate</c> say for the

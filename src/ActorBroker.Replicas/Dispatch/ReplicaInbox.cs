@@ -1,10 +1,10 @@
 using Akka.Actor;
 
-namespace ActorBroker.Replicas.Partitions;
+namespace ActorBroker.Replicas.Dispatch;
 
 /// <summary>
 /// Beside the replica's mailbox: what has to be answered or given back whatever becomes of the replica. That is appends, messages of other replicas with their buffers, and
-/// <see cref="ReplicaQuestion{TAnswer}"/>s. It is open while the replica serves; who closes it gets what was not taken, so that nothing is left to dead letters. Any thread.
+/// <c>ReplicaQuestion</c>s. It is open while the replica serves; who closes it gets what was not taken, so that nothing is left to dead letters. Any thread.
 /// </summary>
 internal sealed class ReplicaInbox
 {
