@@ -1,5 +1,5 @@
 """Measures of a running cluster for tests/Benchmarks/report: many partitions, many connections, small requests, cold readers, and a follower that has lost its logs. Each returns figures by their names."""
-import contextlib, glob, multiprocessing, os, resource, select, shutil, signal, struct, tempfile, time
+import contextlib, glob, multiprocessing, os, resource, select, shutil, signal, statistics, struct, tempfile, time
 
 import failovers
 import wire
@@ -134,17 +134,19 @@ def paced(c, topic, acks, requests, rate=500):
 
 
 def small_requests(c, a):
-    """After 16 KiB requests as fast as they go, by which both have compiled their code, and which tell what half of the maximum is."""
+    """After 16 KiB requests as fast as they go, by which both have compiled their code, and which tell what the maximum is: the median of the later half of their bursts, one of which is too short to say."""
     name, acks = ("one node", 1) if c.nodes == 1 else ("RF3 acks=all", -1)
     c.topic("small", 6)
-    end = time.time() + WARMING * c.nodes
+    end, rates = time.time() + WARMING * c.nodes, []
     while time.time() < end:
         made = wire.produce(c.bootstrap, "small", 16 << 20, 10_400, 1024, acks, 1, 2)
+        rates.append(made["requests"] / made["seconds"])
+    most = statistics.median(rates[len(rates) // 2:])
     os.sync()
     times, cpu = paced(c, "small", acks, 1500)
-    half = wire.latency(c.bootstrap, "small", int(made["requests"] / made["seconds"] / 2), 3, acks=acks)
+    half = wire.latency(c.bootstrap, "small", int(most / 2), 3, acks=acks)
     return {"%s, 500 requests/s, p50 ms" % name: times[len(times) // 2], "%s, 500 requests/s, CPU microseconds a request" % name: cpu,
-            "%s, most requests/s" % name: made["requests"] / made["seconds"], "%s, p99 at half of that, ms" % name: half["p99"]}
+            "%s, most requests/s" % name: most, "%s, p99 at half of that, ms" % name: half["p99"]}
 
 
 @contextlib.contextmanager
