@@ -49,6 +49,20 @@ public sealed class PromptDowningActorTests : IAsyncLifetime
         Assert.Contains(heard, ended => ended.Node == new NodeId(1) && ended.Address.Port == ports[0]);
     }
 
+    /// <summary>As after a stall that ended just too late.</summary>
+    [Fact]
+    public async Task A_member_that_was_downed_while_it_is_heard_is_removed_when_it_has_ended()
+    {
+        var downed = AkkaCluster.Get(systems[2]).SelfAddress;
+        AkkaCluster.Get(systems[0]).Down(downed);
+        await Eventually.Holds(() => systems[..2].All(system => AkkaCluster.Get(system).State.Members.All(member => member.Address != downed || member.Status == MemberStatus.Down)));
+
+        await systems[2].Terminate();
+
+        await SeesUp(systems[0], Nodes - 1);
+        await SeesUp(systems[1], Nodes - 1);
+    }
+
     [Fact]
     public async Task A_minority_of_the_voters_removes_nobody_at_once()
     {

@@ -119,13 +119,19 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     private void OnEnded(UniqueAddress ended, string reason)
     {
-        if (MemberAt(ended.Address) is not { } member || !member.UniqueAddress.Equals(ended) || !downing.HasEnded(ended))
+        if (MemberAt(ended.Address) is not { } member || !member.UniqueAddress.Equals(ended) || downing.IsKnownToHaveEnded(ended))
         {
             return;
         }
 
-        MembershipTrace.ProcessEnded(log, ended.Address, reason);
         PromptFailureDetector.MarkEnded(cluster, ended.Address);
+        if (!IsThere(member))
+        {
+            return; // it was downed and then heard again: its removal waits only until it is unreachable
+        }
+
+        downing.HasEnded(ended);
+        MembershipTrace.ProcessEnded(log, ended.Address, reason);
         var node = MemberNode.NodeOf(member);
         Context.System.EventStream.Publish(new PeerEnded(ended.Address, node == NodeId.None ? null : node, reason));
         Decide();
@@ -180,7 +186,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         }
     }
 
-    private Member? MemberAt(Address address) => cluster.State.Members.FirstOrDefault(member => member.Address == address && IsThere(member));
+    private Member? MemberAt(Address address) => cluster.State.Members.FirstOrDefault(member => member.Address == address);
 
     private static bool IsThere(Member member) => member.Status is not (MemberStatus.Down or MemberStatus.Removed);
 }
