@@ -13,12 +13,12 @@ internal sealed class TestAppend(bool overtakesRefused = false) : Append
 
     public override bool OvertakesRefused(bool isNext) => true;
 
-    public static Task<AppendOutcome> Send(Partition partition, string value, RequiredAcks acks = RequiredAcks.All, string? key = null, bool afterRefused = false)
+    public static Task<AppendOutcome> Send(Partition partition, string value, RequiredAcks acks = RequiredAcks.All, string? key = null, bool afterRefused = false, LeaderEpoch? onlyIn = null)
     {
         using var builder = new RecordBatchBuilder();
         builder.Append(
             DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), key is null ? default : System.Text.Encoding.UTF8.GetBytes(key), System.Text.Encoding.UTF8.GetBytes(value));
-        var append = new TestAppend(afterRefused) { Batches = builder.BuildArray(), Acks = acks };
+        var append = new TestAppend(afterRefused) { Batches = builder.BuildArray(), Acks = acks, ExpectedEpoch = onlyIn ?? LeaderEpoch.Unknown };
         partition.Append(append);
         return append.done.Task;
     }

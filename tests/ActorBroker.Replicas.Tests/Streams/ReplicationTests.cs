@@ -102,8 +102,8 @@ public sealed class ReplicationTests
         await Eventually.Holds(() => cluster[2].Partition is { IsServing: true });
         cluster.Elect(1, 1, 2);
 
-        // The replica may hear of its leadership after the partition shows it; a refused append writes nothing.
-        await Eventually.Holds(async () => (await TestAppend.Send(cluster[1].Partition, "b")).Error == ReplicaError.None);
+        // The replica may hear of its leadership after the partition shows it. What it wrote in its first epoch meanwhile would be refused, and might stay all the same.
+        await Eventually.Holds(async () => (await TestAppend.Send(cluster[1].Partition, "b", onlyIn: cluster.State.LeaderEpoch)).Error == ReplicaError.None);
         await cluster.HasOnAll("a", "b");
 
         Assert.Empty(await log.With("truncated from"));
