@@ -29,7 +29,9 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 {
     private readonly Dictionary<string, IActorRef> owners = [];
     private readonly RestingCores<TRecord, TReply> resting = new(setup.Kind, directory, Context.Self);
-    private readonly LeadershipCheck<TReply> leadership = new(Context, setup.WriteTimeout);
+    private readonly LeadershipCheck<TReply> leadership = new(
+        Context, setup.WriteTimeout, () => setup.Codec.EncodeBatch([setup.Codec.Placeholder], clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds()));
+
     private readonly ILogger logger = ActorLogger.Of(Context);
 
     /// <summary>What happened during a load, which may have come too late for it. To hear of it again harms nobody.</summary>

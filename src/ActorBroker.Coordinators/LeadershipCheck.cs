@@ -1,7 +1,6 @@
 using ActorBroker.Coordination;
 using ActorBroker.Engine;
 using ActorBroker.Model;
-using ActorBroker.Records;
 using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
 
@@ -14,10 +13,11 @@ internal sealed record LeadershipChecked(object Check, CoordinatorError Refusal)
 
 /// <summary>
 /// Holds reads back until the in-sync replicas have confirmed that this node still leads. A node that was cut off or paused does not know that another one coordinates, and would tell
-/// what was true before. The check is a batch without records: followers take it only in the current epoch, and no reader of the topic sees anything of it.
+/// what was true before. The check is a write that changes nothing: followers take it only in the current epoch.
 /// One is under way at a time, for all calls that came before it was written. It belongs to its coordinator's actor.
 /// </summary>
-internal sealed class LeadershipCheck<TReply>(IActorContext context, TimeSpan timeout)
+/// <param name="newBatch">Makes what is written.</param>
+internal sealed class LeadershipCheck<TReply>(IActorContext context, TimeSpan timeout, Func<byte[]> newBatch)
 {
     private List<CoordinatorCall<TReply>> covered = [];
     private List<CoordinatorCall<TReply>> later = [];
@@ -62,20 +62,19 @@ internal sealed class LeadershipCheck<TReply>(IActorContext context, TimeSpan ti
 
         (covered, later, check) = (later, [], new object());
         context.RemindAfter(timeout, new LeadershipChecked(check, CoordinatorError.CoordinatorNotAvailable));
-        log.Append(new EmptyAppend(context.Self, check, log.LeaderEpoch));
+        log.Append(new CheckAppend(context.Self, check, log.LeaderEpoch, newBatch()));
     }
 
-    private sealed class EmptyAppend : Append
+    private sealed class CheckAppend : Append
     {
         private readonly IActorRef coordinator;
         private readonly object check;
 
-        public EmptyAppend(IActorRef coordinator, object check, LeaderEpoch epoch)
+        public CheckAppend(IActorRef coordinator, object check, LeaderEpoch epoch, byte[] batch)
         {
             this.coordinator = coordinator;
             this.check = check;
-            using var builder = new RecordBatchBuilder(capacity: 0);
-            Batches = builder.BuildArray();
+            Batches = batch;
             Acks = RequiredAcks.All;
             ExpectedEpoch = epoch;
             FromClient = false;

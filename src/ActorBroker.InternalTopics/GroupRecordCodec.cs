@@ -30,6 +30,9 @@ public sealed class GroupRecordCodec : CoordinatorCodec<GroupRecord>
 
     public static GroupRecordCodec Instance { get; } = new();
 
+    /// <summary>Deletes an offset that nobody can have. Kafka's tools would take a batch without records for a gap in the log.</summary>
+    public override GroupRecord Placeholder { get; } = new GroupRecord.OffsetTombstone("__leadership_check", new TopicPartition(TopicName.ConsumerOffsets, -1));
+
     public override string IdOf(GroupRecord record) => record.GroupId;
 
     public override GroupRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value)

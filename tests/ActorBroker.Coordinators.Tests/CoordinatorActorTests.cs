@@ -306,6 +306,7 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
         LeadIn(new LeaderEpoch(1));
         await Eventually.Holds(() => log.ReadCount == 3 && !directory.IsLoading);
         Assert.Equal(1, await CommittedAsync());
+        Assert.DoesNotContain(directory.All<GroupOverview>(), static group => group.GroupId != "g");
     }
 
     [Theory]
