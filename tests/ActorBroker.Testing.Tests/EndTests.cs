@@ -45,6 +45,18 @@ public sealed class EndTests
         Assert.Contains("TestKafka.StartAsync", Assert.Throws<ObjectDisposedException>(() => kafka.Admin).Message);
     }
 
+    [Fact]
+    public async Task Who_waits_for_a_record_is_told_when_the_consumer_is_closed()
+    {
+        await using var kafka = await TestKafka.StartAsync(static o => o.Topic("orders"));
+        await using var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = kafka.BootstrapServers });
+        var reading = consumer.ConsumeAsync().AsTask();
+
+        await consumer.DisposeAsync();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => reading.WaitAsync(Eventually.Deadline));
+    }
+
     private static async Task StartAndEnd(int brokers)
     {
         var kafka = await TestKafka.StartAsync(o => o.Topic("orders", replicationFactor: (short)brokers).Brokers = brokers);

@@ -62,6 +62,7 @@ public abstract class RecordConsumer : IAsyncDisposable
 
     /// <summary>The next record, or null when none comes in time.</summary>
     /// <exception cref="KafkaException">An error that no retry can mend.</exception>
+    /// <exception cref="ObjectDisposedException">The consumer was closed, before or meanwhile.</exception>
     public ValueTask<ConsumeResult?> ConsumeAsync(TimeSpan timeout, CancellationToken cancellation = default)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref closed) == 1, this);
@@ -96,6 +97,7 @@ public abstract class RecordConsumer : IAsyncDisposable
             return;
         }
 
+        arrived.Signal(); // a semaphore that is disposed never ends a wait, not even at its time limit
         await FinishAsync().ConfigureAwait(false);
         await stopping.CancelAsync().ConfigureAwait(false);
         await Background.ConfigureAwait(false);
@@ -190,6 +192,7 @@ public abstract class RecordConsumer : IAsyncDisposable
         {
             while (true)
             {
+                ObjectDisposedException.ThrowIf(Volatile.Read(ref closed) == 1, this);
                 if (TryConsume(out var record))
                 {
                     return record;
