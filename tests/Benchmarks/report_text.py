@@ -58,7 +58,7 @@ keep; the profile has both under Reno too. In *tail* one thread of Python receiv
     "requests": ("Small requests", """\
 Requests of ten 1 KiB records, each sent when it is due to the microsecond, after 14 seconds of full load for each node. The generator of the first two sections waits in whole milliseconds, which adds half of one to both brokers.""", """\
 Three nodes of Kafka take little more than 500 requests a second here, so their p50 is that of a queue. Both goals are met narrowly, and were missed in the run before, with 0.72 and 20.3 ms ([profile](benchmarks.md#small-requests-to-three-nodes)).
-The most requests of one node vary severalfold between rounds: 11,000 to 57,000 in the run before. Why their median fell is not known."""),
+The most requests are those of a single short burst here, and bursts lie five times apart. The benchmark has since been changed to take the median of many, which is 25,000 to 31,000 for one node."""),
     "failover": ("Fail-over", """\
 The longest time between two acknowledgements of a producer that asks for metadata every 10 ms while it waits: three nodes, acks=all. ActorBroker has 30 runs of each kind, so that the longest stands for p99; Kafka has three.""", """\
 Silence has to last a second. A silent controller costs half a second more: its node has to be removed before a successor starts ([profile](benchmarks.md#a-silent-controller)). The rule that gives no leaders to a broker that is lost again and again is off for this measure.
@@ -70,7 +70,7 @@ The worse ratios are more Kafka's better figures than our lower ones, which were
     "connections": ("Many connections", "One node. The busy producers have one request of one 1 KiB record under way each. Memory is what the resident set grows by; the system's socket buffers are not in it.", "The worse ratio is Kafka's better figure."),
     "catch-up": ("A follower that has lost its logs", "One of three nodes comes back without its 512 MiB in eight partitions, while a producer sends 200 requests a second to the two others. *Apart* stands in for a machine of its own: the follower has its logs in memory, and the lowest priority.", """\
 The three nodes share two cores and one disk, and the follower is fed as fast as it goes: that is what the producer feels ([profile](benchmarks.md#catching-up)). `catch-up-bytes-per-second` bounds it.
-We caught up at 386 MB/s in the run before; why it was less now is not known."""),
+We caught up at 386 MB/s in the run before. Why it was less now is not known; compiling without profiles makes [no clear difference](benchmarks.md#kafkas-producer)."""),
     "tls": ("TLS", """\
 TLS 1.3 and plain text at one node, with batches of 64 KiB. In *produce* and *consume* four clients do their cryptography outside of the measured time, as if they had a machine of their own. In the other rows they do it
 meanwhile, on the node's two cores, and take about as much processor time as the node.""", """\
