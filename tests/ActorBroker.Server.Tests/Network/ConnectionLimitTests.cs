@@ -155,7 +155,13 @@ public sealed class ConnectionLimitTests
         using var other = await server.ConnectAsync();
         await other.SendAsync(TestClient.Produce(2, bytes: 15_000));
         await Eventually.Holds(() => server.Buffers.Waiting == 1, "the second waits for memory");
-        Look(server, 4);
+
+        // Looks count from when the first connection waits for the rest, which is a moment after it has its memory.
+        await Eventually.Holds(() =>
+        {
+            Look(server, 1);
+            return server.Buffers.Waiting == 0;
+        });
 
         await stalled.IsClosedByServerAsync();
         await server.Log.SaysAsync("it stopped in the middle of a request");
