@@ -14,16 +14,16 @@ internal sealed class Stillness
     private const string StateField = "State:";
     private const string SwitchesField = "ctxt_switches:";
 
-    /// <summary>The runtime's, as the system cuts their names: what they do changes nothing that anybody sees.</summary>
-    private static readonly HashSet<string> Bystanders = [".NET Tiered Com", ".NET TP Gate"];
+    /// <summary>
+    /// The runtime's, as the system cuts their names. They count only while the pool has work: a worker may then sleep on a lock of the compiler, which itself waits for a processor.
+    /// </summary>
+    private static readonly HashSet<string> Bystanders = [".NET TP Worker", ".NET Tiered Com", ".NET TP Gate"];
 
     /// <summary>They wake to look at the time. When something is due, other threads run.</summary>
     private static readonly HashSet<string> Clocks = [".NET Timer", "akka-scheduler"];
 
     /// <summary>Clients and nodes wait for a millisecond where they would otherwise try again at once; that is no rest.</summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(2);
-
-    private const string PoolWorker = ".NET TP Worker";
 
     /// <summary>Workers of the pool that are busy when nothing goes on: a test runner has some that wait for ever. The fewest that were seen, since others may have waited for a moment; -1 before that is known.</summary>
     private static int restingWorkers = -1;
@@ -93,7 +93,7 @@ internal sealed class Stillness
             }
 
             var name = status[(status.IndexOf('\t') + 1)..status.IndexOf('\n')];
-            if (Bystanders.Contains(name) || (poolRests && name == PoolWorker))
+            if (poolRests && Bystanders.Contains(name))
             {
                 continue;
             }
