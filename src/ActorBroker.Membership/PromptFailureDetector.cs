@@ -14,6 +14,7 @@ namespace ActorBroker.Membership;
 /// <item>One that is not heard is not after <c>acceptable-heartbeat-pause</c>, or after twice the longest pause of late, where a busy machine makes pauses.</item>
 /// <item>Where this process itself is held up of late, silence must last four times as long as that besides (<see cref="OwnPauses"/>).</item>
 /// <item>One that starts may be slow to answer, since it compiles first, and with it all the others that start on the same machine: until it answered once, silence must last longer.</item>
+/// <item>So it must until this node itself serves (<see cref="OwnStart"/>).</item>
 /// </list>
 /// </summary>
 public sealed class PromptFailureDetector : FailureDetector
@@ -42,6 +43,7 @@ public sealed class PromptFailureDetector : FailureDetector
     private readonly TimeSpan acceptablePause;
     private readonly TimeProvider time;
     private readonly OwnPauses ownPauses;
+    private readonly Func<bool> isStarting;
     private int heartbeats;
     private long heardAt;
     private long periodBegan;
@@ -53,10 +55,14 @@ public sealed class PromptFailureDetector : FailureDetector
     /// <summary>As Akka.NET makes it.</summary>
     /// <param name="config">The section <c>failure-detector</c>.</param>
     public PromptFailureDetector(Config config, EventStream events)
-        : this(config.GetTimeSpan("acceptable-heartbeat-pause"), TimeProvider.System, OfThisProcess) => _ = events;
-
-    internal PromptFailureDetector(TimeSpan acceptablePause, TimeProvider time, OwnPauses ownPauses)
+        : this(config.GetTimeSpan("acceptable-heartbeat-pause"), TimeProvider.System, OfThisProcess, () => OwnStart.IsUnderWay(events))
     {
+    }
+
+    /// <param name="isStarting">Whether this node does not serve yet.</param>
+    internal PromptFailureDetector(TimeSpan acceptablePause, TimeProvider time, OwnPauses ownPauses, Func<bool> isStarting)
+    {
+        this.isStarting = isStarting;
         this.acceptablePause = acceptablePause;
         this.time = time;
         this.ownPauses = ownPauses;
@@ -91,7 +97,7 @@ public sealed class PromptFailureDetector : FailureDetector
         {
             var usual = 2 * (longest > longestBefore ? longest : longestBefore);
             var pause = Longer(usual) + 4 * ownPauses.Longest;
-            return heartbeats < FirstAnswer ? Longer(PauseAtStart) : pause < LongestPause ? pause : Longer(LongestPause);
+            return heartbeats < FirstAnswer || isStarting() ? Longer(PauseAtStart) : pause < LongestPause ? pause : Longer(LongestPause);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
+using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model;
@@ -113,6 +114,7 @@ internal sealed class NodeIncarnation : IDisposable
         await using var network = links?.Network;
         var system = StartActors(resolved, tls);
         actors = system;
+        OwnStart.Begin(system);
         AkkaLog.Start(system, environment.Loggers.CreateLogger("ActorBroker.Actors"), environment.LogLevels);
         var node = system.ActorOf(ActorProps.Of(() => new NodeActor()), "node");
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -263,6 +265,7 @@ internal sealed class NodeIncarnation : IDisposable
     private void OnReady(Action ready)
     {
         status.Enter(NodePhase.Serving);
+        OwnStart.End(actors!);
         ready();
         NodeTrace.Ready(logger, options.Node.Id, logs.ClusterId, environment.Clocks.Waits.GetElapsedTime(started).TotalMilliseconds);
     }

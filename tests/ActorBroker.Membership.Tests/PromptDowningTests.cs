@@ -173,6 +173,32 @@ public sealed class PromptDowningTests
     }
 
     [Fact]
+    public void A_member_that_only_others_miss_is_downed_as_soon_as_this_node_misses_it_too()
+    {
+        var downing = Downing();
+        var hearsay = View(2, members: [1, 2, 3, 4], unreachable: [1], stillHeard: [1]);
+        downing.Decide(hearsay, At(0));
+        downing.HasAnswered(Node(3).Address, At(10));
+
+        Assert.Empty(downing.Decide(hearsay, At(900)));
+        Assert.Equal([1], Ids(downing.Decide(View(2, members: [1, 2, 3, 4], unreachable: [1]), At(950))));
+    }
+
+    [Fact]
+    public void Of_a_voter_and_a_broker_that_do_not_hear_each_other_the_voter_stays()
+    {
+        var (leader, voter) = (Downing(), Downing());
+        var (ofLeader, ofVoter) = (View(1, members: [1, 2, 3, 4], unreachable: [2, 4], stillHeard: [2, 4]), View(2, members: [1, 2, 3, 4], unreachable: [4], isLeader: false));
+        leader.Decide(ofLeader, At(0));
+        voter.Decide(ofVoter, At(0));
+        leader.HasAnswered(Node(3).Address, At(10));
+        voter.HasAnswered(Node(3).Address, At(710));
+
+        Assert.Empty(leader.Decide(ofLeader, At(1_400)));
+        Assert.Equal([4], Ids(voter.Decide(ofVoter, At(1_400))));
+    }
+
+    [Fact]
     public void A_broker_that_does_not_lead_downs_no_silent_member()
     {
         var downing = Downing();
@@ -185,8 +211,8 @@ public sealed class PromptDowningTests
     public void What_is_no_member_any_more_is_forgotten()
     {
         var downing = Downing();
-        Assert.True(downing.HasEnded(Node(3)));
-        Assert.False(downing.HasEnded(Node(3)));
+        downing.HasEnded(Node(3));
+        Assert.True(downing.IsKnownToHaveEnded(Node(3)));
         downing.Decide(View(1, members: [1, 2]), At(0));
 
         Assert.False(downing.IsWaiting);
@@ -201,8 +227,8 @@ public sealed class PromptDowningTests
 
     private static int[] Ids(IEnumerable<Address> voters) => [.. voters.Select(voter => voter.Port!.Value - 1_000).Order()];
 
-    private static MembershipView View(int self, int[] members, int[]? unreachable = null, bool isLeader = true) =>
-        new([.. members.Select(Node)], [.. (unreachable ?? []).Select(Node)], Node(self).Address, isLeader);
+    private static MembershipView View(int self, int[] members, int[]? unreachable = null, bool isLeader = true, int[]? stillHeard = null) =>
+        new([.. members.Select(Node)], [.. (unreachable ?? []).Select(Node)], [.. (stillHeard ?? []).Select(Node)], Node(self).Address, isLeader);
 
     private static TimeSpan At(int ms) => TimeSpan.FromMilliseconds(ms);
 }

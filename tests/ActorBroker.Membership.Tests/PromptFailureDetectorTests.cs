@@ -7,11 +7,12 @@ public sealed class PromptFailureDetectorTests
     private readonly FakeTimeProvider time = new();
     private readonly OwnPauses ownPauses;
     private readonly PromptFailureDetector detector;
+    private bool isStarting;
 
     public PromptFailureDetectorTests()
     {
         ownPauses = new OwnPauses(time);
-        detector = new PromptFailureDetector(TimeSpan.FromMilliseconds(1500), time, ownPauses);
+        detector = new PromptFailureDetector(TimeSpan.FromMilliseconds(1500), time, ownPauses, () => isStarting);
     }
 
     [Fact]
@@ -71,6 +72,31 @@ public sealed class PromptFailureDetectorTests
 
         Assert.True(IsAvailableAfter(9_900));
         Assert.False(IsAvailableAfter(200));
+    }
+
+    [Fact]
+    public void A_node_is_patient_with_others_until_it_serves()
+    {
+        isStarting = true;
+        Hear(20, everyMs: 200);
+        Assert.True(IsAvailableAfter(9_900));
+
+        isStarting = false;
+
+        Assert.False(detector.IsAvailable);
+    }
+
+    [Fact]
+    public void A_node_that_starts_misses_an_ended_process_at_once_and_a_silent_one_in_the_end()
+    {
+        isStarting = true;
+        Hear(20, everyMs: 200);
+        Assert.False(IsAvailableAfter(10_100));
+        Hear(1, everyMs: 200);
+
+        detector.NoteEnd();
+
+        Assert.False(detector.IsAvailable);
     }
 
     [Fact]

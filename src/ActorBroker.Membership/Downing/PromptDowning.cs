@@ -7,9 +7,11 @@ namespace ActorBroker.Membership.Downing;
 /// <summary>What a node knows of the members at some moment.</summary>
 /// <param name="Members">Those that are neither down nor removed, this node included.</param>
 /// <param name="Unreachable">Those of them that somebody does not hear.</param>
+/// <param name="StillHeard">Those of the unreachable that this node watches, and hears.</param>
 /// <param name="Self">This node.</param>
 /// <param name="IsLeader">Whether this node is the first of those that it reaches.</param>
-public sealed record MembershipView(ImmutableHashSet<UniqueAddress> Members, ImmutableHashSet<UniqueAddress> Unreachable, Address Self, bool IsLeader);
+public sealed record MembershipView(
+    ImmutableHashSet<UniqueAddress> Members, ImmutableHashSet<UniqueAddress> Unreachable, ImmutableHashSet<UniqueAddress> StillHeard, Address Self, bool IsLeader);
 
 /// <summary>
 /// Whom to down without waiting for Akka.NET's split brain resolver. A node downs others only while it reaches a majority of the voters of the metadata quorum: all voters,
@@ -18,7 +20,8 @@ public sealed record MembershipView(ImmutableHashSet<UniqueAddress> Members, Imm
 /// <item>members whose process has ended are downed at once;</item>
 /// <item>members that are not heard are downed when they have been the same ones for a while, and a majority of the voters has answered since: in a cut network some of
 /// those behind the cut are missed earlier than others. The resolver would decide the same, but it looks only once a second. The leader is the first to act; where it has no
-/// majority itself, since two others do not hear each other, the voters act in turn, so that one of the two stays.</item>
+/// majority itself, since two others do not hear each other, the voters act in turn, so that one of the two stays;</item>
+/// <item>a member that this node still hears is not downed by it: the trouble may be with the one who misses it.</item>
 /// </list>
 /// A side without the majority downs nobody here: the resolver decides what becomes of it. Pure: what is seen and the time are given.
 /// </summary>
@@ -44,8 +47,7 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     public void HasAnswered(Address voter, TimeSpan now) => answered[voter] = now;
 
     /// <summary>A member's process has ended.</summary>
-    /// <returns>Whether that is new.</returns>
-    public bool HasEnded(UniqueAddress member) => ended.Add(member);
+    public void HasEnded(UniqueAddress member) => ended.Add(member);
 
     public bool IsKnownToHaveEnded(UniqueAddress member) => ended.Contains(member);
 
@@ -68,7 +70,7 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
         }
 
         var isSure = now - silentSince >= PatienceOf(view) && IsMajority(reached.Where(address => address == view.Self || HasAnsweredSince(address)));
-        return [.. ended, .. isSure ? silent : []];
+        return [.. ended, .. isSure ? silent.Except(view.StillHeard) : []];
     }
 
     /// <summary>

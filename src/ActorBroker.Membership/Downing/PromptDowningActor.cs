@@ -165,6 +165,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         var view = new MembershipView(
             [.. state.Members.Where(IsThere).Select(static member => member.UniqueAddress)],
             [.. state.Unreachable.Select(static member => member.UniqueAddress)],
+            [.. state.Unreachable.Where(IsHeard).Select(static member => member.UniqueAddress)],
             cluster.SelfAddress,
             cluster.SelfAddress == state.Leader);
         downed.IntersectWith(view.Members);
@@ -187,6 +188,8 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     }
 
     private Member? MemberAt(Address address) => cluster.State.Members.FirstOrDefault(member => member.Address == address);
+
+    private bool IsHeard(Member member) => cluster.FailureDetector.IsMonitoring(member.Address) && cluster.FailureDetector.IsAvailable(member.Address);
 
     private static bool IsThere(Member member) => member.Status is not (MemberStatus.Down or MemberStatus.Removed);
 }
