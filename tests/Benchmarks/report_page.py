@@ -85,14 +85,16 @@ def write(docs, results):
     folder = os.path.join(docs, "performance")
     os.makedirs(folder, exist_ok=True)
     files = {os.path.join(folder, "results.json"): re.sub(r"\s*\n {4,}|\s*\n {3}(?=})", " ", json.dumps(results, indent=1)) + "\n"}
-    page = [report_text.HEAD % "; ".join(sorted({section["machine"] for section in results.values()}))]
+    machines = sorted({section["machine"] for section in results.values()})
+    page = [report_text.HEAD % ". ".join("Machine %d: %s" % one for one in enumerate(machines, 1))]
     for name, (title, about, remarks) in report_text.SECTIONS.items():
         if section := results.get(name):
             page += ["## " + title, about, "\n".join(table(section["figures"]))]
             if drawing := plot(section["figures"]):
                 files[os.path.join(folder, name + ".svg")] = drawing
                 page.append("![%s: the ratios of the table](performance/%s.svg)" % (title, name))
-            page.append("Measured on %(date)s at commit %(commit)s, from a load average of %(load)s" % section + "; the hypervisor took %.0f %% of the processors' time." % (100 * section["stolen"]))
+            page.append("Measured on %s on machine %d at commit %s, from a load average of %s; the hypervisor took %.0f %% of the processors' time." % (
+                section["date"], machines.index(section["machine"]) + 1, section["commit"], section["load"], 100 * section["stolen"]))
             page += ["**Worse than in the run before:** %s." % "; ".join(rows) for rows in [list(worse(section))] if rows]
             page += [remarks] if remarks else []
     files[os.path.join(docs, "performance.md")] = "\n\n".join(page) + "\n"

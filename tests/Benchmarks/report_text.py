@@ -8,7 +8,7 @@ ActorBroker beside Apache Kafka 4.3.0: the same work on the same machine, taking
 
     tests/Benchmarks/report [--only SECTION,…] [--rounds 3]
 
-The machine: %s. Clients and nodes share it, over loopback. CPU and memory are the nodes' alone. A figure is the median of the rounds, with the lowest and the highest beside it; where there is
+%s. Clients and nodes share a machine, over loopback. CPU and memory are the nodes' alone. A figure is the median of the rounds, with the lowest and the highest beside it; where there is
 no range, there was one round. All of them are in [results.json](performance/results.json). Transactions, groups, clients, commands and single parts have benchmarks of their own: [benchmarks.md](benchmarks.md)."""
 
 # the measures, whether the bound is for the ratio to Kafka or for the figure itself, and the bound
@@ -50,15 +50,16 @@ In the run before the ratio of p50 was 0.37."""),
     "reading": ("Reading", """\
 Consumers that only receive, from the page cache. *one* reads eight partitions of 64 KiB batches, and *four* are four of these; *small* has batches of 16 KiB; *single* reads one partition in answers of 1 MiB;
 *tail* is 100 consumers at the end of one partition; *session* is a fetch session of 1,000 partitions, of which one after the other gets a record.""", """\
-**The hypervisor took a third of the time, which hurt Kafka more: these ratios flatter us.** The run before, on a quiet machine, had 1.95, 1.70, 1.76, 2.55 and 1.31 for throughput, and 0.66 for the CPU time of *session*.
+The run before was on other processors, and the hypervisor took a third of its time, which hurt Kafka more: its ratios flattered us. *tail* is near its goal, and had 1.31 and 1.45 there.
 
 Both brokers hand the records to sendfile(2), and nearly all of the time is the kernel's ([profile](benchmarks.md#reading)). This machine's congestion control is BBR, which our sockets leave on the loopback and Kafka's
 keep; the profile has both under Reno too. In *tail* one thread of Python receives for all 100 consumers."""),
-    "cold": ("Reading cold data beside a producer", "A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests a second to another topic.", "The hypervisor's pauses are most of these latencies: on a quiet machine ours were 2 ms alone and 5 beside the consumer."),
+    "cold": ("Reading cold data beside a producer", "A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests a second to another topic.", "In the run before, the hypervisor's pauses hurt Kafka more than us."),
     "requests": ("Small requests", """\
 Requests of ten 1 KiB records, each sent when it is due to the microsecond, after 14 seconds of full load for each node. The generator of the first two sections waits in whole milliseconds, which adds half of one to both brokers.""", """\
-Three nodes of Kafka take little more than 500 requests a second here, so their p50 is that of a queue. Both goals are met narrowly, and were missed in the run before, with 0.72 and 20.3 ms ([profile](benchmarks.md#small-requests-to-three-nodes)).
-The most requests are those of a single short burst here, and bursts lie five times apart. The benchmark has since been changed to take the median of many, which is 25,000 to 31,000 for one node."""),
+Three nodes of Kafka take fewer than 500 requests a second here, so their p50 is that of a queue, and its ratio proves nothing. Both goals that are missed were met narrowly in the run before, on faster processors (0.56, and 16.7 ms).
+The p99 of three nodes is that of the moments in which all of them sync their segments to the one disk; with the logs in memory it is 7 to 19 ms ([profile](benchmarks.md#small-requests-to-three-nodes)).
+The p50 of one node has been 0.56 to 0.72 of Kafka's from run to run, and has no profile on these processors. The most requests are now the median of many bursts, and were those of one."""),
     "failover": ("Fail-over", """\
 The longest time between two acknowledgements of a producer that asks for metadata every 10 ms while it waits: three nodes, acks=all. ActorBroker has 30 runs of each kind, so that the longest stands for p99; Kafka has three.""", """\
 Silence has to last a second. A silent controller costs half a second more: its node has to be removed before a successor starts ([profile](benchmarks.md#a-silent-controller)). The rule that gives no leaders to a broker that is lost again and again is off for this measure.
