@@ -62,6 +62,26 @@ public sealed class CommitLogTests
 
     [Theory]
     [MemberData(nameof(Fates))]
+    public void A_busy_log_goes_to_the_disk_in_whole_steps_and_a_power_failure_takes_nothing_of_them(int seed)
+    {
+        const long Step = 256 * 1024;
+        using var node = new CommitFixture(seed, commitLogBytes: 8 << 20);
+        List<byte> expected = [.. node.Begin(2)[0]];
+        while (expected.Count < 3 * Step)
+        {
+            expected.AddRange(node.Append(0, 50_000));
+            node.Append(1);
+            node.Commit(0, 1);
+        }
+
+        var segment = Path.Combine(node[0].DirectoryPath, "00000000000000000000.log");
+        Assert.Equal([(segment, 0, Step), (segment, Step, Step), (segment, 2 * Step, Step)], node.Disk.WrittenBack);
+        node.LosePower();
+        Assert.Equal([.. expected], node.Content(0));
+    }
+
+    [Theory]
+    [MemberData(nameof(Fates))]
     public void What_a_truncation_took_does_not_come_back(int seed)
     {
         using var node = new CommitFixture(seed);

@@ -64,6 +64,7 @@ internal sealed class CommitLog : IDisposable
                     if (isWritten)
                     {
                         current.Segments[tail.Directory] = tail.File;
+                        SegmentSync.WriteBack(tail);
                         log.NoteCommitted(tail);
                     }
                     else

@@ -8,6 +8,21 @@ internal static class SegmentSync
     /// <summary>From so many files on, one sync of the whole file system is cheaper than one of each.</summary>
     private const int ManyFiles = 128;
 
+    private const int StepBytes = 256 * 1024;
+
+    /// <summary>
+    /// Sends each whole step of a segment to the disk when the tail that completes it is committed. Else all of a commit file's bytes go there at once when it is full, and commits queue behind them.
+    /// The rest of the tail stays, since its last page is written to again.
+    /// </summary>
+    public static void WriteBack(in LogTail tail)
+    {
+        var (from, to) = (tail.Position / StepBytes * StepBytes, (tail.Position + tail.Length) / StepBytes * StepBytes);
+        if (to > from)
+        {
+            tail.File.BeginWriteBack(from, to - from);
+        }
+    }
+
     public static void All(DirectoryState state, IReadOnlyCollection<LogFile> files)
     {
         if (files.Count >= ManyFiles && state.FileSystem.TrySyncAll(state.Path))

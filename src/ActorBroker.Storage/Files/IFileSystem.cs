@@ -77,6 +77,11 @@ public interface IFile : IDisposable
 
     /// <summary>Returns when everything written so far survives a power failure (fsync).</summary>
     void Sync();
+
+    /// <summary>Has the system begin to write a range to the disk, so that a later <see cref="Sync"/> finds less to do. A hint: it promises nothing, and leaves errors to that sync.</summary>
+    void BeginWriteBack(long position, long length)
+    {
+    }
 }
 
 public enum FileOpenMode

@@ -152,6 +152,20 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
         }
     }
 
+    /// <inheritdoc cref="IFile.BeginWriteBack"/>
+    public void BeginWriteBack(long position, long length)
+    {
+        var file = Acquire();
+        try
+        {
+            file.BeginWriteBack(position, length);
+        }
+        finally
+        {
+            Release();
+        }
+    }
+
     /// <summary>Closes an unused handle; the file opens again on the next use.</summary>
     public void Close()
     {

@@ -275,6 +275,14 @@ public sealed partial class RealFileSystem : IFileSystem
             }
         }
 
+        public void BeginWriteBack(long position, long length)
+        {
+            if (SystemLibrary.IsLinux)
+            {
+                Posix.BeginWriteBack(handle, position, length);
+            }
+        }
+
         public void Dispose() => handle.Dispose();
     }
 
@@ -287,6 +295,7 @@ public sealed partial class RealFileSystem : IFileSystem
         private const int TruncateFlag = 0x200;
         private const int CloseOnExecFlag = 0x80000;
         private const int EverybodyReadsAndWrites = 0b110_110_110;
+        private const uint WriteRangeFlag = 2;
         private const int Interrupted = 4;
         private const int NoSuchCall = 22;
 
@@ -375,6 +384,20 @@ public sealed partial class RealFileSystem : IFileSystem
 
             return true;
         }
+
+        /// <summary>Must not wait: a call that waits takes the file's write error for itself, and the next sync would report success (sync_file_range(2)).</summary>
+        [SupportedOSPlatform("linux")]
+        public static void BeginWriteBack(SafeFileHandle file, long position, long length)
+        {
+            if (Environment.Is64BitProcess)
+            {
+                _ = SyncFileRange(file, position, length, WriteRangeFlag);
+            }
+        }
+
+        [SupportedOSPlatform("linux")]
+        [LibraryImport("libc", EntryPoint = "sync_file_range")]
+        private static partial int SyncFileRange(SafeFileHandle file, long position, long length, uint flags);
 
         [SupportedOSPlatform("linux")]
         [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorBroker.Model;
 using ActorBroker.Storage.Files;
 using Microsoft.Win32.SafeHandles;
@@ -35,6 +36,9 @@ internal sealed class MemoryFileSystem(int seed = 0) : IFileSystem
     public int Syncs { get; private set; }
 
     public int Opens { get; private set; }
+
+    /// <summary>The ranges that were sent to the disk ahead of a sync. That makes none of them durable.</summary>
+    public ConcurrentQueue<(string Path, long Position, long Length)> WrittenBack { get; } = [];
 
     /// <summary>What a process's death leaves: everything written, nothing open or locked.</summary>
     public void KillProcess()
@@ -413,6 +417,8 @@ internal sealed class MemoryFileSystem(int seed = 0) : IFileSystem
                 inode.SetLength(length);
             }
         }
+
+        public void BeginWriteBack(long position, long length) => owner.WrittenBack.Enqueue((path, position, length));
 
         public void Sync()
         {
