@@ -8,7 +8,7 @@ import transactional_load as flexible
 import wire
 
 DESCRIBE_QUORUM = 55
-PACE, LOOK, PATIENCE = 0.005, 0.01, 90
+PACE, LOOK, PATIENCE = 0.005, 0.01, 300  # seconds; on a slow machine Kafka takes more than 90 to start with 10,000 partitions
 
 # name: the signal, and whether the leader is the controller too
 KINDS = {
