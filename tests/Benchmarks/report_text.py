@@ -45,7 +45,7 @@ The run before was on processors that are about twice as fast (AMD EPYC), also f
 The p99.9 is that of a few requests, and its rounds lie far apart for both brokers."""),
     "cluster": ("Three nodes", """\
 The same loads with three replicas and acks=all, and Kafka's own tools for measuring. **ActorBroker has each record on three disks before it acknowledges it; Kafka does not sync.**""", """\
-Kafka's producer takes more processor time than our three nodes together, which are new and still compile their code ([profile](benchmarks.md#kafkas-producer)). The machine's speed changed by a factor of two between the rounds.
+Kafka's producer takes more processor time than our three nodes together, which are new and still compile their code ([profile](benchmarks.md#kafkas-producer)). The machine's speed changed much between the rounds, for both brokers.
 Write-back in steps is new since the run before, and is [not the cause](benchmarks.md#small-requests-to-three-nodes) of the worse ratios. **Kafka did not keep up with 500 requests a second, so its latencies are those of a queue, and their ratios prove nothing.**
 In the last run in which it did, the ratio of p50 was 0.37."""),
     "reading": ("Reading", """\
