@@ -59,7 +59,7 @@ public sealed class LeaderCore
     /// <summary>The largest session used so far; the next leadership of this broker registration begins above it.</summary>
     public long LastSession => sessions.Last;
 
-    /// <summary>Whether a tick would do nothing: every follower is in sync, holds everything and knows the offsets. Events may end that.</summary>
+    /// <summary>Whether no tick is needed: every follower is in sync, holds everything and knows the offsets, or is away. Events may end that.</summary>
     public bool IsQuiet
     {
         get
@@ -71,7 +71,7 @@ public sealed class LeaderCore
 
             foreach (var follower in led.Followers.Values)
             {
-                if (!pushes.HasAll(follower) || !led.State.Isr.Contains(follower.Node))
+                if (led.State.Isr.Contains(follower.Node) ? !pushes.HasAll(follower) : !IsAway(follower))
                 {
                     return false;
                 }
@@ -341,6 +341,9 @@ public sealed class LeaderCore
         inSync.Retry(now, effects);
         inSync.Review(now, effects);
     }
+
+    /// <summary>Of a follower that is out of sync: it cannot join while its broker is fenced, and no push to it is due. The news of its return begins a session, so nobody has to ask for it meanwhile.</summary>
+    private bool IsAway(FollowerProgress follower) => follower.Replica.IsFenced && (follower.Phase != StreamPhase.Streaming || pushes.HasAll(follower));
 
     private FollowerProgress? FindReading(NodeId node, long session) =>
         led.Followers.TryGetValue(node, out var follower) && follower.IsReading && follower.Session == session ? follower : null;

@@ -50,7 +50,7 @@ public sealed class DefaultOptionsTests
         Assert.Equal(60_000, Loaded.Cluster.Flapping.PauseMs);
         Assert.Equal(1_800_000, Loaded.Cluster.Flapping.MaxPauseMs);
         Assert.Equal(20_971_520, Loaded.Cluster.Quorum.SnapshotMaxBytes);
-        Assert.Equal(250_000, Loaded.Cluster.Quorum.SnapshotMaxRecords);
+        Assert.Equal(50_000, Loaded.Cluster.Quorum.SnapshotMaxRecords);
         Assert.Equal(100, Loaded.Cluster.Quorum.TickMs);
         Assert.Equal(10_000, Loaded.Cluster.Quorum.MaxWaiting);
         Assert.Equal(8, Loaded.Cluster.Quorum.MaxBatchesInFlight);

@@ -68,6 +68,36 @@ public sealed class LeaderRoleTests
     }
 
     [Fact]
+    public void A_leader_does_not_tick_for_a_fenced_broker_until_it_is_back()
+    {
+        leader.OnStreamBroken(Follower);
+        leader.HearOfFollowerOutOfSync(isFenced: true);
+        leader.OnTick();
+        Assert.False(leader.IsTicking);
+
+        leader.HearOfFollowerOutOfSync(isFenced: false);
+        Assert.True(leader.IsTicking);
+        leader.Stream();
+
+        Assert.Contains("propose", leader.Take());
+    }
+
+    [Fact]
+    public void A_leader_ticks_for_a_fenced_broker_while_it_pushes_to_it()
+    {
+        leader.Stream();
+        leader.HearOfFollowerOutOfSync(isFenced: true);
+        leader.Append();
+        leader.OnTick();
+        Assert.True(leader.IsTicking);
+
+        leader.Acknowledge();
+        leader.OnTick();
+
+        Assert.False(leader.IsTicking);
+    }
+
+    [Fact]
     public void What_was_to_be_sent_in_an_earlier_epoch_is_forgotten()
     {
         leader.Stream();
@@ -105,6 +135,9 @@ public sealed class LeaderRoleTests
             var end = new Offset(logEnd ?? log.End);
             OnState(new FollowerState(asked.Stream, LeaderEpoch.Unknown, EpochEnd.Unknown, end, end, end, end));
         }
+
+        public void HearOfFollowerOutOfSync(bool isFenced) =>
+            Lead(State with { Epoch = new(2), Replicas = [State.Replicas[0], State.Replicas[1] with { IsFenced = isFenced }], Isr = [State.Leader] });
 
         public void Append()
         {

@@ -10,11 +10,21 @@ WARMING = 14  # seconds for each node: they compile on the same cores
 
 
 def idle(c):
-    """-> MiB and CPU ms/s, some seconds after the last work"""
+    """-> CPU ms/s, some seconds after the last work"""
     time.sleep(SETTLING)
     cpu = c.cpu()
     time.sleep(IDLING)
-    return c.resident(), (c.cpu() - cpu) / IDLING * 1000
+    return (c.cpu() - cpu) / IDLING * 1000
+
+
+def longest_pause(c):
+    """-> ms of the slowest answer to a question every 10 ms, in the seconds after the last work"""
+    end, times = time.time() + SETTLING, []
+    with wire.connect(c.bootstrap, 30) as s:
+        while time.time() < end:
+            times.append(timed(lambda: wire.call(s, wire.API_VERSIONS, 0, b"")))
+            time.sleep(0.01)
+    return max(times) * 1000
 
 
 def timed(work):
@@ -49,10 +59,11 @@ def delete(c, topic):
 def partitions(c, a):
     c.topic("few", FEW)
     produced, read = throughput(c, "few")
-    memory, cpu = idle(c)
+    cpu, memory = idle(c), c.resident()
     figures = {"creating 10,000, s": timed(lambda: create_many(c))}
     many_produced, many_read = throughput(c, "many")
-    many_memory, many_cpu = idle(c)
+    figures["longest pause of a node that comes to rest with 10,000, ms"] = longest_pause(c)
+    many_cpu, many_memory = idle(c), c.resident()
     figures.update({
         "memory of an idle replica with records, KiB": (many_memory - memory) * 1024 / MANY,
         "idle CPU with 10,000, ms/s": many_cpu, "idle CPU, 10,000 to 100 partitions": many_cpu / cpu,
@@ -87,7 +98,8 @@ def lost_leaders(c, a):
         return True
 
     failovers.until("new leaders take records", takes_records)
-    return {"fail-over of 3,300 leaders, until each has acknowledged a record, s": time.perf_counter() - began}
+    seconds = time.perf_counter() - began
+    return {"fail-over of 3,300 leaders, until each has acknowledged a record, s": seconds, "idle CPU of the two nodes that are left, ms/s": idle(c)}
 
 
 def connections(c, a):

@@ -142,7 +142,7 @@ public sealed record QuorumOptions
     public long SnapshotMaxBytes { get; init; } = 20 * 1024 * 1024;
 
     /// <summary>Records after which a node takes a snapshot: many small ones take time to replay, too.</summary>
-    public long SnapshotMaxRecords { get; init; } = 250_000;
+    public long SnapshotMaxRecords { get; init; } = 50_000;
 
     /// <summary>The unit of time of the quorum: journals are told of each other every second tick, an answer is missed after five, a controller without a
     /// majority steps down after forty.</summary>

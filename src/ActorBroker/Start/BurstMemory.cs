@@ -7,7 +7,7 @@ namespace ActorBroker.Start;
 /// <summary>
 /// Gives memory back to the system when a burst of work is over, the first of which is the start: the garbage collector looks only while memory is asked for, and would keep what the burst needed for as long as the node rests.
 /// So does the C library with what the runtime needed to compile. Little work, as for open pages of the console, would also fill tens of megabytes before the collector looks: then the youngest memory is collected sooner.
-/// Large arrays, which only a full collection frees, count as a burst when enough of them have come together. A node with steady work is left alone.
+/// Large arrays, which only a full collection frees, count as a burst when enough of them have come together. A node that goes on asking for much memory is left alone.
 /// </summary>
 internal sealed class BurstMemory : IDisposable
 {
@@ -22,6 +22,9 @@ internal sealed class BurstMemory : IDisposable
 
     /// <summary>The pause of a collection grows with the heap.</summary>
     private const long LargestHeap = 256 << 20;
+
+    /// <summary>Above all it grows with the small objects that have survived: the 90 MiB of 10,000 replicas take half a second on a slow processor, and a node that is silent for a whole one is fenced.</summary>
+    private const long MostSurvivorBytes = 40 << 20;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly Timer timer;
@@ -41,12 +44,24 @@ internal sealed class BurstMemory : IDisposable
     /// <summary>Gives back what is not in use; a large heap keeps its garbage.</summary>
     private static void Release()
     {
-        if (GC.GetTotalMemory(forceFullCollection: false) < LargestHeap)
+        if (GC.GetTotalMemory(forceFullCollection: false) < LargestHeap && SurvivorBytes() < MostSurvivorBytes)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
 
         TrimNativeHeap();
+    }
+
+    /// <summary>What the last collection left in the two older generations.</summary>
+    private static long SurvivorBytes()
+    {
+        var bytes = 0L;
+        foreach (var generation in GC.GetGCMemoryInfo().GenerationInfo[1..(GC.MaxGeneration + 1)])
+        {
+            bytes += generation.SizeAfterBytes - generation.FragmentationAfterBytes;
+        }
+
+        return bytes;
     }
 
     private void Look()
