@@ -11,8 +11,6 @@ namespace ActorBroker.Node;
 /// </summary>
 internal static class BrokerEpochFile
 {
-    private const string Name = "broker-epoch";
-
     /// <summary>The registration whose records are all still here; -1 when some may be lost.</summary>
     public static BrokerEpoch Previous(LogManager logs)
     {
@@ -32,5 +30,5 @@ internal static class BrokerEpochFile
     public static void Write(LogManager logs, BrokerEpoch epoch) =>
         AtomicFile.WriteText(logs.Directories[0].State.FileSystem, PathIn(logs), epoch.Value.ToString(CultureInfo.InvariantCulture), sync: false);
 
-    private static string PathIn(LogManager logs) => Path.Combine(logs.Directories[0].Path, Name);
+    private static string PathIn(LogManager logs) => Path.Combine(logs.Directories[0].Path, LogFileNames.BrokerEpoch);
 }

@@ -38,6 +38,9 @@ internal sealed class NodeIncarnation : IDisposable
     private readonly Func<NodeEnding> ending;
     private volatile ActorSystem? actors;
 
+    /// <summary>Null until the broker has registered.</summary>
+    private BrokerEpoch? registration;
+
     private NodeIncarnation(BrokerOptions options, NodeEnvironment environment, ILogger logger, Func<NodeEnding> ending)
     {
         this.ending = ending;
@@ -122,10 +125,9 @@ internal sealed class NodeIncarnation : IDisposable
         var start = new NodeStart(system, node, options, logs, metrics, environment.Clocks, links, meters, ended.Token) { LogLevels = environment.LogLevels };
         ProcessMetrics.Declare(meters, OpenFileLimit.OfProcess);
         _ = new ActorMetrics(meters, system, node);
-        var epoch = new BrokerEpoch(-1);
         try
         {
-            epoch = await Serve(start, ready, ended.Token).ConfigureAwait(false);
+            await Serve(start, ready, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -149,7 +151,7 @@ internal sealed class NodeIncarnation : IDisposable
 
         if (ending() != NodeEnding.Killed)
         {
-            logs.Close(epoch.Value);
+            logs.Close((registration ?? BrokerEpochFile.Previous(logs)).Value);
             NodeTrace.Stopped(logger);
         }
 
@@ -170,7 +172,7 @@ internal sealed class NodeIncarnation : IDisposable
         meters.Dispose();
     }
 
-    private async Task<BrokerEpoch> Serve(NodeStart start, Action ready, CancellationToken stop)
+    private async Task Serve(NodeStart start, Action ready, CancellationToken stop)
     {
         var metadata = await MetadataParts.StartAsync(start, () => new ControllerCore(NodeParts.RulesOf(options, logs.ClusterId)), stop).ConfigureAwait(false);
         status.Follow(() => metadata.Cluster.Image);
@@ -181,16 +183,16 @@ internal sealed class NodeIncarnation : IDisposable
 
         if (options.Node.Roles.HasFlag(NodeRoles.Broker))
         {
-            return await ServeClients(start, metadata, ready, stop).ConfigureAwait(false);
+            await ServeClients(start, metadata, ready, stop).ConfigureAwait(false);
+            return;
         }
 
         OnReady(ready);
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return new BrokerEpoch(-1);
     }
 
     /// <summary>From the registration of the broker until it is asked to stop.</summary>
-    private async Task<BrokerEpoch> ServeClients(NodeStart start, MetadataParts metadata, Action ready, CancellationToken stop)
+    private async Task ServeClients(NodeStart start, MetadataParts metadata, Action ready, CancellationToken stop)
     {
         var node = await NodeParts.StartAsync(start, metadata).ConfigureAwait(false);
         Parts = node;
@@ -224,6 +226,7 @@ internal sealed class NodeIncarnation : IDisposable
         node.Broker.Stores = host;
         var epoch = await node.JoinAsync(
             host.Listeners.Select(listener => new BrokerEndpoint(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort, listener.Protocol)), stop).ConfigureAwait(false);
+        registration = epoch;
         status.Registered(epoch);
         await node.Broker.WhenLeading(epoch).ConfigureAwait(false);
         host.Start();
@@ -244,7 +247,6 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         await host.StopAsync(ending() == NodeEnding.InOrder ? TimeSpan.FromMilliseconds(options.Node.ShutdownTimeoutMs) : TimeSpan.Zero).ConfigureAwait(false);
-        return epoch;
     }
 
     private async Task<NodeFigures> StartFigures(NodeParts node, ListenerHost host, NodeQuotas quotas, ClientMetricsTable? clients)

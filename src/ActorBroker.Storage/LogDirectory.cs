@@ -281,6 +281,12 @@ public sealed class LogDirectory : IDisposable
             return;
         }
 
+        if (!WasCleanShutdown)
+        {
+            // With the new boot id nothing else tells of the failure.
+            FileSystem.DeleteFile(FileOf(LogFileNames.BrokerEpoch));
+        }
+
         try
         {
             AtomicFile.WriteText(FileSystem, FileOf(LogFileNames.BootId), now, sync: false);

@@ -16,6 +16,24 @@ public sealed partial class DirectoriesTests
     private readonly List<string> events = [];
     private long nowMs = 1000;
 
+    /// <summary>The start after the next one cannot tell that the power had failed, and would claim to have all records of that registration.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_last_registration_is_forgotten_only_after_a_power_failure(bool losesPower)
+    {
+        const string file = $"/a/{LogFileNames.BrokerEpoch}";
+        using (Open())
+        {
+            AtomicFile.WriteText(disk, file, "7", sync: true);
+        }
+
+        (losesPower ? (Action)disk.LosePower : disk.KillProcess)();
+        using var again = Open();
+
+        Assert.Equal(losesPower ? null : "7", AtomicFile.TryReadText(disk, file));
+    }
+
     [Fact]
     public void A_log_that_may_be_in_a_failed_directory_is_not_begun_anew()
     {

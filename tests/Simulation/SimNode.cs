@@ -330,7 +330,7 @@ public sealed class SimNode(World world, NodeId id)
             log.NoteFlushed(log.End);
         }
 
-        stoppedFrom = epoch;
+        stoppedFrom = epoch.Value >= 0 ? epoch : stoppedFrom;
         End();
         Journal?.Stop(losesPower: false);
     }

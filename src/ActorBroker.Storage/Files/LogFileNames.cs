@@ -38,6 +38,9 @@ public static class LogFileNames
     /// <summary>Ours: the <see cref="Files.IFileSystem.BootId"/> under which the directory was opened last.</summary>
     public const string BootId = ".actorbroker_boot";
 
+    /// <summary>Ours: the broker's last registration, as long as no power failure may have taken records of it.</summary>
+    public const string BrokerEpoch = "broker-epoch";
+
     /// <summary>Ours, with 0 or 1 behind it: copies of the newest bytes of logs, until these are synced where they belong.</summary>
     public const string CommitLog = ".actorbroker_commit_";
 
