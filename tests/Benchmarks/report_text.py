@@ -46,7 +46,7 @@ The p99.9 is that of a few requests, and its rounds lie far apart for both broke
     "cluster": ("Three nodes", """\
 The same loads with three replicas and acks=all, and Kafka's own tools for measuring. **ActorBroker has each record on three disks before it acknowledges it; Kafka does not sync.**""", """\
 Kafka's producer takes more processor time than our three nodes together, which are new and still compile their code ([profile](benchmarks.md#kafkas-producer)).
-Where a ratio is worse, Kafka was faster than in the run before, and we were as fast or faster. **Kafka did not keep up with 500 requests a second, so its latencies are those of a queue, and their ratios prove nothing.**
+Where a ratio is worse, Kafka was faster than in the run before, and we were about as fast or faster. **Kafka did not keep up with 500 requests a second, so its latencies are those of a queue, and their ratios prove nothing.**
 In the last run in which it did, the ratio of p50 was 0.37."""),
     "reading": ("Reading", """\
 Consumers that only receive, from the page cache. *one* reads eight partitions of 64 KiB batches, and *four* are four of these; *small* has batches of 16 KiB; *single* reads one partition in answers of 1 MiB;
@@ -71,6 +71,7 @@ The orderly stop has a worse ratio because Kafka took 1.3 s in the run before; o
 With 10,000 partitions each write and read opens its file again (`storage.max-open-files` is 2,000), and an answer has 64 KiB of each partition where it has 1 MiB with 100. The generator, which is Python, then takes more
 processor time to read than the node does to answer. See the [profile](benchmarks.md#many-partitions).
 Our rounds of producing and fetching differ by a factor of two, and the figures of the run before lie within them.
+The pause at rest is, where we traced it, a collection of the young objects that the load has left ([profile](benchmarks.md#pauses-of-the-garbage-collector)). That page also has a change to the collector which came after this run.
 The start and the fail-over keep both processors busy; the profile says with what. On processors about twice as fast (AMD EPYC) they met their goals, with 2.2 s and 1.1 s."""),
     "connections": ("Many connections", "One node. The busy producers have one request of one 1 KiB record under way each. Memory is what the resident set grows by; the system's socket buffers are not in it.", "The memory of slow readers was 36 KiB for Kafka in the run before, and 27 for us."),
     "catch-up": ("A follower that has lost its logs", "One of three nodes comes back without its 512 MiB in eight partitions, while a producer sends 200 requests a second to the two others. *Apart* stands in for a machine of its own: the follower has its logs in memory, and the lowest priority.", """\

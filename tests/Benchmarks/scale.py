@@ -17,13 +17,15 @@ def idle(c):
     return (c.cpu() - cpu) / IDLING * 1000
 
 
-def longest_pause(c):
-    """-> ms of the slowest answer to a question every 10 ms, in the seconds after the last work"""
-    end, times = time.time() + SETTLING, []
+def longest_pause(c, work=lambda: time.sleep(SETTLING)):
+    """-> ms of the slowest answer to a question every 10 ms, while another process does the work"""
+    other, times = multiprocessing.get_context("fork").Process(target=work), []
+    other.start()
     with wire.connect(c.bootstrap, 30) as s:
-        while time.time() < end:
+        while other.is_alive():
             times.append(timed(lambda: wire.call(s, wire.API_VERSIONS, 0, b"")))
             time.sleep(0.01)
+    assert other.exitcode == 0, "the work failed"
     return max(times) * 1000
 
 
