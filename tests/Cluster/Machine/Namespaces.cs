@@ -58,7 +58,10 @@ internal sealed class Namespaces : Network
 
     public override IReadOnlyList<string> CommandPrefix(int node) => ["nsenter", $"--net=/run/netns/{NameOf(node)}"];
 
-    public override void Cut(int from, int to) => Inside(NameOf(to), "iptables", "-w", "-A", "INPUT", "-s", AddressOf(from), "-j", "DROP");
+    public override void Cut(int from, int to) => Change([to], _ => DropFrom([from]));
+
+    public override void Split(IReadOnlyCollection<int> one, IReadOnlyCollection<int> other) =>
+        Change(one.Concat(other), node => DropFrom(one.Contains(node) ? other : one));
 
     public override void Isolate(int node)
     {
@@ -73,13 +76,7 @@ internal sealed class Namespaces : Network
         Inside(NameOf(node), "iptables", "-w", "-A", "OUTPUT", "-d", AddressOf(HostNumber), "-j", "DROP");
     }
 
-    public override void Heal()
-    {
-        for (var node = 1; node <= nodes; node++)
-        {
-            Inside(NameOf(node), "iptables", "-w", "-F");
-        }
-    }
+    public override void Heal() => Change(Enumerable.Range(1, nodes), static _ => "-F");
 
     public override void Dispose()
     {
@@ -108,6 +105,14 @@ internal sealed class Namespaces : Network
     }
 
     private string NameOf(int node) => $"{name}-{node}";
+
+    private string DropFrom(IEnumerable<int> senders) => $"-A INPUT -s {string.Join(',', senders.Select(AddressOf))} -j DROP";
+
+    /// <summary>
+    /// Changes the rules of some nodes by one script, which gets the processor first. A command for each rule waits its turn among busy nodes, and made a cut of 300 ms last more than 700.
+    /// </summary>
+    private void Change(IEnumerable<int> at, Func<int, string> arguments) =>
+        Command.Run("nice", "-n", "-20", "sh", "-ec", string.Join('\n', at.Select(node => $"nsenter --net=/run/netns/{NameOf(node)} iptables -w {arguments(node)}")));
 
     private void Build()
     {

@@ -21,18 +21,8 @@ internal abstract class Network : IDisposable
     /// <summary>Undoes every cut.</summary>
     public abstract void Heal();
 
-    /// <summary>Cuts both directions between two groups.</summary>
-    public void Split(IReadOnlyCollection<int> one, IReadOnlyCollection<int> other)
-    {
-        foreach (var left in one)
-        {
-            foreach (var right in other)
-            {
-                Cut(left, right);
-                Cut(right, left);
-            }
-        }
-    }
+    /// <summary>Cuts both directions between two groups, at all their nodes within a moment.</summary>
+    public abstract void Split(IReadOnlyCollection<int> one, IReadOnlyCollection<int> other);
 
     public abstract void Dispose();
 }
@@ -47,6 +37,8 @@ internal sealed class Loopback : Network
     public override IReadOnlyList<string> CommandPrefix(int node) => [];
 
     public override void Cut(int from, int to) => throw new NotSupportedException("loopback has no wires to cut");
+
+    public override void Split(IReadOnlyCollection<int> one, IReadOnlyCollection<int> other) => throw new NotSupportedException("loopback has no wires to cut");
 
     public override void Isolate(int node) => throw new NotSupportedException("loopback has no wires to cut");
 

@@ -96,14 +96,16 @@ internal static class CutScenarios
         var cluster = RuntimeScenarios.Formed5(stage, withCuts: true);
         var before = cluster.AwaitOneSingleton(Decided);
         cluster.Log.Add(0, 0, "cut", "1,2", "3,4,5");
+        var cutUs = SharedClock.NowUs;
         cluster.Network.Split([1, 2], [3, 4, 5]);
         Patience.Linger(TimeSpan.FromMilliseconds(300));
         cluster.Log.Add(0, 0, "heal");
         cluster.Network.Heal();
+        var lastedMs = (SharedClock.NowUs - cutUs) / 1000;
         RuntimeScenarios.JudgeWhole(cluster);
         var after = cluster.AwaitOneSingleton(Decided);
         var died = cluster.All.Where(node => cluster[node].HasEnded).ToList();
-        return before == after && died.Count == 0 ? "300 ms" : throw new FaultException($"the singleton was {before} and is {after}; ended: {string.Join(", ", died)}");
+        return before == after && died.Count == 0 ? $"300 to {lastedMs} ms" : throw new FaultException($"the singleton was {before} and is {after}; ended: {string.Join(", ", died)}");
     }
 
     /// <summary>Whatever is decided, there is one cluster afterwards.</summary>
