@@ -17,6 +17,13 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
     /// <summary>What this node knows of replicas that the image may not have any more.</summary>
     public EarlierReplicas Earlier { get; } = earlier ?? EarlierReplicas.None;
 
+    /// <summary>Gets or sets whether the controller has stopped responding to this node, so that the image may be stale.</summary>
+    internal bool IsControllerUnreachable
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public ClusterImage Image
     {
         get => image;

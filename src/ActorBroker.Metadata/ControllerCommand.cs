@@ -1,10 +1,17 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata;
 
 /// <summary>Something asked of the controller. What was added after version 0.1.0 is <c>default</c> in commands of that version, whatever its initial value, and has to bear that.</summary>
-public abstract record ControllerCommand;
+public abstract record ControllerCommand
+{
+    /// <summary>Gets the header of a forwarded command; null on a standalone node and from earlier releases.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ForwardingHeader? Forwarding { get; init; }
+}
 
 /// <summary>A topic to create.</summary>
 /// <param name="Partitions">-1: the broker's default, or as many as there are assignments.</param>
@@ -83,7 +90,7 @@ public sealed record AllocateProducerIds(NodeId Broker, BrokerEpoch BrokerEpoch)
 
 /// <summary>A broker has started. Answered with <see cref="BrokerRegistration"/>.</summary>
 /// <param name="IncarnationId">New for every start of the process. The same one again keeps its epoch: a registration may be repeated.</param>
-public sealed record RegisterBroker(NodeId Id, Guid IncarnationId, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack) : ControllerCommand
+public sealed partial record RegisterBroker(NodeId Id, Guid IncarnationId, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack) : ControllerCommand
 {
     /// <summary>The cluster that the broker's data belongs to; null when it has none yet.</summary>
     public string? ClusterId { get; init; }

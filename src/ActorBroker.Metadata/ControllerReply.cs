@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata;
@@ -62,6 +63,11 @@ public abstract record ControllerReply
 
     /// <summary>For how long a quota wants the client to ask for nothing more, in milliseconds.</summary>
     public int ThrottleTimeMs { get; init; }
+
+    /// <summary>Gets when the controller replied to a forwarded command; null for other replies.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ControllerClock? Clock { get; init; }
 }
 
 public sealed record CreatedTopic(string Name, TopicId Id, int Partitions, short ReplicationFactor, Verdict Verdict);
