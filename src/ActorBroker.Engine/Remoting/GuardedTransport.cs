@@ -107,7 +107,7 @@ internal sealed class GuardedTransport : Transport
     /// <summary>The transport below has one limit for connecting and for all that Akka.NET's protocol says first; connecting has a shorter one here.</summary>
     private async Task<AssociationHandle> Connect(Address remoteAddress, string name)
     {
-        var connecting = wrapped.Associate(remoteAddress);
+        var connecting = Dial(remoteAddress);
         try
         {
             return await connecting.WaitAsync(ConnectLimit).ConfigureAwait(false);
@@ -117,6 +117,12 @@ internal sealed class GuardedTransport : Transport
             _ = GiveUp(connecting);
             throw new InvalidAssociationException($"{name} did not take the connection within {ConnectLimit.TotalSeconds:0.#} s");
         }
+    }
+
+    private async Task<AssociationHandle> Dial(Address remoteAddress)
+    {
+        var resolved = await NodeAddresses.ResolveIPv6OnlyAsync(remoteAddress, Dns.GetHostAddressesAsync).ConfigureAwait(false);
+        return await wrapped.Associate(resolved).ConfigureAwait(false);
     }
 
     private async Task GiveUp(Task<AssociationHandle> connecting)
