@@ -266,7 +266,7 @@ public sealed class LogDirectory : IDisposable
 
     private void ReplayCommits()
     {
-        if (CommitReplay.Run(State, FileSystem.FileExists(FileOf(LogFileNames.CleanShutdown))) is > 0 and var bytes)
+        if (CommitReplay.Run(State, FileSystem.FileExists(FileOf(LogFileNames.CleanShutdown)), listener.Warning) is > 0 and var bytes)
         {
             listener.Warning($"the logs in {Path} lacked {bytes} bytes of records that were committed, as after a power failure; the commit log had them, and they are back");
         }

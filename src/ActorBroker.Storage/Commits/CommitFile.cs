@@ -29,7 +29,16 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
     /// <summary>Makes sure that nothing of a file is replayed any more.</summary>
     public static void Invalidate(IFile file)
     {
-        file.Write(Zeros.AsSpan(0, CommitBlock.Alignment), 0);
+        try
+        {
+            file.Write(Zeros.AsSpan(0, CommitBlock.Alignment), 0);
+        }
+        catch (DiskFullException)
+        {
+            // A copy-on-write file system needs space to overwrite a block.
+            file.SetLength(0);
+        }
+
         file.Sync();
     }
 
@@ -60,12 +69,21 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
         }
     }
 
-    /// <summary>Returns when the block survives a power failure.</summary>
-    public void Write(CommitBlock block)
+    /// <summary>Returns true when the block survives a power failure, and false if a copy-on-write file system is full.</summary>
+    public bool TryWrite(CommitBlock block)
     {
-        file!.Write(block.Seal(generation), position);
+        try
+        {
+            file!.Write(block.Seal(generation), position);
+        }
+        catch (DiskFullException)
+        {
+            return false;
+        }
+
         file.Sync();
         position += block.Size;
+        return true;
     }
 
     /// <summary>Syncs the segments that have entries here; then these are not needed any more.</summary>
@@ -96,6 +114,7 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
     {
         if (file is null)
         {
+            CommitGuard.Create(state);
             file = state.FileSystem.Open(path, FileOpenMode.CreateEmpty);
             state.FileSystem.SyncDirectory(state.Path);
         }

@@ -30,7 +30,7 @@ internal sealed class CommitLog : IDisposable
     /// <summary>Of <see cref="other"/>, which is not changed meanwhile. Its failure takes the directory offline.</summary>
     private Task retiring = Task.CompletedTask;
 
-    private long generation;
+    private long generation = CommitGuard.FirstGeneration;
     private int forgotten;
 
     /// <param name="maxBytes">Of both files together; with less than a few blocks nothing is written.</param>
@@ -132,6 +132,7 @@ internal sealed class CommitLog : IDisposable
             RetireAll();
             current.Delete();
             other.Delete();
+            CommitGuard.Delete(state);
         }
     }
 
@@ -186,7 +187,11 @@ internal sealed class CommitLog : IDisposable
         }
 
         var began = Stopwatch.GetTimestamp();
-        current.Write(block);
+        if (!current.TryWrite(block))
+        {
+            return false;
+        }
+
         state.FlushTimes.AddSince(began);
         return true;
     }

@@ -8,11 +8,23 @@ internal static class CommitReplay
 {
     /// <summary>Replays, syncs the segments, and removes the commit files. Throws <see cref="IOException"/>; the files stay then.</summary>
     /// <param name="wasCleanShutdown">Then files that are there are stale: somebody who does not know them has had the directory since they were written.</param>
+    /// <param name="warn">Receives a message when stale files are discarded.</param>
     /// <returns>Bytes that were missing in the segments.</returns>
-    public static long Run(DirectoryState state, bool wasCleanShutdown)
+    public static long Run(DirectoryState state, bool wasCleanShutdown, Action<string> warn)
     {
         var files = Read(state);
-        var restored = wasCleanShutdown ? 0 : Restore(state, files.SelectMany(static file => file.Entries));
+        var segments = wasCleanShutdown ? [] : FindSegments(state, files.SelectMany(static file => file.Entries));
+        var restored = 0L;
+        if (segments.Exists(static segment => segment.Missing.Count > 0) && IsStale(state, files[^1].Generation, segments))
+        {
+            warn($"Discarded the commit log in {state.Path}: an older version has used the directory since it was written");
+        }
+        else
+        {
+            restored = Restore(state, segments);
+        }
+
+        segments.ForEach(static segment => segment.File.Close());
         foreach (var (path, _, _) in files)
         {
             using (var file = state.FileSystem.Open(path, FileOpenMode.Existing))
@@ -46,7 +58,13 @@ internal static class CommitReplay
         return files;
     }
 
-    private static long Restore(DirectoryState state, IEnumerable<CommitEntry> entries)
+    private static bool IsStale(DirectoryState state, long generation, List<ReplayedSegment> segments) =>
+        generation >= CommitGuard.FirstGeneration
+            ? !CommitGuard.Exists(state)
+            : UnguardedCommits.PrecedeLastStart(state) || segments.Exists(segment =>
+                segment.Missing is [var first, ..] && UnguardedCommits.IsContradicted(state, segment.Directory, segment.File, first));
+
+    private static List<ReplayedSegment> FindSegments(DirectoryState state, IEnumerable<CommitEntry> entries)
     {
         Dictionary<string, List<CommitEntry>> partitions = [];
         foreach (var entry in entries)
@@ -61,8 +79,7 @@ internal static class CommitReplay
             }
         }
 
-        List<LogFile> segments = [];
-        var restored = 0L;
+        List<ReplayedSegment> segments = [];
         foreach (var (name, ofPartition) in partitions.Where(static partition => LogFileNames.TryParseDirectory(partition.Key, out _)))
         {
             var directory = new PartitionDirectory(Path.Combine(state.Path, name));
@@ -72,31 +89,40 @@ internal static class CommitReplay
                 var segment = new LogFile(state.Handles, directory, LogFileNames.Segment(ofSegment.Key, LogFileNames.LogSuffix));
                 if (state.FileSystem.FileExists(segment.Path))
                 {
-                    restored += ofSegment.Sum(entry => (long)Restore(segment, entry));
-                    segments.Add(segment);
+                    segments.Add(new ReplayedSegment(directory, segment, [.. ofSegment.Where(entry => !Contains(segment, entry))]));
                 }
             }
         }
 
-        SegmentSync.All(state, segments);
-        segments.ForEach(static segment => segment.Close());
-        return restored;
+        return segments;
     }
 
     /// <summary>Writes nothing where the bytes are there, as after a crash of the process alone: that needs no room, and leaves no more to sync.</summary>
-    private static int Restore(LogFile segment, in CommitEntry entry)
+    private static long Restore(DirectoryState state, List<ReplayedSegment> segments)
+    {
+        var restored = 0L;
+        foreach (var (_, file, missing) in segments)
+        {
+            foreach (var entry in missing)
+            {
+                file.Write(entry.Bytes.Span, entry.Position);
+                restored += entry.Bytes.Length;
+            }
+        }
+
+        SegmentSync.All(state, segments.ConvertAll(static segment => segment.File));
+        return restored;
+    }
+
+    private static bool Contains(LogFile segment, in CommitEntry entry)
     {
         var there = ArrayPool<byte>.Shared.Rent(entry.Bytes.Length);
         var isThere = entry.Bytes.Span.SequenceEqual(there.AsSpan(0, segment.Read(there.AsSpan(0, entry.Bytes.Length), entry.Position)));
         ArrayPool<byte>.Shared.Return(there);
-        if (isThere)
-        {
-            return 0;
-        }
-
-        segment.Write(entry.Bytes.Span, entry.Position);
-        return entry.Bytes.Length;
+        return isThere;
     }
+
+    private sealed record ReplayedSegment(PartitionDirectory Directory, LogFile File, List<CommitEntry> Missing);
 
     private sealed record Found(string Path, long Generation, List<CommitEntry> Entries);
 }
