@@ -70,8 +70,11 @@ public sealed class LogDirectory : IDisposable
             ?? throw new LogDirectoryException(state.Path, "it is in use by another process (.lock is held)");
         try
         {
+            state.Reserve?.Open();
             directory.CheckOwner(clusterId, options.NodeId);
+            state.Reserve?.IsReplaying = true;
             directory.ReplayCommits();
+            state.Reserve?.IsReplaying = false;
             directory.WasCleanShutdown = CleanShutdownMarker.TryTake(state.FileSystem, state.Path, out var epoch);
             directory.PreviousBrokerEpoch = epoch;
             directory.CheckBootId();
@@ -162,11 +165,16 @@ public sealed class LogDirectory : IDisposable
     }
 
     /// <summary>Replaces the checkpoint of log start offsets: those that the names of the segments do not tell.</summary>
-    internal void WriteLogStartOffsets(IReadOnlyCollection<PartitionLog> logs) => WriteCheckpoint(
-        LogFileNames.LogStartOffsetCheckpoint,
-        [
-            .. logs.Where(log => log.View.LogStartOffset > log.View.FirstSegmentBaseOffset).Select(log => KeyValuePair.Create(log.Partition, log.View.LogStartOffset)),
-        ]);
+    internal void WriteLogStartOffsets(IReadOnlyCollection<PartitionLog> logs)
+    {
+        // Read and written under one lock, so that older offsets never replace newer ones.
+        lock (checkpointGate)
+        {
+            var advanced = logs.Where(log => log.View.LogStartOffset > log.View.FirstSegmentBaseOffset);
+            WriteCheckpoint(
+                LogFileNames.LogStartOffsetCheckpoint, [.. advanced.Select(log => KeyValuePair.Create(log.Partition, log.View.LogStartOffset))]);
+        }
+    }
 
     /// <summary>Replaces the checkpoint of high watermarks.</summary>
     internal void WriteHighWatermarks(IReadOnlyCollection<PartitionLog> logs) =>
@@ -206,7 +214,7 @@ public sealed class LogDirectory : IDisposable
         }
         catch (Exception e) when (e is IOException || e is AggregateException { InnerException: IOException })
         {
-            if (e is not DiskFullException)
+            if (e is AggregateException all ? all.InnerExceptions.Any(one => one is not DiskFullException) : e is not DiskFullException)
             {
                 State.MarkOffline(e);
             }
@@ -222,6 +230,19 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
+    /// <summary>Removes deleted files, without their delay if the disk is full, and restores the reserve.</summary>
+    internal void ReclaimSpace(long minFreeBytes, long nowMs)
+    {
+        RefreshSpace(minFreeBytes);
+        var isUrgent = State.IsFull || State.Space.AvailableBytes == 0;
+        var removed = State.Deletions.RunDue(isUrgent ? long.MaxValue : nowMs);
+        State.Reserve?.Restore();
+        if (isUrgent && removed > 0)
+        {
+            RefreshSpace(minFreeBytes);
+        }
+    }
+
     /// <summary>The last act of a stop, when all logs are closed.</summary>
     internal void WriteCleanShutdown(long brokerEpoch)
     {
@@ -232,6 +253,7 @@ public sealed class LogDirectory : IDisposable
     public void Dispose()
     {
         commitLog.Dispose();
+        State.Reserve?.Dispose();
         gate?.Dispose();
         gate = null;
     }

@@ -27,6 +27,8 @@ public sealed class LogManager : IDisposable
     private readonly FileHandleCache handles;
     private readonly FlushPool flushes;
     private readonly Lock createGate = new();
+    private readonly SpaceReserve[] reserves;
+    private volatile bool isTicked;
     private bool disposed;
 
     /// <summary>Why not all logs of the node may have been found at start; null when they were.</summary>
@@ -36,7 +38,11 @@ public sealed class LogManager : IDisposable
     {
         this.options = options;
         this.listener = listener;
-        handles = new FileHandleCache(options.FileSystem, options.MaxOpenFiles);
+        var files = options.FileSystem;
+        reserves = files.NeedsReserve && SpaceReserve.SizeFor(options.MinFreeBytes) is > 0 and var bytes
+            ? [.. options.Directories.Select(path => new SpaceReserve(files, Path.GetFullPath(path), bytes))]
+            : [];
+        handles = new FileHandleCache(reserves.Length > 0 ? new ReservingFileSystem(files, reserves) : files, options.MaxOpenFiles);
         flushes = new FlushPool(options.FlushThreads);
     }
 
@@ -69,6 +75,11 @@ public sealed class LogManager : IDisposable
         {
             manager.OpenDirectories();
             manager.LoadLogs();
+            if (manager.reserves.Length > 0)
+            {
+                _ = Task.Run(() => manager.WithDirectories(static directory => directory.State.Reserve?.Restore()));
+            }
+
             return manager;
         }
         catch
@@ -136,6 +147,13 @@ public sealed class LogManager : IDisposable
             var saved = directory?.SavedState(partition) ?? default;
             directory ??= ClearPlaceFor(partition);
             log = PartitionLog.Open(directory.State, partition, topicId, config, saved, out _);
+            if (log.TopicId != topicId && topicId != TopicId.Zero && log.TopicId != TopicId.ClusterMetadata)
+            {
+                // A full disk kept this log of an earlier topic from being opened or renamed.
+                log.MarkStray();
+                return GetOrCreate(partition, topicId, config, isNew);
+            }
+
             logs[partition] = log;
             return log;
         }
@@ -153,7 +171,15 @@ public sealed class LogManager : IDisposable
     public void MarkStray(PartitionLog log)
     {
         logs.TryRemove(new KeyValuePair<TopicPartition, PartitionLog>(log.Partition, log));
-        log.MarkStray();
+        try
+        {
+            log.MarkStray();
+        }
+        catch (DiskFullException)
+        {
+            // It is renamed when another log needs the name, or at the next start.
+        }
+
         listener.Warning($"{log.Partition} is not in the metadata; its files are kept in {log.DirectoryPath}");
     }
 
@@ -239,6 +265,7 @@ public sealed class LogManager : IDisposable
     /// <summary>Asks for the flushes that are due (interval mode) and removes files whose delay is over. Call it about once a second.</summary>
     public void Tick(long nowMs)
     {
+        isTicked = true;
         foreach (var directory in directories)
         {
             directory.Use(d =>
@@ -248,9 +275,17 @@ public sealed class LogManager : IDisposable
                     LogsOf(d).FindAll(log => log.IsFlushDue(nowMs)).ForEach(log => flushes.RequestFlush(log, listener: null));
                 }
 
-                d.RefreshSpace(options.MinFreeBytes);
-                d.State.Deletions.RunDue(nowMs);
+                d.ReclaimSpace(options.MinFreeBytes, nowMs);
             });
+        }
+    }
+
+    /// <summary>Reclaims space where no broker calls <see cref="Tick"/>: during the start, and on a controller-only node.</summary>
+    internal void ReclaimSpaceWithoutBroker()
+    {
+        if (!isTicked)
+        {
+            WithDirectories(directory => directory.ReclaimSpace(options.MinFreeBytes, options.ClockMs()));
         }
     }
 
@@ -398,7 +433,11 @@ public sealed class LogManager : IDisposable
         Exception? failure = null;
         foreach (var path in options.Directories)
         {
-            var state = new DirectoryState(Path.GetFullPath(path), handles, options.ClockMs) { FlushTimes = FlushTimes };
+            var state = new DirectoryState(Path.GetFullPath(path), handles, options.ClockMs)
+            {
+                FlushTimes = FlushTimes,
+                Reserve = Array.Find(reserves, reserve => reserve.Directory == Path.GetFullPath(path)),
+            };
             state.RequestFlush = log => flushes.RequestFlush(log, listener: null);
             state.WentOffline += (s, error) => listener.DirectoryOffline(s.Path, error);
             try

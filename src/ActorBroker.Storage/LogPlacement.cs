@@ -11,17 +11,29 @@ internal sealed class LogPlacement(DirectoryState state, PartitionDirectory dire
     /// <summary>Takes the directory out of the way at once, and removes it after a while. Readers that hold slices are not disturbed.</summary>
     public void Delete(long delayMs)
     {
-        MoveAside(LogFileNames.DeletedDirectorySuffix);
-        var (path, all) = (directory.Path, segments.All);
-        state.Deletions.Add(state.WallClockMs + delayMs, () =>
+        var all = segments.All;
+        try
+        {
+            MoveAside(LogFileNames.DeletedDirectorySuffix);
+        }
+        catch (DiskFullException)
+        {
+            // The new name needs space, and this deletion may be the only way to get any.
+            state.Guard(Remove);
+            return;
+        }
+
+        state.Deletions.Add(long.CreateSaturating((Int128)state.WallClockMs + delayMs), Remove);
+
+        void Remove()
         {
             foreach (var segment in all)
             {
                 segment.DeleteFiles();
             }
 
-            state.FileSystem.DeleteDirectory(path);
-        });
+            state.FileSystem.DeleteDirectory(directory.Path);
+        }
     }
 
     /// <summary>Keeps the files, which the metadata does not know.</summary>

@@ -107,6 +107,8 @@ public sealed class PartitionLog : ICommittable
     /// <summary>What is not served. Any thread.</summary>
     internal KnownDamage Damage => published.Damage;
 
+    internal LogCompaction Compaction => compaction;
+
     /// <summary>Opens the log in the directory that Kafka would give it, or creates it there. Any thread; the caller becomes the writer or hands the log
     /// to it. Throws <see cref="DirectoryOfflineException"/> when the directory fails.</summary>
     /// <param name="topicId">For partition.metadata of a new log; of an existing one the file counts, see <see cref="TopicId"/>.</param>
@@ -302,6 +304,7 @@ public sealed class PartitionLog : ICommittable
                 producers.Clear();
                 segments.StartAt(offset);
             });
+            compaction.MoveBackTo(Offset.Zero);
             flusher.StartAt(offset);
             epochs.CutTo(LeaderEpochCache.Empty);
             Publish();
@@ -456,7 +459,14 @@ public sealed class PartitionLog : ICommittable
         {
             segments.Active.CompleteIndexes();
             Publish();
-            producers.WriteSnapshot(offsets.End);
+            try
+            {
+                producers.WriteSnapshot(offsets.End);
+            }
+            catch (DiskFullException)
+            {
+                // The log must still be flushed. The next start rebuilds the producers from the batches.
+            }
         });
     }
 

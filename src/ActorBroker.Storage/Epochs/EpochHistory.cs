@@ -12,6 +12,9 @@ internal sealed class EpochHistory(DirectoryState state, PartitionDirectory dire
 
     private string File => directory.Combine(LogFileNames.LeaderEpochCheckpoint);
 
+    private bool IsOfMetadataJournal =>
+        Path.GetFileName(directory.Path) == LogFileNames.Directory(new TopicPartition(TopicName.ClusterMetadata, 0));
+
     public LeaderEpochCache Cache { get; private set; } = LeaderEpochCache.Empty;
 
     /// <summary>Reads the checkpoint. False when the file is lost, empty or unreadable: then the batches have to be asked.</summary>
@@ -85,7 +88,16 @@ internal sealed class EpochHistory(DirectoryState state, PartitionDirectory dire
 
     private void Write(LeaderEpochCache epochs)
     {
-        state.Guard(() => LeaderEpochCheckpointFile.Write(state.FileSystem, File, epochs.Entries));
+        try
+        {
+            state.Guard(() => LeaderEpochCheckpointFile.Write(state.FileSystem, File, epochs.Entries));
+        }
+        catch (DiskFullException) when (IsOfMetadataJournal && state.FileSystem.FileExists(File))
+        {
+            // A node cannot start without a new controller epoch. Recovery rebuilds an empty checkpoint from the batches.
+            state.Guard(() => state.FileSystem.Open(File, FileOpenMode.CreateEmpty).Dispose());
+        }
+
         directory.IsUnsynced = true;
         (Cache, isUnwritten) = (epochs, false);
     }

@@ -33,6 +33,32 @@ public static class AtomicFile
         }
     }
 
+    /// <summary>
+    /// Durably replaces a text of less than a sector whose readers ignore trailing spaces. On a full disk it overwrites
+    /// the existing file, which needs no space and which a disk does not tear.
+    /// </summary>
+    internal static void WriteSector(IFileSystem fileSystem, string path, ReadOnlySpan<byte> content)
+    {
+        try
+        {
+            Write(fileSystem, path, content, sync: true);
+        }
+        catch (DiskFullException) when (fileSystem.FileExists(path))
+        {
+            using var file = fileSystem.Open(path, FileOpenMode.Existing);
+            var length = (int)file.Length;
+            var padded = new byte[Math.Max(length, content.Length)];
+            Array.Fill(padded, (byte)' ');
+
+            // The length reaches the disk separately from the content, so it has to grow first.
+            file.Write(padded.AsSpan(length), length);
+            file.Sync();
+            content.CopyTo(padded);
+            file.Write(padded, 0);
+            file.Sync();
+        }
+    }
+
     /// <summary>The whole content; null when there is no such file.</summary>
     public static byte[]? TryRead(IFileSystem fileSystem, string path)
     {

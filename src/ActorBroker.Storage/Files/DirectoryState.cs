@@ -32,6 +32,9 @@ public sealed class DirectoryState(string path, FileHandleCache handles, Func<lo
     /// <summary>How long it takes to make a log durable.</summary>
     internal Durations FlushTimes { get; init; } = new();
 
+    /// <summary>Gets the space that the directory owns; null if it has no reserve.</summary>
+    internal SpaceReserve? Reserve { get; init; }
+
     public bool IsOffline => Volatile.Read(ref failure) is not null;
 
     /// <summary>Whether there is too little room left: appends are refused, everything else goes on.</summary>
@@ -81,7 +84,7 @@ public sealed class DirectoryState(string path, FileHandleCache handles, Func<lo
         MinFreeBytes = minFreeBytes;
         availableBytes = FileSystem.AvailableBytes(Path);
         Space.Note(availableBytes, clockMs());
-        var isFull = availableBytes < (IsFull ? minFreeBytes + minFreeBytes / 10 : minFreeBytes);
+        var isFull = availableBytes - (IsFull ? minFreeBytes / 10 : 0) < minFreeBytes - (Reserve?.HeldBytes ?? 0);
         if (isFull == IsFull)
         {
             return false;

@@ -13,6 +13,9 @@ public interface IFileSystem
     /// <summary>Whether the name of an open file is held, as on Windows: no file can be put in its place, and no directory above it renamed. The file itself can be renamed and deleted.</summary>
     bool HoldsOpenNames => false;
 
+    /// <summary>Gets whether other programs can use up the free space, so that a node has to allocate a reserve.</summary>
+    bool NeedsReserve => false;
+
     /// <summary>Opens a file for positional reading and writing. Throws <see cref="FileNotFoundException"/> or
     /// <see cref="DirectoryNotFoundException"/> when <paramref name="mode"/> does not create it.</summary>
     IFile Open(string path, FileOpenMode mode);
@@ -74,6 +77,11 @@ public interface IFile : IDisposable
     void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position);
 
     void SetLength(long length);
+
+    /// <summary>Allocates disk space for a range without changing the length. A truncation frees that space again.</summary>
+    /// <returns>False if the file system does not support preallocation.</returns>
+    /// <exception cref="DiskFullException">The space is not available.</exception>
+    bool TryAllocate(long position, long length) => false;
 
     /// <summary>Returns when everything written so far survives a power failure (fsync).</summary>
     void Sync();

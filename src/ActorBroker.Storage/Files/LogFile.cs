@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Storage.Files;
@@ -37,9 +38,15 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
     private bool enlisted;
     private bool deleted;
 
+    /// <summary>Whether descriptors were scarce when the file was opened. It is then closed after each use.</summary>
+    private bool closesWhenIdle;
+
     public string Name => Volatile.Read(ref name);
 
     public string Path => directory.Combine(Name);
+
+    /// <summary>Gets whether the file holds one of the last descriptors of the process. Requires a lease.</summary>
+    public bool HoldsScarceDescriptor => closesWhenIdle && DescriptorBudget.Reaches(file!.Handle, DescriptorBudget.Current.FetchCeiling);
 
     /// <summary>Opens the file when it is closed and keeps it open until <see cref="Release"/>. Creates it when asked to.
     /// Throws <see cref="FileNotFoundException"/> when it was deleted.</summary>
@@ -54,6 +61,7 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
             {
                 ThrowIfDeleted();
                 this.file = handles.FileSystem.Open(Path, mode);
+                closesWhenIdle = DescriptorBudget.Reaches(this.file.Handle, DescriptorBudget.Current.IdleFileCeiling);
             }
             file = this.file;
             leases++;
@@ -71,7 +79,7 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
     {
         lock (gate)
         {
-            if (--leases == 0 && deleted)
+            if (--leases == 0 && (deleted || closesWhenIdle))
             {
                 CloseNow();
             }
@@ -285,6 +293,9 @@ public readonly struct FileSlice
     public int Length { get; }
 
     public bool IsEmpty => Length == 0;
+
+    /// <summary>Gets whether the slice holds a descriptor that must not be kept waiting for a client.</summary>
+    internal bool HoldsScarceDescriptor => lease is { HoldsScarceDescriptor: true };
 
     internal bool IsOf(LogFile file) => lease == file;
 

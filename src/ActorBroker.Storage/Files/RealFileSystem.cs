@@ -16,6 +16,8 @@ public sealed partial class RealFileSystem : IFileSystem
 
     public bool HoldsOpenNames => !SystemLibrary.IsUnix;
 
+    public bool NeedsReserve => true;
+
     public IFile Open(string path, FileOpenMode mode)
     {
         if (SystemLibrary.IsLinux && Posix.TryOpen(path, mode) is { } handle)
@@ -29,18 +31,8 @@ public sealed partial class RealFileSystem : IFileSystem
             FileOpenMode.OpenOrCreate => FileMode.OpenOrCreate,
             _ => FileMode.Create,
         };
-        try
-        {
-            return new RealFile(path, File.OpenHandle(path, fileMode, mode == FileOpenMode.Reading ? FileAccess.Read : FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
-        }
-        catch (IOException e) when (IsDiskFull(e))
-        {
-            throw new DiskFullException(path, e);
-        }
-        catch (UnauthorizedAccessException e)
-        {
-            throw new IOException(e.Message, e);
-        }
+        var access = mode == FileOpenMode.Reading ? FileAccess.Read : FileAccess.ReadWrite;
+        return new RealFile(path, OpenHandle(path, fileMode, access));
     }
 
     public bool FileExists(string path) => File.Exists(path);
@@ -49,33 +41,9 @@ public sealed partial class RealFileSystem : IFileSystem
 
     public void CreateDirectory(string path) => Translate(path, static p => Directory.CreateDirectory(p));
 
-    public void MoveFile(string from, string to)
-    {
-        try
-        {
-            File.Move(from, to, overwrite: true);
-        }
-        catch (IOException e) when (IsDiskFull(e))
-        {
-            throw new DiskFullException(to, e);
-        }
-        catch (UnauthorizedAccessException e)
-        {
-            throw new IOException(e.Message, e);
-        }
-    }
+    public void MoveFile(string from, string to) => Translate(to, target => File.Move(from, target, overwrite: true));
 
-    public void MoveDirectory(string from, string to)
-    {
-        try
-        {
-            Directory.Move(from, to);
-        }
-        catch (UnauthorizedAccessException e)
-        {
-            throw new IOException(e.Message, e);
-        }
-    }
+    public void MoveDirectory(string from, string to) => Translate(to, target => Directory.Move(from, target));
 
     public void DeleteFile(string path) => Translate(path, static p =>
     {
@@ -101,31 +69,25 @@ public sealed partial class RealFileSystem : IFileSystem
         }
     });
 
-    public IReadOnlyList<FileEntry> List(string directory)
+    public IReadOnlyList<FileEntry> List(string directory) => FileErrors.Run(directory, static path =>
     {
-        try
+        var entries = new List<FileEntry>();
+        foreach (var info in new DirectoryInfo(path).EnumerateFileSystemInfos())
         {
-            var entries = new List<FileEntry>();
-            foreach (var info in new DirectoryInfo(directory).EnumerateFileSystemInfos())
-            {
-                var lastWriteMs = new DateTimeOffset(info.LastWriteTimeUtc).ToUnixTimeMilliseconds();
-                entries.Add(info is FileInfo file
-                    ? new FileEntry(info.Name, false, file.Length, lastWriteMs)
-                    : new FileEntry(info.Name, true, 0, lastWriteMs));
-            }
-            return entries;
+            var lastWriteMs = new DateTimeOffset(info.LastWriteTimeUtc).ToUnixTimeMilliseconds();
+            entries.Add(info is FileInfo file
+                ? new FileEntry(info.Name, false, file.Length, lastWriteMs)
+                : new FileEntry(info.Name, true, 0, lastWriteMs));
         }
-        catch (UnauthorizedAccessException e)
-        {
-            throw new IOException(e.Message, e);
-        }
-    }
+
+        return entries;
+    });
 
     public void SyncDirectory(string path)
     {
         if (SystemLibrary.IsUnix)
         {
-            Posix.SyncDirectory(path);
+            Translate(path, Posix.SyncDirectory);
         }
     }
 
@@ -136,15 +98,12 @@ public sealed partial class RealFileSystem : IFileSystem
         FileStream stream;
         try
         {
-            stream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            stream = FileErrors.Run(path, static p => new FileStream(p, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
         }
-        catch (IOException e) when (e is not FileNotFoundException and not DirectoryNotFoundException)
+        catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException or DiskFullException)
+            && e.InnerException is not UnauthorizedAccessException)
         {
             return null;
-        }
-        catch (UnauthorizedAccessException e)
-        {
-            throw new IOException(e.Message, e);
         }
         try
         {
@@ -186,21 +145,14 @@ public sealed partial class RealFileSystem : IFileSystem
         }
     }
 
-    private static void Translate(string path, Action<string> action)
+    private static SafeFileHandle OpenHandle(string path, FileMode mode, FileAccess access) =>
+        FileErrors.Run(path, p => File.OpenHandle(p, mode, access, FileShare.ReadWrite | FileShare.Delete));
+
+    private static void Translate(string path, Action<string> action) => FileErrors.Run(path, p =>
     {
-        try
-        {
-            action(path);
-        }
-        catch (IOException e) when (IsDiskFull(e))
-        {
-            throw new DiskFullException(path, e);
-        }
-        catch (UnauthorizedAccessException e)
-        {
-            throw new IOException(e.Message, e);
-        }
-    }
+        action(p);
+        return true;
+    });
 
     private sealed class RealFile(string path, SafeFileHandle handle) : IFile
     {
@@ -260,6 +212,9 @@ public sealed partial class RealFileSystem : IFileSystem
             }
         }
 
+        public bool TryAllocate(long position, long length) =>
+            SystemLibrary.IsLinux && Environment.Is64BitProcess && Posix.TryAllocate(path, handle, position, length);
+
         public void Sync()
         {
             try
@@ -296,6 +251,7 @@ public sealed partial class RealFileSystem : IFileSystem
         private const int CloseOnExecFlag = 0x80000;
         private const int EverybodyReadsAndWrites = 0b110_110_110;
         private const uint WriteRangeFlag = 2;
+        private const int KeepSizeFlag = 1;
         private const int Interrupted = 4;
         private const int NoSuchCall = 22;
 
@@ -321,7 +277,7 @@ public sealed partial class RealFileSystem : IFileSystem
             var descriptor = Open(path, ReadOnlyFlag);
             if (descriptor < 0)
             {
-                throw new IOException($"cannot open directory {path}: {Marshal.GetLastPInvokeErrorMessage()}");
+                throw new IOException($"cannot open directory {path}: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
             }
 
             try
@@ -385,6 +341,23 @@ public sealed partial class RealFileSystem : IFileSystem
             return true;
         }
 
+        [SupportedOSPlatform("linux")]
+        public static bool TryAllocate(string path, SafeFileHandle file, long position, long length)
+        {
+            while (Allocate(file, KeepSizeFlag, position, length) != 0)
+            {
+                var code = Marshal.GetLastPInvokeError();
+                if (code != Interrupted)
+                {
+                    // A failing disk is reported by the write that follows.
+                    var error = new IOException(Marshal.GetPInvokeErrorMessage(code), code);
+                    return IsDiskFull(error) ? throw new DiskFullException(path, error) : false;
+                }
+            }
+
+            return true;
+        }
+
         /// <summary>Must not wait: a call that waits takes the file's write error for itself, and the next sync would report success (sync_file_range(2)).</summary>
         [SupportedOSPlatform("linux")]
         public static void BeginWriteBack(SafeFileHandle file, long position, long length)
@@ -394,6 +367,10 @@ public sealed partial class RealFileSystem : IFileSystem
                 _ = SyncFileRange(file, position, length, WriteRangeFlag);
             }
         }
+
+        [SupportedOSPlatform("linux")]
+        [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
+        private static partial int Allocate(SafeFileHandle file, int mode, long position, long length);
 
         [SupportedOSPlatform("linux")]
         [LibraryImport("libc", EntryPoint = "sync_file_range")]

@@ -88,6 +88,7 @@ internal sealed class LogOpening
         var epochs = hasEpochs ? recovery.Epochs : EpochsOfAllBatches();
         Epochs.CutTo(epochs.TruncateFromEnd(Offsets.End).TruncateFromStart(Offsets.Start));
         Producers.Load(files.Snapshots, RecoveryPoint);
+        Array.ForEach(Segments.All, static segment => segment.Aborted.TrimFile());
         return recovery.Report(partition);
     }
 

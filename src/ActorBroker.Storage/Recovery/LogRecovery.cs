@@ -126,7 +126,7 @@ internal sealed class LogRecovery(
     {
         segment.OffsetIndex.MarkUnsynced();
         segment.TimeIndex.MarkUnsynced();
-        segment.Aborted.TruncateTo(Offset.Max(trustedUpTo, segment.BaseOffset));
+        segment.Aborted.RewindTo(Offset.Max(trustedUpTo, segment.BaseOffset));
         if (saved.LostPower)
         {
             segment.OffsetIndex.TruncateTo(0);
@@ -154,7 +154,7 @@ internal sealed class LogRecovery(
     private void Cut(Segment segment, long fileLength, SegmentScan scan, int index)
     {
         segment.Log.SetLength(scan.ValidBytes);
-        segment.Aborted.TruncateTo(scan.NextOffset);
+        segment.Aborted.RewindTo(scan.NextOffset);
         cutBytes = fileLength - scan.ValidBytes;
         reason = $"{Path.GetFileName(segment.Log.Path)} at position {scan.ValidBytes}: {scan.Problem}";
         foreach (var later in files.Segments.Skip(index + 1))

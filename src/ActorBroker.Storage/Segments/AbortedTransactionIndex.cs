@@ -17,6 +17,7 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
     private const short Version = 0;
 
     private int count = count;
+    private bool hasStaleTail;
 
     public LogFile File => file;
 
@@ -65,6 +66,16 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
     /// <summary>Keeps the transactions whose marker is below <paramref name="offset"/>.</summary>
     public void TruncateTo(Offset offset)
     {
+        RewindTo(offset);
+        TrimFile();
+    }
+
+    /// <summary>
+    /// Forgets the transactions from the offset on, but keeps their space until <see cref="TrimFile"/>, so that recovery
+    /// can write them again on a full disk.
+    /// </summary>
+    public void RewindTo(Offset offset)
+    {
         if (count == 0)
         {
             return;
@@ -77,6 +88,16 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
         }
 
         Volatile.Write(ref count, keep);
-        file.SetLength((long)keep * EntrySize);
+        hasStaleTail = true;
+    }
+
+    /// <summary>Removes the forgotten entries that were not written again.</summary>
+    public void TrimFile()
+    {
+        if (hasStaleTail)
+        {
+            file.SetLength((long)count * EntrySize);
+            hasStaleTail = false;
+        }
     }
 }

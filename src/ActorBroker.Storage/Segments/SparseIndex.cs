@@ -30,8 +30,8 @@ internal sealed class SparseIndex(LogFile file, int entrySize, int persisted)
 
     public IndexView View => new(file, entrySize, Count - pendingCount, pending, pendingCount);
 
-    /// <summary>Whether so many entries have gathered that they should be written.</summary>
-    public bool WantsWrite => pendingCount >= MaxPending;
+    /// <summary>Whether so many entries have gathered that they should be written. A full disk is retried once per such batch.</summary>
+    public bool WantsWrite => pendingCount > 0 && pendingCount % MaxPending == 0;
 
     /// <summary>Whether entries were written that no <see cref="Sync"/> has covered.</summary>
     public bool IsUnsynced => Volatile.Read(ref unsynced);
