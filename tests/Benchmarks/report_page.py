@@ -5,7 +5,6 @@ import beside_kafka
 import report_text
 
 OURS, THEIRS = "ActorBroker", "Kafka"
-WORSE = 1.25  # less than this is what two runs differ by
 
 
 def load(docs):
@@ -22,11 +21,6 @@ def median(systems, name):
 
 def ratio(systems):
     return median(systems, OURS) / median(systems, THEIRS) if median(systems, THEIRS) else None
-
-
-def standing(systems):
-    """What two runs are compared by: the ratio to Kafka; without one, the figure itself."""
-    return {"ratio": ratio(systems), "value": median(systems, OURS)}
 
 
 def more_is_better(key):
@@ -56,12 +50,12 @@ def table(figures):
         yield "| %s |" % " | ".join([key, cell(systems.get(THEIRS)), cell(systems.get(OURS)), "" if ratio(systems) is None else "%.2f" % ratio(systems), *verdict(key, systems)])
 
 
-def worse(section):
-    for key, systems in section["figures"].items():
-        now, before = standing(systems), section["before"].get(key, {})
-        by = "ratio" if now["ratio"] and before.get("ratio") else "value"
-        if now[by] and before.get(by) and (before[by] / now[by] if more_is_better(key) else now[by] / before[by]) > WORSE:
-            yield "%s (%s %.3g, before %.3g)" % (key, by, now[by], before[by])
+def own_table(figures):
+    """A table without Kafka, and without the goals that are ratios to it."""
+    yield "| measure | ActorBroker | goal | met |\n|---|---|---|---|"
+    for key, systems in figures.items():
+        goal, met = verdict(key, {OURS: systems[OURS]})
+        yield "| %s |" % " | ".join([key, cell(systems[OURS]), goal if met else "", met])
 
 
 def plot(figures):
@@ -89,13 +83,14 @@ def write(docs, results):
     page = [report_text.HEAD % ". ".join("Machine %d: %s" % one for one in enumerate(machines, 1))]
     for name, (title, about, remarks) in report_text.SECTIONS.items():
         if section := results.get(name):
-            page += ["## " + title, about, "\n".join(table(section["figures"]))]
-            if drawing := plot(section["figures"]):
+            compared = name in report_text.COMPARED
+            page += ["## " + title, about, "\n".join((table if compared else own_table)(section["figures"]))]
+            if compared and (drawing := plot(section["figures"])):
                 files[os.path.join(folder, name + ".svg")] = drawing
                 page.append("![%s: the ratios of the table](performance/%s.svg)" % (title, name))
-            page.append("Measured on %s on machine %d at commit %s, from a load average of %s; the hypervisor took %.0f %% of the processors' time." % (
-                section["date"], machines.index(section["machine"]) + 1, section["commit"], section["load"], 100 * section["stolen"]))
-            page += ["**Worse than in the run before:** %s." % "; ".join(rows) for rows in [list(worse(section))] if rows]
+            page.append("Measured on %s on machine %d at commit %s%s." % (
+                section["date"], machines.index(section["machine"]) + 1, section["commit"],
+                ", against Kafka " + section["kafka"] if compared else ""))
             page += [remarks] if remarks else []
     files[os.path.join(docs, "performance.md")] = "\n\n".join(page) + "\n"
     for path, text in files.items():
