@@ -1,0 +1,28 @@
+using System.Text.Json.Serialization.Metadata;
+using ActorBroker.WebConsole.Hosting;
+
+namespace ActorBroker.Compatibility;
+
+/// <summary>Lists the routes of the HTTP API with their query parameters and the JSON fields of requests and responses.</summary>
+internal static class HttpRoutes
+{
+    public static IEnumerable<string> Read() => ApiRoutes.Create().Routes.SelectMany(static route =>
+        route.QueryNames.Select(static name => $" query {name}")
+            .Concat(Fields(route.Body?.Invoke(), " request ", []))
+            .Concat(Fields(route.Answer?.Invoke(), " response ", []))
+            .Prepend("").Select(part => $"{route.Method} /api/v1{route.Path}{part}"));
+
+    private static IEnumerable<string> Fields(JsonTypeInfo? type, string path, Type[] enclosing)
+    {
+        if (type is null || enclosing.Contains(type.Type))
+        {
+            return [];
+        }
+
+        return type.ElementType is { } element
+            ? Fields(type.Options.GetTypeInfo(element), path, enclosing)
+            : type.Properties.Where(static property => property.Get is not null).SelectMany(property =>
+                Fields(type.Options.GetTypeInfo(property.PropertyType), $"{path}{property.Name}.", [.. enclosing, type.Type])
+                    .Prepend(path + property.Name));
+    }
+}

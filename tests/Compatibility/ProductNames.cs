@@ -1,0 +1,44 @@
+using System.CommandLine;
+using ActorBroker.Cli;
+using ActorBroker.Client;
+using ActorBroker.Configuration;
+using ActorBroker.Harness;
+using ActorBroker.Model.Configs;
+
+namespace ActorBroker.Compatibility;
+
+/// <summary>Reads the names of commands, settings and metrics from their declarations.</summary>
+internal static class ProductNames
+{
+    public static IEnumerable<string> Commands()
+    {
+        var context = new CommandContext(static () => Stream.Null, TextWriter.Null, TextWriter.Null, false, false);
+        var root = (RootCommand)typeof(CommandLine).GetMethod("Root", (System.Reflection.BindingFlags)56)!.Invoke(null, [context])!;
+        var scripts = new DirectoryInfo(Path.Combine(Checkout.Root, "deploy", "bin")).EnumerateFiles();
+        return root.Subcommands.SelectMany(Describe).Concat(scripts.Select(static script => $"bin/{script.Name}"));
+    }
+
+    public static IEnumerable<string> Settings()
+    {
+        var none = new Dictionary<string, string>();
+        return
+        [
+            .. SettingKeys.All.Select(static key => $"node {key.FullName}"),
+            .. SettingKeys.All.SelectMany(static key => key.Kafka).Select(static property => $"property {property.Name}"),
+            .. TopicConfigs.All.Select(static config => $"topic {config.Name}"),
+            .. GroupConfigs.Describe(none, new()).Select(static config => $"group {config.Name}"),
+            .. ClientMetricsConfigs.Describe(none).Select(static config => $"client-metrics {config.Name}"),
+            .. ClientPropertyNames.Connecting.Concat(ClientPropertyNames.Records).Concat(ClientPropertyNames.WithoutEffect)
+                .Select(static name => $"client {name}"),
+        ];
+    }
+
+    /// <summary>Metrics exist only in a running node. MetricsTests keeps the reference table equal to what a node exports.</summary>
+    public static IEnumerable<string> Metrics() => File.ReadLines(Path.Combine(Checkout.Root, "docs", "metrics.md"))
+        .SkipWhile(static line => !line.StartsWith("| metric | kind |", StringComparison.OrdinalIgnoreCase))
+        .Where(static line => line.StartsWith("| `", StringComparison.Ordinal)).Select(static line => line.Split('`')[1]);
+
+    private static IEnumerable<string> Describe(Command command) => command.Options
+        .SelectMany(static option => option.Aliases.Prepend(option.Name)).Concat(command.Subcommands.SelectMany(Describe))
+        .Select(word => $"{command.Name} {word}").Prepend(command.Name);
+}
