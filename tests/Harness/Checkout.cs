@@ -16,7 +16,7 @@ public static class Checkout
     {
         for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
         {
-            if (File.Exists(Path.Combine(at.FullName, "ActorBroker.slnx")))
+            if (File.Exists(Path.Combine(at.FullName, "ActorBroker.sln")))
             {
                 return at.FullName;
             }
