@@ -1,5 +1,5 @@
 # Three nodes, each controller and broker. Nodes have the ids 0, 1 and 2. Needs Kubernetes 1.28 (for the pod index) and an image:
-#   docker build -f deploy/Dockerfile -t REGISTRY/actorbroker:0.2.0 . && docker push REGISTRY/actorbroker:0.2.0
+#   docker build -f deploy/Dockerfile -t REGISTRY/actorbroker:0.3.0 . && docker push REGISTRY/actorbroker:0.3.0
 # Write that name into `image:` below. actorbroker:local, which docker compose builds, is only there where the nodes have it already (kind load, minikube image load). Then:
 #   kubectl create namespace actorbroker
 #   kubectl -n actorbroker create secret generic actorbroker --from-literal=cookie="$(head -c 24 /dev/urandom | base64)"
@@ -69,7 +69,7 @@ spec:
                   matchLabels: { app.kubernetes.io/name: actorbroker }
       containers:
         - name: actorbroker
-          image: actorbroker:local # REGISTRY/actorbroker:0.2.0
+          image: actorbroker:local # REGISTRY/actorbroker:0.3.0
           args: ["start", "--config", "/etc/actorbroker/cluster.conf", "--data-dir", "/var/lib/actorbroker"]
           ports:
             - { name: kafka, containerPort: 9092 }
