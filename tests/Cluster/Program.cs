@@ -1,5 +1,6 @@
 using ActorBroker.Faults;
 using ActorBroker.Faults.Brokers;
+using ActorBroker.Faults.Progress;
 using ActorBroker.Faults.Runtime;
 using ActorBroker.Faults.Shares;
 using ActorBroker.Faults.Transactions;
@@ -11,15 +12,17 @@ if (args is ["node", var name, .. var files])
     return NodeProgram.Run(name, files);
 }
 
-string[] flags = ["--short", "--transactions", "--shares"];
-var options = new Options([.. args.Where(argument => !flags.Contains(argument))], "only", "rounds", "minutes", "faults", "seed");
+string[] flags = ["--short", "--transactions", "--shares", "--progress"];
+var options = new Options([.. args.Where(argument => !flags.Contains(argument))], "only", "rounds", "minutes", "faults", "seed", "max-pause");
 var minutes = options.Number("minutes", 0);
 var time = TimeSpan.FromMinutes(minutes);
+var progress = ProgressScenarios.All(TimeSpan.FromSeconds(options.Number("max-pause", ProgressScenarios.DefaultMaxPauseSeconds)));
 return new Suite(options, args.Contains("--short")).Run((minutes, args.Contains("--transactions"), args.Contains("--shares")) switch
 {
+    _ when args.Contains("--progress") => [.. progress.Where(static scenario => !scenario.InShort)],
     (0, true, _) => TransactionScenarios.All,
     (0, _, true) => ShareScenarios.All,
-    (0, _, _) => [.. RuntimeScenarios.All, .. BrokerScenarios.All, .. TransactionScenarios.All, .. ShareScenarios.All],
+    (0, _, _) => [.. RuntimeScenarios.All, .. BrokerScenarios.All, .. TransactionScenarios.All, .. ShareScenarios.All, .. progress],
     (_, true, _) => [TransactionScenarios.Random(time)],
     (_, _, true) => [ShareScenarios.Random(time)],
     _ => [BrokerScenarios.Random(time)],

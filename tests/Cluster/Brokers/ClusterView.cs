@@ -27,7 +27,7 @@ internal static class ClusterView
                 return $"node {id} does not answer";
             }
 
-            if (partitions.FirstOrDefault(partition => partition.Value.LeaderId < 0 || partition.Value.IsrNodes.Count < cluster.Size) is { Value: { } lacking } found)
+            if (partitions.FirstOrDefault(partition => partition.Value.LeaderId < 0 || partition.Value.IsrNodes.Count < partition.Value.ReplicaNodes.Count) is { Value: { } lacking } found)
             {
                 return $"node {id} says of {found.Key}: leader {lacking.LeaderId}, in sync {string.Join(' ', lacking.IsrNodes)}";
             }

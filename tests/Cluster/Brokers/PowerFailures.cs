@@ -1,4 +1,5 @@
 using ActorBroker.Faults.Machine;
+using ActorBroker.Faults.Progress;
 
 namespace ActorBroker.Faults.Brokers;
 
@@ -10,6 +11,8 @@ internal static class PowerFailures
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("broker-power-failure", "with the defaults of a cluster nothing acknowledged is lost", true, static stage => LoopDisk.WhyNot() is { } reason ? $"skipped: {reason}" : Tell(stage, stage.Rounds, [])),
+        new("broker-power-failure-majority", "any two nodes bring back every partition of a default topic", false,
+            static stage => LoopDisk.WhyNot() is { } reason ? $"skipped: {reason}" : RecoverWithMajority(stage), NeedsCuts: true),
         new("broker-power-failure-unsynced", "with flush.mode = os something is, and that is noticed", false, static stage => LoopDisk.WhyNot() is { } reason ? $"skipped: {reason}" : Lose(stage)),
     ];
 
@@ -43,7 +46,20 @@ internal static class PowerFailures
         return $"{cuts} power failures; {load.Judge()}";
     }
 
-    private static void Fail(BrokerCluster cluster, List<LoopDisk> disks)
+    private static string RecoverWithMajority(Stage stage)
+    {
+        List<LoopDisk> disks = [];
+        var run = new ProgressRun(stage, BrokerCluster.Patient, beforeStart: cluster =>
+            disks.AddRange(cluster.Ids.Select(id => stage.Keep(new LoopDisk(cluster.DataOf(id), DiskMiB)))));
+        foreach (var id in run.Cluster.Ids)
+        {
+            run.Apply($"power cut, node {id} stays down", TimeSpan.Zero, () => Fail(run.Cluster, disks, id), run.Cluster[id].Start);
+        }
+
+        return run.Verify();
+    }
+
+    private static void Fail(BrokerCluster cluster, List<LoopDisk> disks, int? staysDown = null)
     {
         // Stopped first, so that none of them sees the end of another one, or of its disk.
         List<int> ids = [.. cluster.Ids];
@@ -55,7 +71,10 @@ internal static class PowerFailures
         {
             // A machine that starts has another boot id.
             File.Delete(Path.Combine(cluster.DataOf(id), ".actorbroker_boot"));
-            cluster[id].Start();
+            if (id != staysDown)
+            {
+                cluster[id].Start();
+            }
         }
     }
 }
