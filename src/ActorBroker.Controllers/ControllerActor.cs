@@ -86,7 +86,15 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
 
     /// <summary>A decision, and whom to tell when it is true.</summary>
     /// <param name="At">When it was made.</param>
-    private sealed record Decided(Decision Decision, IActorRef Sender, MonotonicTime At);
+    private sealed record Decided(Decision Decision, IActorRef Sender, MonotonicTime At)
+    {
+        public bool IsForwarded { get; init; }
+
+        public CommandReceipt? Receipt { get; init; }
+
+        /// <summary>Gets the size of the events and the receipt in the journal.</summary>
+        public long Bytes { get; init; }
+    }
 
     private sealed record Propose
     {
@@ -175,6 +183,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
     private void OnRecovered()
     {
         speculative = core.Begin(committed);
+        receipts = new ReceiptCache(setup.Journal, new Offset(committed.Version));
         ControllerTrace.Began(log, setup.Node, epoch, committed.Version, committed.Version - recoveredFrom, MonotonicTime.Of(setup.Time) - began);
         Timers.StartPeriodicTimer(nameof(PublishTick), PublishTick.Instance, setup.Tick);
         foreach (var (command, interval) in setup.Regularly)
@@ -201,11 +210,11 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
 
     private void Decide(ControllerCommand command, IActorRef sender)
     {
-        Decision decision;
+        Decided decided;
         var now = MonotonicTime.Of(setup.Time);
         try
         {
-            decision = core.Decide(speculative, command, now);
+            decided = Admit(command, sender, now);
         }
         catch (Exception e)
         {
@@ -215,9 +224,10 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
             return;
         }
 
+        var decision = decided.Decision;
         TellOfSilence(decision, speculative.Sessions, now);
         speculative = decision.After;
-        gathered.Enqueue(new Decided(decision, sender, now));
+        gathered.Enqueue(decided);
         gatheredEvents += decision.Events.Length;
         waiting++;
         ProposeSoon();
@@ -294,15 +304,23 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
 
         batchesInFlight++;
         eventsInFlight += events.Length;
-        PersistAsync(new MetadataDecision(events), OnCommitted);
+        var stored = decisions.Select(static decided => decided.Receipt).OfType<CommandReceipt>();
+        PersistAsync(new MetadataDecision(events) { Receipts = [.. stored] }, OnCommitted);
     }
 
     private List<Decided> TakeBatch(out ImmutableArray<MetadataEvent> events)
     {
         var decisions = new List<Decided>();
         var taken = ImmutableArray.CreateBuilder<MetadataEvent>();
-        while (gathered.TryPeek(out var next) && (taken.Count == 0 || taken.Count + next.Decision.Events.Length <= setup.MaxEventsOfBatch))
+        var bytes = 0L;
+        while (gathered.TryPeek(out var next))
         {
+            bytes += next.Bytes;
+            if (taken.Count > 0 && (taken.Count + next.Decision.Events.Length > setup.MaxEventsOfBatch || bytes > MaxSharedBatchBytes))
+            {
+                break;
+            }
+
             decisions.Add(gathered.Dequeue());
             taken.AddRange(next.Decision.Events);
         }
@@ -324,7 +342,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
         speculative = speculative with { Image = speculative.Image with { Version = Math.Max(speculative.Image.Version, end + eventsInFlight + gatheredEvents) } };
         decided.ForEach(TellOfLost);
         recent.Add(decision.Batch, decision.Bytes, decision.Batch.NextOffset);
-        publisher.OnCommitted(epoch, new LocalMetadata(committed, before, decision.Events));
+        publisher.OnCommitted(epoch, new LocalMetadata(epoch, committed, before, decision.Events));
         AnswerNext();
         ProposeSoon();
         MaybeEnd();
@@ -334,6 +352,6 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
     {
         var answered = inFlight.Dequeue();
         waiting -= answered.Count;
-        answered.ForEach(decided => decided.Sender.Tell(decided.Decision.Reply with { Version = committed.Version }, Self));
+        answered.ForEach(decided => decided.Sender.Tell(ReplyTo(decided), Self));
     }
 }

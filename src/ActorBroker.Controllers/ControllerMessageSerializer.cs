@@ -46,7 +46,27 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
 
     public override string Manifest(object o) => o.GetType().Name;
 
-    public override byte[] ToBinary(object obj)
+    public override byte[] ToBinary(object obj) => Encode(obj);
+
+    public override object FromBinary(byte[] bytes, string manifest) => Decode(bytes, manifest);
+
+    /// <summary>Returns whether the encoded command exceeds a size, without buffering it.</summary>
+    internal static bool Exceeds(ControllerCommand command, int maxBytes)
+    {
+        using var sink = new LimitedSink(maxBytes);
+        try
+        {
+            JsonSerializer.Serialize(sink, command, command.GetType(), Json);
+            return false;
+        }
+        catch (Exception e) when (e is InternalBufferOverflowException or ArgumentException)
+        {
+            // The JSON writer throws ArgumentException for a single value above its own, much larger limit.
+            return true;
+        }
+    }
+
+    internal static byte[] Encode(object obj)
     {
         var type = obj.GetType();
         return Known.GetValueOrDefault(type.Name) == type && Json.GetTypeInfo(type) is { } info
@@ -54,7 +74,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
             : throw new ArgumentException($"{type.Name} is no controller command or reply of the wire", nameof(obj));
     }
 
-    public override object FromBinary(byte[] bytes, string manifest)
+    internal static object Decode(byte[] bytes, string manifest)
     {
         if (!Known.TryGetValue(manifest, out var type) || Json.GetTypeInfo(type) is not { } info)
         {
@@ -68,6 +88,23 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         catch (JsonException e)
         {
             throw new SerializationException($"a {manifest} cannot be read: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Discards what is written, and throws when that exceeds a limit.</summary>
+    private sealed class LimitedSink(long maxBytes) : MemoryStream
+    {
+        private long written;
+
+        public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            written += buffer.Length;
+            if (written > maxBytes)
+            {
+                throw new InternalBufferOverflowException();
+            }
         }
     }
 

@@ -44,7 +44,13 @@ public sealed record ControllerSetup(
     /// <summary>Counts what the controller does.</summary>
     public ControllerMetrics Metrics { get; init; } = new();
 
+    /// <summary>Gets the most bytes of metadata that one client request may write.</summary>
+    internal int MaxRequestBytes { get; init; } = ClientCommands.MaxMetadataBytes;
+
     /// <summary>The setup of a quorum of one.</summary>
     public static ControllerSetup Alone(NodeId node, MetadataJournal journal, ClusterState cluster, Func<ControllerCore> core, TimeProvider time) =>
-        new(node, ImmutableDictionary<NodeId, string>.Empty.Add(node, JournalPath), journal, cluster, core, time);
+        new(node, ImmutableDictionary<NodeId, string>.Empty.Add(node, JournalPath), journal, cluster, core, time)
+        {
+            MaxRequestBytes = ClientCommands.MaxStandaloneMetadataBytes,
+        };
 }

@@ -14,6 +14,9 @@ internal sealed class MetadataDecision(ImmutableArray<MetadataEvent> events)
 
     public ImmutableArray<MetadataEvent> Events => events;
 
+    /// <summary>Gets the receipts to store with the events; empty when the decision is replayed.</summary>
+    public ImmutableArray<CommandReceipt> Receipts { get; init; } = [];
+
     /// <summary>Where the events are in the journal: known when the write is confirmed, and when it is replayed.</summary>
     /// <exception cref="InvalidOperationException">They have no place yet.</exception>
     public JournalBatch Batch => batch ?? throw new InvalidOperationException("the decision has no place in the journal yet");

@@ -8,7 +8,7 @@ namespace ActorBroker.Controllers;
 
 /// <summary>The committed image for a node of the same process, where no bytes are needed.</summary>
 /// <param name="Before">The version that <paramref name="Events"/> follow.</param>
-internal sealed record LocalMetadata(ClusterImage Image, long Before, ImmutableArray<MetadataEvent> Events);
+internal sealed record LocalMetadata(ControllerEpoch Epoch, ClusterImage Image, long Before, ImmutableArray<MetadataEvent> Events);
 
 /// <summary>
 /// Keeps the nodes' images up to date: pushes what is committed to whoever subscribed. It queues nothing for a node but the version that it has: what a slow one
@@ -20,6 +20,7 @@ internal sealed class MetadataPublisher(IActorRef self, Func<Offset, Offset, Jou
     private const int SilentTicks = 300;
 
     private readonly Dictionary<IActorRef, Subscriber> subscribers = [];
+    private long lastTick;
 
     /// <summary>A node that follows.</summary>
     internal sealed class Subscriber(NodeId node)
@@ -35,6 +36,8 @@ internal sealed class MetadataPublisher(IActorRef self, Func<Offset, Offset, Jou
         public long HeardTick { get; set; }
 
         public long CaughtUpTick { get; set; }
+
+        public LargeBatchBackoff Backoff { get; } = new();
     }
 
     public IEnumerable<Subscriber> Subscribers => subscribers.Values;
@@ -69,6 +72,7 @@ internal sealed class MetadataPublisher(IActorRef self, Func<Offset, Offset, Jou
             subscribers[subscriber] = state = new Subscriber(applied.Node) { Sent = applied.Version };
         }
 
+        state.Sent = Math.Max(state.Sent, applied.Version);
         state.InFlight = Math.Max(0, state.InFlight - 1);
         Note(state, applied.Version, tick, committed);
         Push(subscriber, state, epoch, committed, change: null);
@@ -86,6 +90,7 @@ internal sealed class MetadataPublisher(IActorRef self, Func<Offset, Offset, Jou
     /// <summary>Sends again what could not be read yet, and forgets who is silent.</summary>
     public void Tick(long tick, ControllerEpoch epoch, ClusterImage committed)
     {
+        lastTick = tick;
         foreach (var (subscriber, state) in subscribers.ToList())
         {
             if (tick - state.HeardTick > SilentTicks)
@@ -116,13 +121,13 @@ internal sealed class MetadataPublisher(IActorRef self, Func<Offset, Offset, Jou
             if (state.Sent < committed.Version)
             {
                 state.Sent = committed.Version;
-                subscriber.Tell(change ?? new LocalMetadata(committed, -1, []), self);
+                subscriber.Tell(change ?? new LocalMetadata(epoch, committed, -1, []), self);
             }
 
             return;
         }
 
-        while (state.Sent < committed.Version && state.InFlight < MaxInFlight)
+        while (state.Sent < committed.Version && state.InFlight < MaxInFlight && !state.Backoff.IsInFlight(state.Sent, lastTick))
         {
             if (snapshots.NewestPosition is { } oldest && state.Sent < oldest.Offset.Value)
             {
@@ -138,6 +143,7 @@ internal sealed class MetadataPublisher(IActorRef self, Func<Offset, Offset, Jou
 
             var to = slice.Batches[^1].NextOffset.Value;
             subscriber.Tell(new MetadataDelta(epoch, state.Sent, to, slice.Bytes), self);
+            state.Backoff.OnSent(state.Sent, slice.Bytes.Length, lastTick);
             state.Sent = to;
             state.InFlight++;
         }

@@ -23,6 +23,7 @@ public sealed partial class QuorumJournal
 
     private readonly RecentBatches recent = new(RecentBytes);
     private readonly Dictionary<NodeId, long> snapshotsSentTick = [];
+    private readonly Dictionary<NodeId, LargeBatchBackoff> backoffs = [];
     private JournalProposer proposer;
 
     /// <summary>The next term's epoch is above this.</summary>
@@ -37,6 +38,7 @@ public sealed partial class QuorumJournal
     private JournalProposer NewProposer(ControllerEpoch seen)
     {
         highestSeen = seen;
+        backoffs.Clear();
         return new(new ProposerOptions(setup.Node, [.. setup.Journals.Keys.Order()]), Guid.NewGuid(), seen);
     }
 
@@ -128,7 +130,7 @@ public sealed partial class QuorumJournal
         byte[] bytes;
         if (batch.Kind == JournalBatchKind.Events)
         {
-            bytes = JournalRecords.OfEvents(batch.BaseOffset, batch.Epoch, assigning!.Events, now);
+            bytes = CommandReceipt.WriteBatch(batch, assigning!.Events, assigning.Receipts, now);
             assigning.PlacedAt(batch, bytes);
             assigning = null;
         }
@@ -140,11 +142,32 @@ public sealed partial class QuorumJournal
         recent.Add(batch, bytes, proposer.Committed);
     }
 
+    /// <summary>A replica that rejects a batch no longer has it in flight.</summary>
+    private void OnReply(JournalReply reply)
+    {
+        if (reply is Mismatch)
+        {
+            backoffs.Remove(reply.From.Node);
+        }
+
+        Run(proposer.Step(reply));
+    }
+
     private void Send(SendBatches send)
     {
         var bytes = ReadOnlyMemory<byte>.Empty;
         if (send.UpTo > send.Previous.Offset)
         {
+            if (!backoffs.TryGetValue(send.To, out var backoff))
+            {
+                backoffs[send.To] = backoff = new LargeBatchBackoff();
+            }
+
+            if (backoff.IsInFlight(send.Previous.Offset.Value, Tick))
+            {
+                return;
+            }
+
             var slice = recent.Read(send.Previous.Offset, send.UpTo, JournalReplicaActor.MessageBytes)
                 ?? setup.Journal.Read(send.Previous.Offset, send.UpTo, JournalReplicaActor.MessageBytes);
             if (slice.Batches.IsEmpty || slice.Batches[0].BaseOffset != send.Previous.Offset)
@@ -153,6 +176,7 @@ public sealed partial class QuorumJournal
             }
 
             bytes = slice.Bytes;
+            backoff.OnSent(send.Previous.Offset.Value, bytes.Length, Tick);
         }
 
         Tell(send.To, new JournalAppend(proposer.Epoch, send.Previous, send.Committed, bytes));

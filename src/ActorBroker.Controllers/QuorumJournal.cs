@@ -98,7 +98,7 @@ public sealed partial class QuorumJournal : AsyncWriteJournal, IWithTimers
         switch (message)
         {
             case JournalReply reply:
-                Run(proposer.Step(reply));
+                OnReply(reply);
                 return true;
             case JournalPulled pulled:
                 OnPulled(pulled);
