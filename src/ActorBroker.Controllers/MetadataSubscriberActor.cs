@@ -96,9 +96,15 @@ public sealed class MetadataSubscriberActor : HandlerActor, IWithTimers
     /// <param name="to">Whoever sends metadata knows best that it is the controller; the proxy may still look for it.</param>
     private void Subscribe(IActorRef to) => to.Tell(new SubscribeMetadata(node, cluster.Image.Version), Self);
 
-    private void OnLocal(LocalMetadata update)
+    private void NoteController(ControllerEpoch epoch)
     {
         wasHeard = true;
+        Context.System.EventStream.Publish(new ControllerSeen(epoch, Sender.Path.Parent));
+    }
+
+    private void OnLocal(LocalMetadata update)
+    {
+        NoteController(update.Epoch);
         var before = cluster.Image;
         if (update.Image.Version > before.Version)
         {
@@ -112,7 +118,7 @@ public sealed class MetadataSubscriberActor : HandlerActor, IWithTimers
 
     private void OnDelta(MetadataDelta delta)
     {
-        wasHeard = true;
+        NoteController(delta.Epoch);
         var before = cluster.Image;
         if (delta.From > before.Version)
         {
