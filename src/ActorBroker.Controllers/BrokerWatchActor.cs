@@ -10,9 +10,10 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace ActorBroker.Controllers;
 
 /// <summary>
-/// Runs on each controller node and tells the controller of brokers whose node the cluster cannot reach, or has no more, so that they are fenced
-/// before their sessions end. It compares what is with what should be, at each change and at each tick: nothing is lost with a message. Who is known to have ended is told at once,
-/// and a controller that begins on this node is told everything again at once.
+/// Has brokers fenced before their sessions expire. It runs on each controller node, but acts only on the node that
+/// hosts the controller, and never on another node's suspicion. A broker is fenced when this node sees its process end,
+/// when the voters have downed it and this node misses it too, or when it is no longer a member. The actor compares
+/// membership with the image at each change and each tick, so a lost message does no harm.
 /// Supervision: restarted; it has no state that it cannot find again.
 /// </summary>
 public sealed class BrokerWatchActor : HandlerActor, IWithTimers
@@ -96,9 +97,10 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
             return;
         }
 
-        var state = members.State;
-        var lost = state.Unreachable.Union(state.Members.Where(static member => member.Status == MemberStatus.Down));
-        var reachable = state.Members.Except(lost).Select(MemberNode.NodeOf).ToHashSet();
+        // A downed member that this node still reaches could unfence itself with a heartbeat, so it counts until its removal.
+        var all = members.State.Members;
+        var lost = all.Where(member => member.Status == MemberStatus.Down && !members.FailureDetector.IsAvailable(member.Address)).ToList();
+        var reachable = all.Except(lost).Select(MemberNode.NodeOf).ToHashSet();
         var unreachable = lost.Select(MemberNode.NodeOf).ToHashSet();
         foreach (var broker in cluster.Image.Brokers.Values.Where(broker => !broker.Fenced && broker.Id != self))
         {
@@ -131,6 +133,11 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
     /// <summary>Once in a tick is enough: the answer shows in the image.</summary>
     private void Tell(IActorRef to, BrokerImage broker, string reason)
     {
+        if (!members.IsMostSenior())
+        {
+            return;
+        }
+
         if (told.TryGetValue(broker.Id, out var last) && MonotonicTime.Of(time) - last < TickInterval.TotalMilliseconds)
         {
             return;

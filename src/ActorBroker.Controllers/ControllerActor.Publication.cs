@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Engine.Remoting;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
@@ -34,7 +35,7 @@ public sealed partial class ControllerActor
         var endpoints = committed.Brokers.Values.Where(broker => !setup.Journals.ContainsKey(broker.Id))
             .Select(broker => broker.EndpointOf(InternalListeners.Cluster)).OfType<BrokerEndpoint>();
         foreach (var path in setup.Journals.Values.Select(path => path.Replace(ControllerSetup.JournalPath, MetadataSubscriberActor.Path, StringComparison.Ordinal))
-            .Concat(endpoints.Select(endpoint => new Address("akka.tcp", Context.System.Name, endpoint.Host, endpoint.Port) + MetadataSubscriberActor.Path)))
+            .Concat(endpoints.Select(endpoint => NodeAddresses.Create("akka.tcp", Context.System.Name, endpoint.Host, endpoint.Port) + MetadataSubscriberActor.Path)))
         {
             Context.ActorSelection(path).Tell(news, Self);
         }

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -11,6 +12,28 @@ internal static partial class MembershipTrace
 
     [LoggerMessage(3001, LogLevel.Information, "downing {Address}")]
     public static partial void Downing(ILogger logger, Address address);
+
+    [LoggerMessage(3050, LogLevel.Warning,
+        "This node cannot reach {Address}, but the controllers can. It leaves the cluster and rejoins when the link works again")]
+    public static partial void Outvoted(ILogger logger, Address address);
+
+    [LoggerMessage(3051, LogLevel.Warning,
+        "This node cannot reach a majority of the controllers. It keeps serving what it leads, but cannot change metadata. "
+        + "Start the missing controllers, or check the network")]
+    public static partial void QuorumLost(ILogger logger);
+
+    [LoggerMessage(3052, LogLevel.Warning,
+        "This node may be isolated, and other brokers may lead its partitions. Clients that make no progress are disconnected "
+        + "so that they try other brokers (cluster.membership.isolated-connection-timeout)")]
+    public static partial void Isolated(ILogger logger);
+
+    [LoggerMessage(3053, LogLevel.Information, "This node reaches a majority of the controllers again")]
+    public static partial void QuorumRegained(ILogger logger);
+
+    [LoggerMessage(3150, LogLevel.Warning,
+        "Node {Node} and node(s) {Unreachable} cannot reach each other. This node joins the cluster when it reaches every member. "
+        + "Check the network between them in both directions, and cluster.advertised")]
+    public static partial void JoinBlocked(ILogger logger, NodeId node, string unreachable);
 
     [LoggerMessage(3100, LogLevel.Information, "{Reason}")]
     public static partial void Joining(ILogger logger, string reason);

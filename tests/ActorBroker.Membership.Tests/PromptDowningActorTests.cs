@@ -26,7 +26,7 @@ public sealed class PromptDowningActorTests : IAsyncLifetime
         for (var i = 0; i < Nodes; i++)
         {
             systems[i] = Start(i);
-            AkkaCluster.Get(systems[i]).Join(AkkaCluster.Get(systems[0]).SelfAddress);
+            Bootstrap(i);
         }
 
         foreach (var system in systems)
@@ -78,20 +78,56 @@ public sealed class PromptDowningActorTests : IAsyncLifetime
     public async Task A_new_incarnation_proves_the_end_of_the_earlier_one_and_joins()
     {
         var heard = Listen(systems[1]);
-        VoterOptions[] voters = [.. ports.Select((port, i) => new VoterOptions(new NodeId(i + 1), new HostPort("127.0.0.1", port)))];
-        foreach (var i in new[] { 1, 2 })
-        {
-            systems[i].ActorOf(ActorProps.Of(() => new BootstrapActor(voters[i].Id, voters, new MembershipOptions(), TimeProvider.System)), BootstrapActor.Name);
-        }
 
         await systems[0].Terminate();
         systems[0] = Start(0);
-        systems[0].ActorOf(ActorProps.Of(() => new BootstrapActor(voters[0].Id, voters, new MembershipOptions(), TimeProvider.System)), BootstrapActor.Name);
+        Bootstrap(0);
 
         await SeesUp(systems[0], Nodes);
         await SeesUp(systems[1], Nodes);
         Assert.Contains(AkkaCluster.Get(systems[1]).State.Members, member => member.UniqueAddress.Equals(AkkaCluster.Get(systems[0]).SelfUniqueAddress));
         Assert.Contains(heard, ended => ended.Node == new NodeId(1));
+    }
+
+    [Fact]
+    public async Task Returning_voters_join_the_survivor_of_a_lost_majority()
+    {
+        await Task.WhenAll(systems[0].Terminate(), systems[1].Terminate());
+
+        systems[0] = Start(0);
+        Bootstrap(0);
+
+        await SeesUp(systems[0], Nodes - 1);
+        await SeesUp(systems[2], Nodes - 1);
+    }
+
+    [Fact]
+    public async Task A_voter_that_reaches_both_ends_of_a_link_agrees_only_with_the_senior_end()
+    {
+        var (sender, subject) = (AkkaCluster.Get(systems[0]).SelfUniqueAddress, AkkaCluster.Get(systems[1]).SelfUniqueAddress);
+
+        Assert.True(await Vote(new DowningRequest(sender.Uid, subject, IsSenior: true)));
+        Assert.False(await Vote(new DowningRequest(sender.Uid, subject, IsSenior: false)));
+        Assert.False(await Vote(new DowningRequest(sender.Uid ^ 1, subject, IsSenior: true)));
+    }
+
+    private async Task<bool> Vote(DowningRequest request)
+    {
+        var voter = systems[0].ActorSelection(new RootActorPath(AkkaCluster.Get(systems[2]).SelfAddress) / "user" / BootstrapActor.Name);
+        List<Task<DowningResponse>> attempts = [];
+        await Eventually.Holds(() =>
+        {
+            attempts.Add(voter.Ask<DowningResponse>(request));
+            return attempts.Exists(static attempt => attempt.IsCompleted);
+        });
+        return (await await Task.WhenAny(attempts)).IsGranted;
+    }
+
+    private void Bootstrap(int index)
+    {
+        VoterOptions[] voters = [.. ports.Select((port, i) => new VoterOptions(new NodeId(i + 1), new HostPort("127.0.0.1", port)))];
+        var props = ActorProps.Of(() => new BootstrapActor(voters[index].Id, voters, new MembershipOptions(), TimeProvider.System));
+        systems[index].ActorOf(props, BootstrapActor.Name);
     }
 
     private static ConcurrentQueue<PeerEnded> Listen(ActorSystem system)
@@ -104,7 +140,7 @@ public sealed class PromptDowningActorTests : IAsyncLifetime
     private static Task SeesUp(ActorSystem system, int count) => Eventually.Holds(
         () => AkkaCluster.Get(system).State.Members is var members && members.Count == count && members.All(member => member.Status == MemberStatus.Up), $"{count} members are up, and no others");
 
-    /// <summary>Neither silence nor Akka.NET's resolver removes anybody within the time of a test.</summary>
+    /// <summary>Silence removes no member within the time of a test.</summary>
     private ActorSystem Start(int index) => ActorSystem.Create("test", ConfigurationFactory.ParseString($$"""
         akka {
           loglevel = OFF

@@ -118,7 +118,7 @@ public sealed class PromptDowningTests
     }
 
     [Fact]
-    public void Voters_ask_when_their_turn_begins_and_brokers_that_do_not_lead_never()
+    public void Voters_ask_when_their_turn_begins_and_brokers_after_them()
     {
         var (voter, broker) = (Downing(), Downing());
         var (ofVoter, ofBroker) = (View(3, members: [1, 2, 3, 4, 5], unreachable: [4], isLeader: false), View(5, members: [1, 2, 3, 4, 5], unreachable: [4], isLeader: false));
@@ -127,7 +127,8 @@ public sealed class PromptDowningTests
 
         Assert.Empty(voter.Ask(ofVoter, At(1_390)));
         Assert.Equal([1, 2], Ids(voter.Ask(ofVoter, At(1_400))));
-        Assert.Empty(broker.Ask(ofBroker, At(60_000)));
+        Assert.Empty(broker.Ask(ofBroker, At(2_090)));
+        Assert.Equal([1, 2, 3], Ids(broker.Ask(ofBroker, At(2_100))));
     }
 
     [Fact]
@@ -199,12 +200,32 @@ public sealed class PromptDowningTests
     }
 
     [Fact]
-    public void A_broker_that_does_not_lead_downs_no_silent_member()
+    public void A_broker_proposes_a_silent_member_after_the_voters_had_their_turn()
     {
         var downing = Downing();
-        downing.Decide(View(5, members: [1, 2, 3, 4, 5], unreachable: [4], isLeader: false), At(0));
+        var view = View(5, members: [1, 2, 3, 4, 5], unreachable: [4], isLeader: false);
+        downing.Decide(view, At(0));
+        downing.HasAnswered(Node(1).Address, At(2_100));
+        downing.HasAnswered(Node(2).Address, At(2_100));
 
-        Assert.Empty(downing.Decide(View(5, members: [1, 2, 3, 4, 5], unreachable: [4], isLeader: false), At(60_000)));
+        Assert.Empty(downing.Decide(view, At(2_790)));
+        Assert.Equal([4], Ids(downing.Decide(view, At(2_800))));
+    }
+
+    [Fact]
+    public void A_voter_that_waits_to_join_restores_the_majority_but_a_broker_does_not()
+    {
+        var downing = Downing();
+        var view = View(3, members: [1, 2, 3]);
+        downing.HasEnded(Node(1));
+        downing.HasEnded(Node(2));
+        downing.OnJoinerSeen(Node(4).Address, At(0));
+        Assert.Empty(downing.Decide(view, At(0)));
+
+        downing.OnJoinerSeen(Node(1).Address, At(0));
+
+        Assert.Equal([1, 2], Ids(downing.Decide(view, At(100))));
+        Assert.Empty(downing.Decide(view, At(60_000)));
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using ActorBroker.Engine;
+using ActorBroker.Engine.Remoting;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using Akka;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Remote;
@@ -12,9 +14,9 @@ namespace ActorBroker.Membership.Bootstrap;
 /// <summary>
 /// Brings this node into its cluster: joins where a voter is a member, or begins the cluster when <see cref="BootstrapBallot"/> says so.
 /// Akka's own seed nodes cannot begin without the first of them, which may be the one that died.
-/// Once a member, it looks for voters outside: a node that finds itself cut off with a minority while the others are together, or have expelled it,
-/// gives up, so that it is started again and joins them. Who has been expelled is not answered any more: Akka.Remote refuses the incarnation for good, on both sides if both
-/// have expelled each other. A new incarnation is always heard.
+/// It joins only when it reaches every member (<see cref="JoinGateActor"/>).
+/// A member that has lost the majority of the voters stays a member. It leaves, to restart and rejoin, only on evidence
+/// that a voter runs without it: the voter is in another cluster, or one of the two has quarantined the other.
 /// </summary>
 public sealed class BootstrapActor : HandlerActor, IWithTimers
 {
@@ -42,35 +44,44 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly NodeId self;
     private readonly IReadOnlyList<VoterOptions> voters;
-    private readonly TimeSpan connectLimit;
+    private readonly IActorRef joinGate;
+    private readonly List<IActorRef> awaitingJoin = [];
 
     /// <summary>Longer than a voter that has heard a question takes to answer.</summary>
     private readonly TimeSpan silenceLimit;
     private readonly TimeProvider time;
     private readonly long startedAt;
     private readonly BootstrapBallot ballot;
-    private readonly Dictionary<NodeId, TimeSpan> answered = [];
+    private readonly Dictionary<Address, (TimeSpan First, TimeSpan Last)> splitEvidence = [];
     private readonly Dictionary<Address, TimeSpan> refused = [];
     private TimeSpan? joiningSince;
     private TimeSpan? earlierSince;
-    private TimeSpan? minoritySince;
+    private TimeSpan? memberAnsweredAt;
     private bool hasSaidWaiting;
 
     public BootstrapActor(NodeId self, IReadOnlyList<VoterOptions> voters, MembershipOptions membership, TimeProvider time)
     {
         this.self = self;
         this.voters = voters;
-        connectLimit = TimeSpan.FromMilliseconds(membership.ConnectTimeoutMs);
         silenceLimit = TimeSpan.FromMilliseconds(membership.AnswerTimeoutMs);
         this.time = time;
         startedAt = time.GetTimestamp();
         ballot = new BootstrapBallot(self, voters.Select(voter => voter.Id), TimeSpan.Zero);
+        var (incarnation, timeout) = (cluster.SelfUniqueAddress, silenceLimit);
+        joinGate = Context.ActorOf(ActorProps.Of(() => new JoinGateActor(self, incarnation, timeout, time)), "gate");
+        var downingVoter = Context.ActorOf(ActorProps.Of(() => new DowningVoterActor(self, time)), "voter");
         Receive<BootstrapQuestion>(OnQuestion);
         Receive<BootstrapAnswer>(OnAnswer);
         Receive<Tick>(_ => OnTick());
         Receive<Begun>(_ => TellOthers());
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
-        Receive<Looked>(OnLooked);
+        Receive<AssociationErrorEvent>(OnAssociationError);
+        Receive<DowningRequest>(downingVoter.Forward);
+        Receive<MemberListRequest>(_ => OnMemberListRequest());
+        Receive<JoinGateActor.Passed>(passed => JoinAt(passed.Contact, passed.Address));
+        Receive<JoinBlocked>(OnJoinBlocked);
+        Receive<Relay>(relay => relay.Target?.Tell(relay.Report, Self));
+        Receive<WhenJoining>(_ => OnWhenJoining());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -84,11 +95,19 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     private bool IsJoining => joiningSince is { } since && Now - since < JoiningLimit;
 
+    private bool HasFoundMember => memberAnsweredAt is { } at && Now - at < JoiningLimit;
+
     private TimeSpan TickInterval => IsMember
         ? WatchingInterval
         : (Now < FirstMoments ? FirstLookingInterval : LookingInterval) * Math.Clamp((voters.Count - 1.0) / FewVoters, 1, MostSlowdown);
 
-    private sealed record Looked(VoterOptions Voter, AddressState State);
+    /// <summary>Published on the event stream: a node that is not a member is looking for the cluster.</summary>
+    internal sealed record JoinerSeen(Address Address);
+
+    /// <summary>Requests <see cref="Done"/> as soon as this node has started to join a cluster.</summary>
+    internal sealed record WhenJoining;
+
+    private sealed record Relay(ActorSelection? Target, JoinBlocked Report);
 
     /// <summary>This node began the cluster and is its first member.</summary>
     private sealed record Begun
@@ -101,8 +120,13 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         public static Tick Instance { get; } = new();
     }
 
+    /// <summary>Selects the bootstrap actor of a node.</summary>
+    internal static ActorSelection At(IActorContext context, Address node) =>
+        context.ActorSelection(new RootActorPath(node) / "user" / Name);
+
     protected override void PreStart()
     {
+        Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         OnTick();
     }
@@ -111,7 +135,6 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     private void OnQuestion(BootstrapQuestion question)
     {
-        ballot.OnHeard(question.From, Now);
         var asker = Sender.Path.Address;
         var hasEarlier = cluster.State.Members.Any(member => member.Address == asker && member.UniqueAddress.Uid != question.Uid);
         if (hasEarlier)
@@ -119,13 +142,61 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
             Context.System.EventStream.Publish(new IncarnationSeen(new UniqueAddress(asker, question.Uid)));
         }
 
-        Sender.Tell(new BootstrapAnswer(self, IsMember, hasEarlier, IsOutside ? ballot.Supported(Now) : NodeId.None), Self);
+        if (IsMember && (hasEarlier || !HasMemberAt(asker)))
+        {
+            Context.System.EventStream.Publish(new JoinerSeen(asker));
+        }
+
+        var supported = IsOutside ? ballot.Supported(Now) : NodeId.None;
+        Sender.Tell(new BootstrapAnswer(self, IsMember, hasEarlier, supported) { SupportsMembershipMessages = true }, Self);
+    }
+
+    /// <summary>Does not respond while a member is unreachable, because this node may be the one that is removed.</summary>
+    private void OnMemberListRequest()
+    {
+        var state = cluster.State;
+        var up = state.Members.Where(static member => member.Status is MemberStatus.Up or MemberStatus.WeaklyUp).ToList();
+        if (!up.Exists(state.Unreachable.Contains))
+        {
+            Sender.Tell(new MemberList(self, [.. up.Select(static member => (MemberNode.NodeOf(member), member.Address))]), Self);
+        }
+    }
+
+    /// <summary>Relays the report to the members that its author cannot reach, so that every broker can name the cut.</summary>
+    private void OnJoinBlocked(JoinBlocked report)
+    {
+        Context.System.EventStream.Publish(report);
+        if (report.Unreachable.Contains(self))
+        {
+            return;
+        }
+
+        foreach (var member in cluster.State.Members.Where(member => report.Unreachable.Contains(MemberNode.NodeOf(member))))
+        {
+            // The response shows whether the member's release can read the report.
+            var target = At(Context, member.Address);
+            target.Ask<BootstrapAnswer>(new BootstrapQuestion(self, cluster.SelfUniqueAddress.Uid), silenceLimit).PipeTo(
+                Self,
+                success: answer => new Relay(answer.SupportsMembershipMessages ? target : null, report),
+                failure: _ => new Relay(null, report));
+        }
+    }
+
+    private void OnWhenJoining()
+    {
+        if (joiningSince is null)
+        {
+            awaitingJoin.Add(Sender);
+        }
+        else
+        {
+            Sender.Tell(Done.Instance, Self);
+        }
     }
 
     private void OnAnswer(BootstrapAnswer answer)
     {
         ballot.OnSupport(answer.From, answer.Supports, Now);
-        answered[answer.From] = Now;
         if (!answer.IsMember)
         {
             BeginIfSupported();
@@ -133,16 +204,41 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         }
 
         var address = Sender.Path.Address;
+        memberAnsweredAt = Now;
         if (IsOutside)
         {
-            if (!answer.HasEarlier || Now - (earlierSince ??= Now) >= JoiningLimit)
-            {
-                Join(address, $"joining the cluster at node {answer.From}");
-            }
+            OnMemberFound(answer);
         }
-        else if (IsMember && IsMinority(Reached()) && cluster.State.Members.All(member => member.Address != address))
+        else if (IsMember && Reached() is var reached && IsMinority(reached) && !reached.Contains(address)
+            && (!HasMemberAt(address) || HasSplitLasted(address)))
         {
+            // A member that responds but stays unreachable is a new incarnation, which has joined another cluster.
             Leave($"node {answer.From} is in another cluster");
+        }
+    }
+
+    private void OnMemberFound(BootstrapAnswer answer)
+    {
+        if (IsJoining || (answer.HasEarlier && Now - (earlierSince ??= Now) < JoiningLimit))
+        {
+            return;
+        }
+
+        if (answer.SupportsMembershipMessages)
+        {
+            Sender.Tell(new MemberListRequest(), joinGate);
+        }
+        else
+        {
+            JoinAt(answer.From, Sender.Path.Address);
+        }
+    }
+
+    private void JoinAt(NodeId contact, Address address)
+    {
+        if (IsOutside)
+        {
+            Join(address, $"joining the cluster at node {contact}");
         }
     }
 
@@ -158,17 +254,32 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     }
 
     /// <summary>
-    /// Lives, and does not answer: this node has expelled it, or both have expelled each other. Of an even number of voters the half with the first one stays, as with the
-    /// split brain resolver.
+    /// Detects a voter that still runs although this node has quarantined it. Such a voter normally restarts, but two
+    /// nodes that have quarantined each other are never notified. Akka.NET reports this case only in an exception's text.
+    /// Of two equal halves, the one with the first voter stays.
     /// </summary>
-    private void OnLooked(Looked looked)
+    private void OnAssociationError(AssociationErrorEvent error)
     {
+        if (!IsMember || error.Cause?.GetBaseException().Message.Contains("has been quarantined", StringComparison.Ordinal) != true
+            || voters.FirstOrDefault(voter => AddressOf(voter) == error.RemoteAddress) is not { } other)
+        {
+            return;
+        }
+
         var reached = Reached();
         var isHalfWithFirst = 2 * Count(reached) == voters.Count && reached.Contains(voters.Select(AddressOf).Min(Member.AddressOrdering)!);
-        if (looked.State == AddressState.Listens && IsMember && IsMinority(reached) && !isHalfWithFirst && !HasAnswered(looked.Voter))
+        if (IsMinority(reached) && !isHalfWithFirst && HasSplitLasted(error.RemoteAddress))
         {
-            Leave($"node {looked.Voter.Id} lives and does not answer it");
+            Leave($"node {other.Id} lives and does not answer it");
         }
+    }
+
+    /// <summary>Records evidence that a voter runs without this node. Returns whether it has lasted for the timeout.</summary>
+    private bool HasSplitLasted(Address voter)
+    {
+        var first = splitEvidence.TryGetValue(voter, out var seen) && Now - seen.Last <= RefusalLimit ? seen.First : Now;
+        splitEvidence[voter] = (first, Now);
+        return Now - first >= silenceLimit;
     }
 
     private void Leave(string why)
@@ -192,7 +303,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         }
 
         AskVoters();
-        if (!BeginIfSupported() && !hasSaidWaiting && Now > WaitingLimit)
+        if (!BeginIfSupported() && !hasSaidWaiting && !HasFoundMember && Now > WaitingLimit)
         {
             hasSaidWaiting = true;
             MembershipTrace.StillLooking(log, string.Join(", ", voters.Select(voter => voter.Address)), cluster.SelfAddress.Host, cluster.SelfAddress.Port);
@@ -202,7 +313,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     /// <summary>Those who wait for the cluster hear of it at once, and not when they ask again.</summary>
     private bool BeginIfSupported()
     {
-        if (!IsOutside || !ballot.Begins(Now))
+        if (!IsOutside || HasFoundMember || !ballot.Begins(Now))
         {
             return false;
         }
@@ -218,38 +329,28 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     private void TellOthers()
     {
+        var answer = new BootstrapAnswer(self, IsMember: true, HasEarlier: false, NodeId.None) { SupportsMembershipMessages = true };
         foreach (var voter in voters.Where(voter => voter.Id != self))
         {
-            Select(voter).Tell(new BootstrapAnswer(self, IsMember: true, HasEarlier: false, NodeId.None), Self);
+            Select(voter).Tell(answer, Self);
         }
     }
 
     private void Watch()
     {
-        var reached = Reached();
-        if (!IsMinority(reached))
+        if (IsMinority(Reached()))
         {
-            minoritySince = null;
-            return;
+            AskVoters();
         }
-
-        minoritySince ??= Now;
-        AskVoters();
-        if (Now - minoritySince < silenceLimit)
+        else
         {
-            return;
-        }
-
-        foreach (var voter in voters.Where(voter => !reached.Contains(AddressOf(voter)) && !HasAnswered(voter)))
-        {
-            AddressProbe.LookAsync(AddressOf(voter), connectLimit).PipeTo(Self, success: state => new Looked(voter, state), failure: _ => new Looked(voter, AddressState.Silent));
+            splitEvidence.Clear();
         }
     }
 
-    private bool HasAnswered(VoterOptions voter) => answered.TryGetValue(voter.Id, out var at) && Now - at < silenceLimit;
+    private bool HasMemberAt(Address address) => cluster.State.Members.Any(member => member.Address == address);
 
-    /// <summary>The addresses of the members that this node reaches.</summary>
-    private HashSet<Address> Reached() => [.. cluster.State.Members.Except(cluster.State.Unreachable).Select(static member => member.Address)];
+    private HashSet<Address> Reached() => cluster.ReachedAddresses();
 
     private int Count(HashSet<Address> reached) => voters.Count(voter => reached.Contains(AddressOf(voter)));
 
@@ -263,7 +364,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         }
     }
 
-    private ActorSelection Select(VoterOptions voter) => Context.ActorSelection(new RootActorPath(AddressOf(voter)) / "user" / Name);
+    private ActorSelection Select(VoterOptions voter) => At(Context, AddressOf(voter));
 
     /// <summary>Joins once; again only when that led to nothing for some seconds.</summary>
     /// <returns>Whether it was time.</returns>
@@ -277,8 +378,10 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         joiningSince = Now;
         MembershipTrace.Joining(log, message);
         cluster.Join(address);
+        awaitingJoin.ForEach(waiter => waiter.Tell(Done.Instance, Self));
+        awaitingJoin.Clear();
         return true;
     }
 
-    private Address AddressOf(VoterOptions voter) => new(cluster.SelfAddress.Protocol, cluster.SelfAddress.System, voter.Address.Host, voter.Address.Port);
+    private Address AddressOf(VoterOptions voter) => cluster.SelfAddress.PeerAt(voter.Address);
 }

@@ -14,7 +14,11 @@ public sealed record BootstrapQuestion(NodeId From, int Uid);
 /// <param name="IsMember">The voter is in the cluster: join it there.</param>
 /// <param name="HasEarlier">An earlier incarnation of the asker is still a member there: the new one can join when it is removed.</param>
 /// <param name="Supports">Who is to begin the cluster; <see cref="NodeId.None"/> for nobody.</param>
-public sealed record BootstrapAnswer(NodeId From, bool IsMember, bool HasEarlier, NodeId Supports);
+public sealed record BootstrapAnswer(NodeId From, bool IsMember, bool HasEarlier, NodeId Supports)
+{
+    /// <summary>Gets whether the node reads a <see cref="MembershipMessage"/>. Releases before 0.3.0 ignore this flag.</summary>
+    internal bool SupportsMembershipMessages { get; init; }
+}
 
 /// <summary>The wire form of the messages above: their fields in network byte order.</summary>
 public sealed class BootstrapSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
@@ -27,6 +31,7 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
           serialization-bindings {
             "ActorBroker.Membership.Bootstrap.BootstrapQuestion, ActorBroker.Membership" = actorbroker-bootstrap
             "ActorBroker.Membership.Bootstrap.BootstrapAnswer, ActorBroker.Membership" = actorbroker-bootstrap
+            "ActorBroker.Membership.Bootstrap.MembershipMessage, ActorBroker.Membership" = actorbroker-bootstrap
           }
         }
         """;
@@ -35,6 +40,7 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
     private const int AnswerBytes = 9;
     private const int MemberFlag = 1;
     private const int EarlierFlag = 2;
+    private const int MembershipMessagesFlag = 4;
 
     public override int Identifier => SerializerNumbers.Of<BootstrapSerializer>(() => base.Identifier);
 
@@ -42,11 +48,17 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
     {
         BootstrapQuestion => "Q",
         BootstrapAnswer => "A",
+        MembershipMessage => "M",
         _ => throw new ArgumentException($"no bootstrap message: {obj?.GetType().Name}", nameof(obj)),
     };
 
     public override byte[] ToBinary(object obj)
     {
+        if (obj is MembershipMessage message)
+        {
+            return MembershipCodec.Encode(message);
+        }
+
         if (obj is BootstrapQuestion question)
         {
             var bytes = new byte[QuestionBytes];
@@ -59,7 +71,8 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
         var written = new byte[AnswerBytes];
         BinaryPrimitives.WriteInt32BigEndian(written, answer.From.Value);
         BinaryPrimitives.WriteInt32BigEndian(written.AsSpan(4), answer.Supports.Value);
-        written[8] = (byte)((answer.IsMember ? MemberFlag : 0) | (answer.HasEarlier ? EarlierFlag : 0));
+        written[8] = (byte)((answer.IsMember ? MemberFlag : 0) | (answer.HasEarlier ? EarlierFlag : 0)
+            | (answer.SupportsMembershipMessages ? MembershipMessagesFlag : 0));
         return written;
     }
 
@@ -70,7 +83,11 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
             new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes)),
             (bytes[8] & MemberFlag) != 0,
             (bytes[8] & EarlierFlag) != 0,
-            new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4)))),
+            new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4))))
+        {
+            SupportsMembershipMessages = (bytes[8] & MembershipMessagesFlag) != 0,
+        },
+        ("M", _) => MembershipCodec.Decode(bytes),
         _ => throw new SerializationException($"no bootstrap message: manifest '{manifest}', {bytes.Length} bytes"),
     };
 }

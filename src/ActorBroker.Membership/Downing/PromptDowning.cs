@@ -7,23 +7,23 @@ namespace ActorBroker.Membership.Downing;
 /// <summary>What a node knows of the members at some moment.</summary>
 /// <param name="Members">Those that are neither down nor removed, this node included.</param>
 /// <param name="Unreachable">Those of them that somebody does not hear.</param>
-/// <param name="StillHeard">Those of the unreachable that this node watches, and hears.</param>
+/// <param name="StillHeard">Unreachable members that this node's own failure detector does not miss.</param>
 /// <param name="Self">This node.</param>
-/// <param name="IsLeader">Whether this node is the first of those that it reaches.</param>
+/// <param name="IsLeader">Whether this node acts first: it is the cluster leader or the most senior member.</param>
 public sealed record MembershipView(
     ImmutableHashSet<UniqueAddress> Members, ImmutableHashSet<UniqueAddress> Unreachable, ImmutableHashSet<UniqueAddress> StillHeard, Address Self, bool IsLeader);
 
 /// <summary>
-/// Whom to down without waiting for Akka.NET's split brain resolver. A node downs others only while it reaches a majority of the voters of the metadata quorum: all voters,
-/// not only those that are members, so that the others cannot have one too. Then
+/// Selects the members that this node proposes to down. The voters then decide (<see cref="DowningBallot"/>). A node
+/// proposes only while it reaches a majority of all voters of the metadata quorum, including those that wait to join.
 /// <list type="bullet">
-/// <item>members whose process has ended are downed at once;</item>
-/// <item>members that are not heard are downed when they have been the same ones for a while, and a majority of the voters has answered since: in a cut network some of
-/// those behind the cut are missed earlier than others. The resolver would decide the same, but it looks only once a second. The leader is the first to act; where it has no
-/// majority itself, since two others do not hear each other, the voters act in turn, so that one of the two stays;</item>
-/// <item>a member that this node still hears is not downed by it: the trouble may be with the one who misses it.</item>
+/// <item>A member whose process has ended is proposed immediately.</item>
+/// <item>Unreachable members are proposed when their set has been stable and a majority of the voters has responded
+/// since, because the nodes behind a partition are not all missed at the same time. The leader acts first, then the
+/// voters one after the other, then the brokers.</item>
+/// <item>A member that only other nodes miss is not proposed.</item>
 /// </list>
-/// A side without the majority downs nobody here: the resolver decides what becomes of it. Pure: what is seen and the time are given.
+/// A side without the majority downs no member, and keeps running. The caller supplies the view and the time.
 /// </summary>
 /// <param name="voters">The addresses of the voters.</param>
 /// <param name="stableAfter">How long those that are not heard must have been the same.</param>
@@ -32,10 +32,15 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     /// <summary>Between questions to a voter that has not answered, in turns.</summary>
     private const double ShortestPause = 0.25;
     private const double LongestPause = 5;
+    private const int MaxTurns = 5;
+
+    /// <summary>Longer than the interval at which a waiting voter contacts the members.</summary>
+    private static readonly TimeSpan JoinerValidity = TimeSpan.FromSeconds(3);
 
     private readonly ImmutableArray<Address> voters = [.. voters.Distinct().Order(Member.AddressOrdering)];
     private readonly HashSet<UniqueAddress> ended = [];
     private readonly Dictionary<Address, TimeSpan> answered = [];
+    private readonly Dictionary<Address, TimeSpan> joiners = [];
     private ImmutableHashSet<UniqueAddress> silent = [];
     private TimeSpan silentSince;
     private TimeSpan askAgainAt;
@@ -43,7 +48,18 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     /// <summary>Whether time alone may change the decision.</summary>
     public bool IsWaiting => ended.Count > 0 || !silent.IsEmpty;
 
-    /// <summary>A voter that is a member has answered.</summary>
+    internal ImmutableArray<Address> Voters => voters;
+
+    /// <summary>Records that a node runs and waits to join. A voter then counts toward the majority.</summary>
+    internal void OnJoinerSeen(Address node, TimeSpan now)
+    {
+        if (voters.Contains(node))
+        {
+            joiners[node] = answered[node] = now;
+        }
+    }
+
+    /// <summary>A voter has answered.</summary>
     public void HasAnswered(Address voter, TimeSpan now) => answered[voter] = now;
 
     /// <summary>A member's process has ended.</summary>
@@ -63,14 +79,19 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
             silentSince = askAgainAt = now;
         }
 
-        ImmutableArray<Address> reached = [.. view.Members.Except(ended).Except(silent).Select(static member => member.Address)];
+        var missed = silent.Except(view.StillHeard);
+        HashSet<Address> reached =
+        [
+            .. view.Members.Except(ended).Except(missed).Select(static member => member.Address),
+            .. joiners.Where(joiner => now - joiner.Value < JoinerValidity).Select(static joiner => joiner.Key),
+        ];
         if (!IsMajority(reached))
         {
             return [];
         }
 
         var isSure = now - silentSince >= PatienceOf(view) && IsMajority(reached.Where(address => address == view.Self || HasAnsweredSince(address)));
-        return [.. ended, .. isSure ? silent.Except(view.StillHeard) : []];
+        return [.. ended, .. isSure ? missed : []];
     }
 
     /// <summary>
@@ -80,13 +101,14 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     public ImmutableArray<Address> Ask(MembershipView view, TimeSpan now)
     {
         var sinceTurn = now - silentSince - (PatienceOf(view) - stableAfter);
-        if (silent.IsEmpty || sinceTurn < TimeSpan.Zero || now < askAgainAt)
+        var missed = silent.Except(view.StillHeard);
+        if (missed.IsEmpty || sinceTurn < TimeSpan.Zero || now < askAgainAt)
         {
             return [];
         }
 
         askAgainAt = now + (stableAfter * Math.Clamp(sinceTurn / stableAfter, ShortestPause, LongestPause));
-        return [.. voters.Where(voter => voter != view.Self && !HasAnsweredSince(voter) && silent.All(member => member.Address != voter))];
+        return [.. voters.Where(voter => voter != view.Self && !HasAnsweredSince(voter) && missed.All(member => member.Address != voter))];
     }
 
     private bool HasAnsweredSince(Address address) => answered.TryGetValue(address, out var at) && at >= silentSince;
@@ -102,6 +124,6 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
         }
 
         var turn = voters.IndexOf(view.Self);
-        return turn < 0 ? TimeSpan.MaxValue : (turn + 1) * stableAfter;
+        return Math.Min((turn < 0 ? voters.Length : turn) + 1, MaxTurns) * stableAfter;
     }
 }

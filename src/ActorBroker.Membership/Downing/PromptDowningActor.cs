@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
 using ActorBroker.Membership.Bootstrap;
@@ -12,8 +11,8 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace ActorBroker.Membership.Downing;
 
 /// <summary>
-/// Gathers what tells of the end of members' processes, looks for itself whether their addresses refuse connections, and does what <see cref="PromptDowning"/> decides.
-/// Akka.NET's split brain resolver is its child.
+/// Gathers what tells of the end of members' processes, looks for itself whether their addresses refuse connections, and asks the voters
+/// about the members that <see cref="PromptDowning"/> proposes. It downs a member when a majority of the voters agrees.
 /// Supervision: the cluster's own; it has no state that it does not find again with the next failed connection.
 /// </summary>
 internal sealed class PromptDowningActor : HandlerActor, IWithTimers
@@ -23,6 +22,9 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     /// <summary>What the cluster's state says may be older than the news of it.</summary>
     private const int LooksAfterNews = 10;
 
+    /// <summary>How long a graceful shutdown waits for unreachable members, which block leaving the cluster.</summary>
+    private static readonly TimeSpan BlockedLeaveTimeout = TimeSpan.FromSeconds(1);
+
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly HashSet<UniqueAddress> probed = [];
@@ -30,25 +32,31 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     /// <summary>Those whom the cluster was told to down, and has not yet: it is told once.</summary>
     private readonly HashSet<UniqueAddress> downed = [];
     private readonly PromptDowning downing;
-    private readonly TimeSpan connectLimit;
+    private readonly Dictionary<UniqueAddress, DowningBallot> ballots = [];
+    private readonly TimeSpan? connectLimit;
+    private readonly TimeSpan denialTimeout;
     private readonly TimeProvider time;
     private readonly long startedAt;
     private int looksLeft;
+    private TimeSpan? leaveBlockedSince;
 
-    /// <param name="connectLimit">How long an address may take to say whether somebody listens there.</param>
-    public PromptDowningActor(PromptDowning downing, Props resolver, TimeSpan connectLimit, TimeProvider time)
+    /// <param name="connectLimit">The timeout of a probe; null if a refused connection does not prove that a process has ended.</param>
+    /// <param name="denialTimeout">How long the voters may deny a request before this node leaves instead.</param>
+    public PromptDowningActor(PromptDowning downing, TimeSpan? connectLimit, TimeSpan denialTimeout, TimeProvider time)
     {
         this.downing = downing;
         this.connectLimit = connectLimit;
+        this.denialTimeout = denialTimeout;
         this.time = time;
         startedAt = time.GetTimestamp();
-        Context.ActorOf(resolver, "resolver");
         Receive<DisassociatedEvent>(lost => Probe(lost.RemoteAddress));
         Receive<AssociationErrorEvent>(failed => Probe(failed.RemoteAddress));
         Receive<PeerEnded>(ended => Probe(ended.Address));
         Receive<IncarnationSeen>(OnIncarnationSeen);
         Receive<Probed>(OnProbed);
         Receive<BootstrapAnswer>(OnAnswer);
+        Receive<DowningResponse>(OnVote);
+        Receive<BootstrapActor.JoinerSeen>(joiner => downing.OnJoinerSeen(joiner.Address, Now));
         Receive<ClusterEvent.IClusterDomainEvent>(_ =>
         {
             looksLeft = LooksAfterNews;
@@ -79,6 +87,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
             Context.System.EventStream.Subscribe(Self, evidence);
         }
 
+        Context.System.EventStream.Subscribe(Self, typeof(BootstrapActor.JoinerSeen));
         cluster.Subscribe(
             Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IReachabilityEvent), typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.LeaderChanged));
     }
@@ -92,12 +101,13 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     /// <summary>A broken connection may be many things; that nobody listens any more is the end of a process.</summary>
     private void Probe(Address address)
     {
-        if (address == cluster.SelfAddress || MemberAt(address)?.UniqueAddress is not { } member || downing.IsKnownToHaveEnded(member) || !probed.Add(member))
+        if (connectLimit is not { } limit || address == cluster.SelfAddress || MemberAt(address)?.UniqueAddress is not { } member
+            || downing.IsKnownToHaveEnded(member) || !probed.Add(member))
         {
             return;
         }
 
-        AddressProbe.IsRefusedAsync(address, connectLimit).PipeTo(Self, success: isRefused => new Probed(member, isRefused), failure: _ => new Probed(member, IsRefused: false));
+        AddressProbe.IsRefusedAsync(address, limit).PipeTo(Self, success: isRefused => new Probed(member, isRefused), failure: _ => new Probed(member, IsRefused: false));
     }
 
     private void OnProbed(Probed probe)
@@ -139,24 +149,96 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     private void OnAnswer(BootstrapAnswer answer)
     {
-        if (answer.IsMember)
+        downing.HasAnswered(Sender.Path.Address, Now);
+        foreach (var (subject, ballot) in ballots)
         {
-            downing.HasAnswered(Sender.Path.Address, Now);
+            if (!answer.SupportsMembershipMessages)
+            {
+                // Earlier releases do not vote. Their rule is that a majority must respond.
+                ballot.Record(Sender.Path.Address, isGranted: true, Now);
+            }
+            else if (MemberAt(subject.Address) is { } member)
+            {
+                Sender.Tell(new DowningRequest(cluster.SelfUniqueAddress.Uid, subject, cluster.SelfMember.IsSeniorTo(member)), Self);
+            }
+        }
+
+        Decide();
+    }
+
+    private void OnVote(DowningResponse vote)
+    {
+        ballots.GetValueOrDefault(vote.Subject)?.Record(Sender.Path.Address, vote.IsGranted, Now);
+        Decide();
+    }
+
+    private void AskVoters(IEnumerable<Address> voters)
+    {
+        var question = new BootstrapQuestion(MemberNode.NodeOf(cluster.SelfMember), cluster.SelfUniqueAddress.Uid);
+        foreach (var voter in voters)
+        {
+            BootstrapActor.At(Context, voter).Tell(question, Self);
         }
     }
 
-    private void AskVoters(MembershipView view)
+    /// <summary>Keeps a ballot open for each proposed member, and acts on the results.</summary>
+    /// <returns>Whether to poll the voters.</returns>
+    private bool CountVotes(List<UniqueAddress> proposed)
     {
-        var question = new BootstrapQuestion(MemberNode.NodeOf(cluster.SelfMember), cluster.SelfUniqueAddress.Uid);
-        foreach (var voter in downing.Ask(view, Now))
+        foreach (var withdrawn in ballots.Keys.Except(proposed).ToList())
         {
-            Context.ActorSelection(new RootActorPath(voter) / "user" / BootstrapActor.Name).Tell(question, Self);
+            ballots.Remove(withdrawn);
+        }
+
+        var isPollDue = false;
+        foreach (var member in proposed)
+        {
+            if (!ballots.TryGetValue(member, out var ballot))
+            {
+                ballots[member] = ballot = new DowningBallot(downing.Voters, cluster.SelfAddress, Now);
+            }
+
+            if (ballot.IsGranted(Now))
+            {
+                Down(member);
+            }
+            else if (ballot.DeniedFor(Now) >= denialTimeout)
+            {
+                // The senior end has not noticed the cut, and membership cannot change until one end is gone.
+                MembershipTrace.Outvoted(log, member.Address);
+                Down(cluster.SelfUniqueAddress);
+            }
+            else
+            {
+                isPollDue |= ballot.TryPoll(Now);
+            }
+        }
+
+        return isPollDue;
+    }
+
+    private void EndBlockedLeave()
+    {
+        var isBlocked = downing.IsWaiting && CoordinatedShutdown.Get(Context.System).ShutdownReason is not null;
+        leaveBlockedSince = isBlocked ? leaveBlockedSince ?? Now : null;
+        if (Now - leaveBlockedSince >= BlockedLeaveTimeout)
+        {
+            Down(cluster.SelfUniqueAddress);
+        }
+    }
+
+    private void Down(UniqueAddress member)
+    {
+        if (downed.Add(member))
+        {
+            MembershipTrace.Downing(log, member.Address);
+            cluster.Down(member.Address);
         }
     }
 
     private void Decide()
     {
-        if (cluster.IsTerminated)
+        if (cluster.IsTerminated || cluster.SelfMember.Status == MemberStatus.Down)
         {
             return;
         }
@@ -167,15 +249,11 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
             [.. state.Unreachable.Select(static member => member.UniqueAddress)],
             [.. state.Unreachable.Where(IsHeard).Select(static member => member.UniqueAddress)],
             cluster.SelfAddress,
-            cluster.SelfAddress == state.Leader);
+            cluster.SelfAddress == state.Leader || cluster.IsMostSenior());
         downed.IntersectWith(view.Members);
-        foreach (var member in downing.Decide(view, Now).Where(downed.Add))
-        {
-            MembershipTrace.Downing(log, member.Address);
-            cluster.Down(member.Address);
-        }
-
-        AskVoters(view);
+        var isPollDue = CountVotes([.. downing.Decide(view, Now).Except(downed)]);
+        AskVoters(isPollDue ? downing.Voters.Remove(cluster.SelfAddress) : downing.Ask(view, Now));
+        EndBlockedLeave();
 
         if (!downing.IsWaiting && looksLeft <= 0)
         {
@@ -189,7 +267,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     private Member? MemberAt(Address address) => cluster.State.Members.FirstOrDefault(member => member.Address == address);
 
-    private bool IsHeard(Member member) => cluster.FailureDetector.IsMonitoring(member.Address) && cluster.FailureDetector.IsAvailable(member.Address);
+    private bool IsHeard(Member member) => cluster.FailureDetector.IsAvailable(member.Address);
 
     private static bool IsThere(Member member) => member.Status is not (MemberStatus.Down or MemberStatus.Removed);
 }

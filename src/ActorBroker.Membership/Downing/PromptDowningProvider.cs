@@ -1,4 +1,5 @@
 using ActorBroker.Engine;
+using ActorBroker.Engine.Remoting;
 using ActorBroker.Model.Options;
 using Akka.Actor;
 using Akka.Cluster;
@@ -9,13 +10,16 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace ActorBroker.Membership.Downing;
 
 /// <summary>
-/// The downing provider of brokers (<c>akka.cluster.downing-provider-class</c>): <see cref="PromptDowning"/> for those that have a majority of the
-/// voters, above Akka.NET's split brain resolver with its own settings for everybody else.
+/// The downing provider of brokers (<c>akka.cluster.downing-provider-class</c>): <see cref="PromptDowning"/>.
+/// Akka.NET's split brain resolver does not run, because it stops a minority and both ends of a cut link. Only its
+/// settings <c>stable-after</c> and <c>down-removal-margin</c> apply.
 /// </summary>
 public sealed class PromptDowningProvider : IDowningProvider
 {
     private const string VotersPath = "actorbroker.membership.voters";
     private const string ConnectTimeoutPath = "actorbroker.membership.connect-timeout-ms";
+    private const string AnswerTimeoutPath = "actorbroker.membership.answer-timeout-ms";
+    private const string TrustRefusalsPath = "actorbroker.membership.trust-refusals";
 
     /// <summary>The part of the resolver's stable-after that a side with the majority waits: it acts first, and needs no time for the others to see the same.</summary>
     private const double Earlier = 0.2;
@@ -41,8 +45,10 @@ public sealed class PromptDowningProvider : IDowningProvider
             List<Address> voters = [.. config.GetStringList(VotersPath).Select(AddressOf)];
             var stableAfter = Earlier * config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
             var connectLimit = TimeSpan.FromMilliseconds(config.GetInt(ConnectTimeoutPath, new MembershipOptions().ConnectTimeoutMs));
-            var inner = resolver.DowningActorProps;
-            return ActorProps.Of(() => new PromptDowningActor(new PromptDowning(voters, stableAfter), inner, connectLimit, TimeProvider.System));
+            var probeLimit = config.GetBoolean(TrustRefusalsPath, true) ? connectLimit : (TimeSpan?)null;
+            var denialTimeout = TimeSpan.FromMilliseconds(config.GetInt(AnswerTimeoutPath, new MembershipOptions().AnswerTimeoutMs));
+            return ActorProps.Of(
+                () => new PromptDowningActor(new PromptDowning(voters, stableAfter), probeLimit, denialTimeout, TimeProvider.System));
         }
     }
 
@@ -52,12 +58,17 @@ public sealed class PromptDowningProvider : IDowningProvider
         akka.cluster.downing-provider-class = "{{NameOf(typeof(PromptDowningProvider))}}"
         akka.cluster.failure-detector.implementation-class = "{{NameOf(typeof(PromptFailureDetector))}}"
         {{ConnectTimeoutPath}} = {{membership.ConnectTimeoutMs}}
+        {{AnswerTimeoutPath}} = {{membership.AnswerTimeoutMs}}
         {{VotersPath}} = [{{string.Join(", ", voters.Select(voter => $"\"{voter}\""))}}]
         """);
+
+    /// <summary>Returns the same settings for a node's options, including <c>cluster.prompt-downing</c>.</summary>
+    internal static Config ConfigOf(ClusterOptions options) => ConfigOf(options.Voters.Select(voter => voter.Address), options.Membership)
+        .WithFallback(ConfigurationFactory.ParseString($"{TrustRefusalsPath} = {(options.PromptDowning ? "on" : "off")}"));
 
     private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
 
     private Address AddressOf(string voter) => HostPort.TryParse(voter) is { } at
-        ? new Address(cluster.SelfAddress.Protocol, cluster.SelfAddress.System, at.Host, at.Port)
+        ? cluster.SelfAddress.PeerAt(at)
         : throw new ConfigurationException($"{VotersPath}: '{voter}' is not host:port");
 }

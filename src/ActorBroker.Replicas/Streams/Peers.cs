@@ -1,3 +1,4 @@
+using ActorBroker.Engine.Remoting;
 using ActorBroker.Links;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
@@ -14,7 +15,7 @@ public sealed class ImagePeers(ClusterState cluster, string protocol = "akka.tcp
     /// <summary>The address of the node's actor system; null while it is unknown.</summary>
     public Address? AddressOf(NodeId node) =>
         cluster.Image.Brokers.TryGetValue(node, out var broker) && broker.EndpointOf(InternalListeners.Cluster) is { } endpoint
-            ? new Address(protocol, system, endpoint.Host, endpoint.Port)
+            ? NodeAddresses.Create(protocol, system, endpoint.Host, endpoint.Port)
             : null;
 
     /// <summary>The newest image.</summary>

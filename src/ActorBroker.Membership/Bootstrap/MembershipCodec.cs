@@ -1,0 +1,111 @@
+using System.Collections.Immutable;
+using System.Runtime.Serialization;
+using ActorBroker.Model;
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace ActorBroker.Membership.Bootstrap;
+
+/// <summary>
+/// The wire format of a <see cref="MembershipMessage"/>: one byte for the type, then the fields in the encoding of
+/// <see cref="BinaryWriter"/>. A list starts with its length. Trailing bytes are ignored, so fields can be added.
+/// </summary>
+internal static class MembershipCodec
+{
+    private const byte DowningRequestType = 1;
+    private const byte DowningResponseType = 2;
+    private const byte MemberListRequestType = 3;
+    private const byte MemberListType = 4;
+    private const byte JoinBlockedType = 5;
+
+    public static byte[] Encode(MembershipMessage message)
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        switch (message)
+        {
+            case DowningRequest request:
+                writer.Write(DowningRequestType);
+                writer.Write(request.SenderUid);
+                Write(writer, request.Subject.Uid, request.Subject.Address);
+                writer.Write(request.IsSenior);
+                break;
+            case DowningResponse response:
+                writer.Write(DowningResponseType);
+                Write(writer, response.Subject.Uid, response.Subject.Address);
+                writer.Write(response.IsGranted);
+                break;
+            case MemberListRequest:
+                writer.Write(MemberListRequestType);
+                break;
+            case MemberList list:
+                writer.Write(MemberListType);
+                writer.Write(list.From.Value);
+                WriteList(writer, list.Members, member => Write(writer, member.Node.Value, member.Address));
+                break;
+            case JoinBlocked blocked:
+                writer.Write(JoinBlockedType);
+                writer.Write(blocked.From.Value);
+                WriteList(writer, blocked.Unreachable, node => writer.Write(node.Value));
+                break;
+            default:
+                throw new ArgumentException($"{message.GetType().Name} has no wire format", nameof(message));
+        }
+
+        return bytes.ToArray();
+    }
+
+    /// <exception cref="SerializationException">The bytes are not a valid message.</exception>
+    public static MembershipMessage Decode(byte[] bytes)
+    {
+        using var reader = new BinaryReader(new MemoryStream(bytes));
+        try
+        {
+            return reader.ReadByte() switch
+            {
+                DowningRequestType => new DowningRequest(reader.ReadInt32(), ReadIncarnation(reader), reader.ReadBoolean()),
+                DowningResponseType => new DowningResponse(ReadIncarnation(reader), reader.ReadBoolean()),
+                MemberListRequestType => new MemberListRequest(),
+                MemberListType => new MemberList(ReadNode(reader), ReadList(reader, static item => (ReadNode(item), ReadAddress(item)))),
+                JoinBlockedType => new JoinBlocked(ReadNode(reader), ReadList(reader, ReadNode)),
+                var type => throw new SerializationException($"Unknown membership message type {type}"),
+            };
+        }
+        catch (Exception e) when (e is IOException or FormatException)
+        {
+            throw new SerializationException($"Failed to read a membership message of {bytes.Length} bytes: {e.Message}", e);
+        }
+    }
+
+    private static void Write(BinaryWriter writer, int id, Address address)
+    {
+        writer.Write(id);
+        writer.Write(address.Protocol);
+        writer.Write(address.System);
+        writer.Write(address.Host!);
+        writer.Write((ushort)address.Port!.Value);
+    }
+
+    private static void WriteList<T>(BinaryWriter writer, ImmutableArray<T> items, Action<T> write)
+    {
+        writer.Write(checked((ushort)items.Length));
+        foreach (var item in items)
+        {
+            write(item);
+        }
+    }
+
+    private static ImmutableArray<T> ReadList<T>(BinaryReader reader, Func<BinaryReader, T> read) =>
+        [.. Enumerable.Range(0, reader.ReadUInt16()).Select(_ => read(reader))];
+
+    private static NodeId ReadNode(BinaryReader reader) => new(reader.ReadInt32());
+
+    private static Address ReadAddress(BinaryReader reader) =>
+        new(reader.ReadString(), reader.ReadString(), reader.ReadString(), reader.ReadUInt16());
+
+    private static UniqueAddress ReadIncarnation(BinaryReader reader)
+    {
+        var uid = reader.ReadInt32();
+        return new UniqueAddress(ReadAddress(reader), uid);
+    }
+}
