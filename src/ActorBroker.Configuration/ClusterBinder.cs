@@ -69,6 +69,7 @@ internal static class ClusterBinder
                 ConnectTimeoutMs = read.Int("cluster.membership.connect-timeout"),
                 AnswerTimeoutMs = read.Int("cluster.membership.answer-timeout"),
                 AbsenceTimeoutMs = read.Int("cluster.membership.absence-timeout"),
+                IsolatedConnectionTimeoutMs = read.Int("cluster.membership.isolated-connection-timeout"),
             },
             Flapping = new FlappingOptions
             {
@@ -105,6 +106,7 @@ internal static class ClusterBinder
         {
             Listener = listener,
             Advertised = Address(read, LinksAdvertisedKey) ?? cluster.Advertised with { Port = listener.Port },
+            IsPortAutomatic = read.OptionalText(LinksListenerKey) is null && read.OptionalText(LinksAdvertisedKey) is null,
             CreditBytes = read.Int("cluster.links.credit-bytes"),
             QueueBytes = read.Number("cluster.links.queue-bytes"),
             KeepAliveMs = read.Int("cluster.links.keep-alive"),

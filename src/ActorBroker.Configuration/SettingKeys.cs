@@ -65,6 +65,7 @@ internal static class SettingKeys
         Time("cluster.membership.connect-timeout", 10, Minute),
         Time("cluster.membership.answer-timeout", 100, int.MaxValue),
         Time("cluster.membership.absence-timeout", 100, int.MaxValue),
+        Time("cluster.membership.isolated-connection-timeout", 0, int.MaxValue),
         Int("cluster.flapping.limit", 0, 1_000),
         Time("cluster.flapping.window", 1, long.MaxValue),
         Time("cluster.flapping.pause", 1, int.MaxValue),

@@ -69,6 +69,9 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
     private sealed record LoadFailed(CoordinatorLoader<TRecord, TReply> Load, Exception Error);
 
+    /// <summary>Gets a check for whether no controller can replace this coordinator. Reads then need no leadership check.</summary>
+    public Func<bool> IsQuorumStopped { get; init; } = static () => false;
+
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
@@ -154,7 +157,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         {
             call.Complete(setup.Kind.ReplyWhileLoading(call.Request));
         }
-        else if (call.Request.MustBeCurrent && log!.HasOtherReplicas)
+        else if (call.Request.MustBeCurrent && log!.HasOtherReplicas && !IsQuorumStopped())
         {
             leadership.Add(call, log);
         }

@@ -98,7 +98,10 @@ public class PartitionCoordinators<TRecord, TReply>(
         epoch => partitions.Find(setup.Topic, partition) is { IsServing: true } serving && serving.LeaderEpoch == epoch
             ? new PartitionCoordinatorLog(serving, epoch)
             : null,
-        setup, Directory, clocks));
+        setup, Directory, clocks)
+    {
+        IsQuorumStopped = () => cluster.Connectivity.IsQuorumStopped,
+    });
 
     /// <summary>The epoch in which this node leads the partition by the latest image; unknown when it does not.</summary>
     private LeaderEpoch EpochOf(int partition) =>

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using CutLinksEntry = ActorBroker.Model.Configs.CutLinksEntry;
 
 namespace ActorBroker.Diagnosis;
 
@@ -19,7 +20,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     {
         var quorum = await admin.DescribeQuorumAsync(cancellation);
         var now = time.GetUtcNow();
-        var found = new List<Finding>();
+        var found = new List<Finding>(await CutLinksAsync(cancellation));
         if (quorum.LeaderId < 0)
         {
             found.Add(Finding.Problem("there is no controller: nothing can be changed, and lost brokers are not noticed", "Start the missing controllers; actorbroker cluster names them"));
@@ -41,6 +42,16 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         }
 
         return found;
+    }
+
+    /// <summary>Asks any broker, because reports of cut links reach all members.</summary>
+    private async Task<IEnumerable<Finding>> CutLinksAsync(CancellationToken cancellation)
+    {
+        var described = await admin.DescribeConfigsAsync([new(ConfigResourceType.Broker, "")], [CutLinksEntry.Name], cancellation: cancellation);
+        var value = described.SelectMany(static broker => broker.Entries).FirstOrDefault(static entry => entry.Name == CutLinksEntry.Name)?.Value;
+        return CutLinksEntry.Parse(value).Select(static link => Finding.Problem(
+            $"node {link.Member} and node {link.Waiting} cannot reach each other, so node {link.Waiting} stays out of the cluster",
+            $"Check the network and firewalls between them, in both directions. Node {link.Waiting} rejoins automatically"));
     }
 
     /// <summary>The feature whose level says which version's records the metadata have.</summary>

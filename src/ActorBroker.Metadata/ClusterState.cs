@@ -24,6 +24,9 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>Gets or sets this node's contact with other nodes, which indicates whether the image may be stale.</summary>
+    internal NodeConnectivity Connectivity { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new();
+
     public ClusterImage Image
     {
         get => image;

@@ -64,8 +64,13 @@ internal static class ClusterAddress
     /// <summary>The problem of listening there, as one line for the operator.</summary>
     public static ListenerException Unusable(BrokerOptions options, SocketException cause) => new(Explain(options, cause.SocketErrorCode, cause.Message), cause);
 
+    /// <summary>Returns the host to bind to. An empty host means all interfaces of both address families.</summary>
+    public static string BindHost(string host) => host.Length == 0 && Socket.OSSupportsIPv6 ? "::" : host;
+
+    /// <summary>Prefers IPv4, as the nodes that connect to the name do.</summary>
     private static async Task<IPAddress> FindAsync(string host, CancellationToken stop) =>
-        await Dns.GetHostAddressesAsync(host, stop).ConfigureAwait(false) is [var first, ..] ? first : throw new SocketException((int)SocketError.HostNotFound);
+        (await Dns.GetHostAddressesAsync(host, stop).ConfigureAwait(false)).MinBy(static ip => ip.AddressFamily != AddressFamily.InterNetwork)
+        ?? throw new SocketException((int)SocketError.HostNotFound);
 
     private static string Explain(BrokerOptions options, SocketError error, string message)
     {

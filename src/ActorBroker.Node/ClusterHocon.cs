@@ -27,7 +27,7 @@ namespace ActorBroker.Node;
 internal static class ClusterHocon
 {
     /// <summary>The cluster role of nodes that hold replicas.</summary>
-    public const string BrokerRole = "broker";
+    public const string BrokerRole = ClusterMembers.BrokerRole;
 
     /// <summary>The name of all nodes' actor systems.</summary>
     public const string SystemName = "actorbroker";
@@ -57,9 +57,7 @@ internal static class ClusterHocon
     private static Config[] OfExtensions() =>
         [ClusterSharding.DefaultConfig(), DistributedData.DefaultConfig(), ClusterSingleton.DefaultConfig(), Persistence.DefaultConfig()];
 
-    private static Config DowningOf(ClusterOptions cluster) => cluster.PromptDowning
-        ? PromptDowningProvider.ConfigOf(cluster.Voters.Select(voter => voter.Address), cluster.Membership)
-        : ConfigurationFactory.ParseString("""akka.cluster.downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster" """);
+    private static Config DowningOf(ClusterOptions cluster) => PromptDowningProvider.ConfigOf(cluster);
 
     /// <summary>The settings that follow from the broker's.</summary>
     private static string Of(BrokerOptions options)
@@ -70,7 +68,7 @@ internal static class ClusterHocon
             # Each node connects to the others itself: one that they cannot reach under the address that it advertises does not become a member.
             akka.remote.use-passive-connections = off
             akka.remote.dot-netty.tcp {
-              hostname = {{HoconPrinter.Quote(cluster.Listener.Host)}}
+              hostname = {{HoconPrinter.Quote(ClusterAddress.BindHost(cluster.Listener.Host))}}
               port = {{cluster.Listener.Port}}
               public-hostname = {{HoconPrinter.Quote(cluster.Advertised.Host)}}
               public-port = {{cluster.Advertised.Port}}

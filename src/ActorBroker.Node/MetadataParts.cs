@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using ActorBroker.Controllers;
 using ActorBroker.Engine;
+using ActorBroker.Engine.Remoting;
 using ActorBroker.Membership.Bootstrap;
+using ActorBroker.Membership.Connectivity;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Decisions;
 using ActorBroker.Metadata.Quorum;
@@ -18,7 +20,7 @@ namespace ActorBroker.Node;
 internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
 {
     private const string SingletonManager = "controller";
-    public const string ControllerRole = "controller";
+    public const string ControllerRole = ClusterMembers.ControllerRole;
 
     /// <summary>Two controllers for a while do no harm, since a new one's epoch stops the other's decisions: nobody waits for the end of one that fell silent. Zero would stand for the cluster's margin.</summary>
     private static readonly TimeSpan RemovalMargin = TimeSpan.FromMilliseconds(1);
@@ -64,7 +66,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
     private static async Task<IActorRef> StartInCluster(NodeStart start, MetadataJournal? journal, ClusterState cluster, Func<ControllerCore> core)
     {
         var (system, options) = (start.System, start.Options);
-        system.ActorOf(ActorProps.Of(() => new BootstrapActor(options.Node.Id, options.Cluster.Voters, options.Cluster.Membership, start.Time)), BootstrapActor.Name);
+        var bootstrap = system.ActorOf(ActorProps.Of(() => new BootstrapActor(options.Node.Id, options.Cluster.Voters, options.Cluster.Membership, start.Time)), BootstrapActor.Name);
         if (journal is not null)
         {
             var setup = WithLimits(new ControllerSetup(options.Node.Id, Journals(options), journal, cluster, core, start.Time), options.Cluster.Quorum) with
@@ -85,8 +87,21 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
             await start.StartPart(ActorProps.Of(() => new BrokerWatchActor(options.Node.Id, cluster, proxy, absence, start.Time)), "watch").ConfigureAwait(false);
         }
 
+        var connectivity = ActorProps.Of(() => new ConnectivityActor(options.Cluster, report => Publish(report, cluster), start.Time));
+        await start.StartPart(connectivity, "connectivity").ConfigureAwait(false);
+
+        // A node that cannot join may still receive metadata. It must not go on to bind ports on which clients would hang.
+        await bootstrap.Ask(new BootstrapActor.WhenJoining(), Timeout.InfiniteTimeSpan, start.Stop).ConfigureAwait(false);
         return proxy;
     }
+
+    private static void Publish(ConnectivityReport report, ClusterState cluster) => cluster.Connectivity = new NodeConnectivity
+    {
+        IsQuorumLost = report.Quorum != QuorumContact.Reached,
+        IsQuorumStopped = report.Quorum == QuorumContact.Stopped,
+        IsIsolated = report.Quorum == QuorumContact.Isolated,
+        CutLinks = report.CutLinks,
+    };
 
     /// <summary>Nobody else is to be missed soon, and nothing is lost on the way to oneself: decisions do not wait for ticks, so they may be rare, and an idle node is cheap.</summary>
     private static ControllerSetup Alone(NodeStart start, MetadataJournal journal, ClusterState cluster, Func<ControllerCore> core)
@@ -115,7 +130,9 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
 
     private static ImmutableDictionary<NodeId, string> Journals(BrokerOptions options) => options.Cluster.Voters.ToImmutableDictionary(
         voter => voter.Id,
-        voter => voter.Id == options.Node.Id ? ControllerSetup.JournalPath : $"akka.tcp://{ClusterHocon.SystemName}@{voter.Address}{ControllerSetup.JournalPath}");
+        voter => voter.Id == options.Node.Id
+            ? ControllerSetup.JournalPath
+            : NodeAddresses.Create("akka.tcp", ClusterHocon.SystemName, voter.Address.Host, voter.Address.Port) + ControllerSetup.JournalPath);
 
     private static ImmutableArray<(Func<ControllerCommand> Command, TimeSpan Interval)> Regularly(ClusterOptions cluster) =>
     [

@@ -113,7 +113,7 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         using var tls = resolved.Cluster is { IsClustered: true, Tls: { } encryption } ? NodeTls.Open(resolved.Cluster.Encryption, encryption, logger, environment.Clocks.Waits) : null;
-        var links = NodeLinks.Start(resolved, logs.ClusterId, environment.Clocks.Waits, tls, environment.Wires);
+        var links = NodeLinks.Start(resolved, logs.ClusterId, environment.Clocks.Waits, tls, environment.Wires, logger);
         await using var network = links?.Network;
         var system = StartActors(resolved, tls);
         actors = system;
@@ -122,7 +122,17 @@ internal sealed class NodeIncarnation : IDisposable
         var node = system.ActorOf(ActorProps.Of(() => new NodeActor()), "node");
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _ = system.WhenTerminated.ContinueWith(_ => ended.Cancel(), TaskScheduler.Default);
-        var start = new NodeStart(system, node, options, logs, metrics, environment.Clocks, links, meters, ended.Token) { LogLevels = environment.LogLevels };
+        if (resolved.Cluster.IsClustered)
+        {
+            // A node that was removed releases its clients first, without waiting for its actors to stop.
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "close-listeners", () =>
+            {
+                _ = ended.CancelAsync();
+                return Task.FromResult(Akka.Done.Instance);
+            });
+        }
+
+        var start = new NodeStart(system, node, links?.Advertise(options) ?? options, logs, metrics, environment.Clocks, links, meters, ended.Token) { LogLevels = environment.LogLevels };
         ProcessMetrics.Declare(meters, OpenFileLimit.OfProcess);
         _ = new ActorMetrics(meters, system, node);
         try
@@ -144,18 +154,20 @@ internal sealed class NodeIncarnation : IDisposable
             }
         }
 
-        if (!stop.IsCancellationRequested)
+        var isStopped = stop.IsCancellationRequested;
+        if (!isStopped && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
         {
-            return EndedByItself(system);
+            throw new IOException("the node's actors stopped after a failure; the log says which and why");
         }
 
+        // A node that rejoins has not crashed: its logs need no recovery, and its replicas stay eligible.
         if (ending() != NodeEnding.Killed)
         {
             logs.Close((registration ?? BrokerEpochFile.Previous(logs)).Value);
             NodeTrace.Stopped(logger);
         }
 
-        return true;
+        return isStopped;
     }
 
     public void Dispose()
@@ -221,6 +233,7 @@ internal sealed class NodeIncarnation : IDisposable
             meters: meters)
         {
             Wires = environment.Wires,
+            Isolation = IsolationSweeperOf(metadata.Cluster),
         };
         host.Bind();
         node.Broker.Stores = host;
@@ -228,7 +241,13 @@ internal sealed class NodeIncarnation : IDisposable
             host.Listeners.Select(listener => new BrokerEndpoint(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort, listener.Protocol)), stop).ConfigureAwait(false);
         registration = epoch;
         status.Registered(epoch);
-        await node.Broker.WhenLeading(epoch).ConfigureAwait(false);
+        await node.Broker.WhenLeading(epoch).WaitAsync(stop).ConfigureAwait(false);
+        if (options.Cluster.IsClustered)
+        {
+            // With a block of producer ids in reserve, new producers can start while there is no controller.
+            _ = node.Broker.ProducerIds.WhenAtHandAsync();
+        }
+
         host.Start();
         await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
         Figures = figures;
@@ -241,13 +260,20 @@ internal sealed class NodeIncarnation : IDisposable
 
         status.Enter(NodePhase.Stopping);
         NodeTrace.Stopping(logger);
-        if (options.Cluster is { IsClustered: true, ControlledShutdown: true } && ending() == NodeEnding.InOrder && !start.System.WhenTerminated.IsCompleted && !await node.LeaveAsync().ConfigureAwait(false))
+        var isGraceful = ending() == NodeEnding.InOrder && !start.System.WhenTerminated.IsCompleted
+            && CoordinatedShutdown.Get(start.System).ShutdownReason is null;
+        if (options.Cluster is { IsClustered: true, ControlledShutdown: true } && isGraceful && !await node.LeaveAsync().ConfigureAwait(false))
         {
             NodeTrace.LeftUncontrolled(logger, options.Node.ShutdownTimeoutMs);
         }
 
-        await host.StopAsync(ending() == NodeEnding.InOrder ? TimeSpan.FromMilliseconds(options.Node.ShutdownTimeoutMs) : TimeSpan.Zero).ConfigureAwait(false);
+        await host.StopAsync(isGraceful ? TimeSpan.FromMilliseconds(options.Node.ShutdownTimeoutMs) : TimeSpan.Zero).ConfigureAwait(false);
     }
+
+    private IsolationSweeper? IsolationSweeperOf(ClusterState cluster) =>
+        options.Cluster is { IsClustered: true, Membership.IsolatedConnectionTimeoutMs: > 0 and var timeoutMs }
+            ? new IsolationSweeper(() => cluster.Connectivity.IsIsolated, TimeSpan.FromMilliseconds(timeoutMs), environment.Clocks.Waits)
+            : null;
 
     private async Task<NodeFigures> StartFigures(NodeParts node, ListenerHost host, NodeQuotas quotas, ClientMetricsTable? clients)
     {
@@ -305,10 +331,4 @@ internal sealed class NodeIncarnation : IDisposable
 
     /// <summary>Akka.NET wraps it in aggregates of aggregates.</summary>
     private static SocketException? SocketCause(Exception? e) => e is null or SocketException ? e as SocketException : SocketCause(e.InnerException);
-
-    /// <summary>The actor system ends by itself only when the node cannot go on, or when the cluster has taken it for dead.</summary>
-    /// <returns>False for the latter.</returns>
-    private static bool EndedByItself(ActorSystem system) => CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason
-        ? false
-        : throw new IOException("the node's actors stopped after a failure; the log says which and why");
 }

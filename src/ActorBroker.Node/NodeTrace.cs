@@ -43,6 +43,11 @@ internal static partial class NodeTrace
     [LoggerMessage(13, LogLevel.Error, "new certificates for connections between nodes are not used: {Problem}. Those from before stay.")]
     public static partial void PeerCertificateNotReloaded(ILogger logger, string problem);
 
+    [LoggerMessage(50, LogLevel.Information,
+        "Links listen on port {Port}, because the default port {DefaultPort} is in use or may be needed by another listener on this host. "
+        + "Set cluster.links.listener for a fixed port")]
+    public static partial void LinkPortMoved(ILogger logger, int port, int defaultPort);
+
     [LoggerMessage(100, LogLevel.Information, "log directory {Directory}: opening {Count} logs after a clean stop")]
     public static partial void Opening(ILogger logger, string directory, int count);
 

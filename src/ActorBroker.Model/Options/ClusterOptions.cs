@@ -96,6 +96,12 @@ public sealed record LinkSettings
     /// <summary>Under which address the others make links to this node.</summary>
     public HostPort Advertised { get; init; } = new("127.0.0.1", 9094);
 
+    /// <summary>
+    /// Gets whether links fall back to a free port if the port of <see cref="Listener"/> is not available. True when
+    /// the settings specify neither link address.
+    /// </summary>
+    public bool IsPortAutomatic { get; init; } = true;
+
     /// <summary>Bytes that another node may have under way to this one: received, and not written yet.</summary>
     public int CreditBytes { get; init; } = 8 * 1024 * 1024;
 
@@ -117,6 +123,9 @@ public sealed record MembershipOptions
 
     /// <summary>How long a broker may be registered without its node being a member.</summary>
     public int AbsenceTimeoutMs { get; init; } = 5_000;
+
+    /// <summary>Gets how long an isolated broker keeps a client connection that makes no progress; 0 for no limit.</summary>
+    public int IsolatedConnectionTimeoutMs { get; init; } = 1_000;
 }
 
 /// <summary>When a broker that comes and goes is not given leaders back.</summary>

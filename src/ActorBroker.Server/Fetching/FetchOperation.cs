@@ -197,9 +197,10 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             }
 
             topic.Partitions.Add(data);
-            if (session is not null && data.Records is { Size: > 0 })
+            if (data.Records is { Size: > 0 })
             {
-                session.MoveToEnd(target);
+                context.Connection.NoteProgress();
+                session?.MoveToEnd(target);
             }
         }
 

@@ -42,6 +42,19 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         result.Configs = [.. settings
             .Where(setting => resource.ConfigurationKeys is not { Count: > 0 } keys || keys.Contains(setting.Name))
             .Select(setting => ToResult(setting, request, context.ApiVersion))];
+        if (error == ErrorCode.None && (ConfigResourceType)resource.ResourceType == ConfigResourceType.Broker
+            && resource.ConfigurationKeys?.Contains(CutLinksEntry.Name) == true)
+        {
+            result.Configs.Add(new()
+            {
+                Name = CutLinksEntry.Name,
+                Value = CutLinksEntry.Format(broker.Cluster.Connectivity.CutLinks),
+                ReadOnly = true,
+                ConfigSource = (sbyte)ConfigSource.Default,
+                ConfigType = (sbyte)ConfigType.List,
+            });
+        }
+
         return result;
     }
 

@@ -14,6 +14,7 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     private readonly Lock gate = new();
     private Action? closed;
     private volatile bool isClosed;
+    private bool hasProgress;
 
     public long Id { get; } = id;
 
@@ -64,6 +65,12 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
 
         action();
     }
+
+    /// <summary>Records that the client has fetched records, or has produced records that all in-sync replicas hold.</summary>
+    internal void NoteProgress() => Volatile.Write(ref hasProgress, true);
+
+    /// <summary>Returns whether the client has made progress since the last call.</summary>
+    internal bool TakeProgress() => Interlocked.Exchange(ref hasProgress, false);
 
     internal void MarkClosed()
     {

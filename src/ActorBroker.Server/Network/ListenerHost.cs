@@ -53,6 +53,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     private readonly SemaphoreSlim handshakeTurns;
     private ITimer? sweepTimer;
     private ITimer? lookTimer;
+    private ITimer? isolationTimer;
     private long looks;
     private Task accepting = Task.CompletedTask;
     private Task? stopped;
@@ -115,6 +116,9 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
     /// <summary>What keeps clients away in tests; null for nothing.</summary>
     public IWires? Wires { get; init; }
+
+    /// <summary>Gets what disconnects clients while the node is isolated; null to keep them connected.</summary>
+    internal IsolationSweeper? Isolation { get; init; }
 
     /// <summary>Open connections.</summary>
     public int ConnectionCount => connections.Count;
@@ -189,6 +193,10 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         var interval = SweepInterval();
         sweepTimer = time.CreateTimer(static state => ((ListenerHost)state!).Sweep(), this, interval, interval);
         lookTimer = time.CreateTimer(static state => ((ListenerHost)state!).LookForStalled(), this, LookInterval, LookInterval);
+        if (Isolation is { } isolation)
+        {
+            isolationTimer = time.CreateTimer(_ => isolation.Sweep(connections), null, IsolationSweeper.Interval, IsolationSweeper.Interval);
+        }
     }
 
     /// <summary>Serves a client of this process, which needs no socket, as if it had come to the first listener.</summary>
@@ -261,7 +269,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         DrainConnections();
         await accepting.ConfigureAwait(false);
         DrainConnections();
-        foreach (var timer in new[] { sweepTimer, lookTimer }.OfType<ITimer>())
+        foreach (var timer in new[] { sweepTimer, lookTimer, isolationTimer }.OfType<ITimer>())
         {
             await timer.DisposeAsync().ConfigureAwait(false);
         }
@@ -412,6 +420,11 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     {
         // Who has much to say at once must not keep the next ones from being accepted.
         await Task.Yield();
+        if (Isolation is { } isolation)
+        {
+            await isolation.DelayAsync().ConfigureAwait(false);
+        }
+
         await connection.RunAsync().ConfigureAwait(false);
         connections.Remove(connection);
         connections.Dismiss(connection.Info.Remote.Address, connection.Info.Listener.Name);

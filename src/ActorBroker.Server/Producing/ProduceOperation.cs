@@ -193,6 +193,11 @@ internal sealed class ProduceOperation
         }
         else if (acks != RequiredAcks.None)
         {
+            if (acks == RequiredAcks.All && failure is null)
+            {
+                context.Connection.NoteProgress();
+            }
+
             AddLeaderEndpoints();
             context.Complete(response);
         }
