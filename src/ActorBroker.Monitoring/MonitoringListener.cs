@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
 
@@ -68,7 +69,8 @@ public sealed class MonitoringListener : IDisposable
             try
             {
                 var socket = await listener.AcceptAsync(stopping.Token).ConfigureAwait(false);
-                if (Interlocked.Increment(ref connections) > MostConnections)
+                if (Interlocked.Increment(ref connections) > MostConnections
+                    || DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.MonitoringCeiling))
                 {
                     Interlocked.Decrement(ref connections);
                     socket.Dispose();

@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Network;
 
 /// <summary>
@@ -15,7 +17,8 @@ public sealed class HandshakeSeats(int limit, int limitOfAddress)
         lock (taken)
         {
             var ofAddress = taken.GetValueOrDefault(address);
-            if (all >= limit || ofAddress >= limitOfAddress)
+            var affordable = DescriptorBudget.Current.MaxHandshakes;
+            if (all >= Math.Min(limit, affordable) || ofAddress >= Math.Min(limitOfAddress, affordable / 2))
             {
                 return false;
             }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using ActorBroker.Model;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -29,7 +30,7 @@ internal sealed class HandedSockets(ILoggerFactory loggers) : IConnectionListene
     {
         socket.NoDelay = true;
         Interlocked.Increment(ref open);
-        if (!waiting.Writer.TryWrite(socket))
+        if (DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.ClientCeiling) || !waiting.Writer.TryWrite(socket))
         {
             Interlocked.Decrement(ref open);
             socket.Dispose();

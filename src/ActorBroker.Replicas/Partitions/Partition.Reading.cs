@@ -57,6 +57,13 @@ public sealed partial class Partition
         try
         {
             var result = view.ReadChecked(from, maxBytes, upTo, atLeastOneBatch);
+            if (!atLeastOneBatch && result.Slice.HoldsScarceDescriptor)
+            {
+                // The response has records of other partitions. This one is read by a later fetch, as at the size limit.
+                result.Slice.Release();
+                return offsets;
+            }
+
             return result.Status switch
             {
                 ReadStatus.OffsetOutOfRange => PartitionRead.Failed(ReplicaError.OffsetOutOfRange),
