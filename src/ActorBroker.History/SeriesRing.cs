@@ -121,11 +121,20 @@ internal sealed class SeriesRing(string path, int rows, long stepMs, int pending
         var wider = new SeriesRing(path + ".new", rows, stepMs, int.MaxValue) { columns = wanted };
         File.Delete(wider.Path);
         wider.file = new FileStream(wider.Path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Read | FileShare.Delete, bufferSize: 0);
-        wider.WriteHeader();
-        if (columns > 0)
+        try
         {
-            Flush();
-            CopyTo(wider);
+            wider.WriteHeader();
+            if (columns > 0)
+            {
+                Flush();
+                CopyTo(wider);
+            }
+        }
+        catch (IOException)
+        {
+            wider.Dispose();
+            File.Delete(wider.Path);
+            throw;
         }
 
         file!.Dispose();

@@ -47,6 +47,7 @@ internal sealed class NodeFigures : IAsyncDisposable
     private long lookedAt;
     private int looks;
     private SeriesStore? history;
+    private bool isHistoryFailing;
     private readonly long startedMs;
     private volatile Found last = new([], [], 0);
 
@@ -158,7 +159,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             store!.Dispose();
-            FiguresTrace.NoHistory(logger, directory, e.Message);
+            OnHistoryFailed(e);
             return null;
         }
     }
@@ -167,17 +168,29 @@ internal sealed class NodeFigures : IAsyncDisposable
     {
         try
         {
+            history ??= OpenHistory(options.Console.HistoryMaxSeries, options.Storage.DataDirs[0]);
             history?.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), [
                 .. SamplesOf("node", node, withSize: false),
                 .. last.Groups.Select(static group => new SeriesSample($"group/{group.Group}", "lag", group.Lag)),
                 .. last.Topics.SelectMany(static topic => SamplesOf($"topic/{topic.Topic}", topic, withSize: true)),
             ]);
+            isHistoryFailing &= history is null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            FiguresTrace.NoHistory(logger, options.Storage.DataDirs[0], e.Message);
+            OnHistoryFailed(e);
             history?.Dispose();
             history = null;
+        }
+    }
+
+    /// <summary>Logs the first failure in a row. The next sample reopens the files, since a full disk may have space again.</summary>
+    private void OnHistoryFailed(Exception error)
+    {
+        if (!isHistoryFailing)
+        {
+            isHistoryFailing = true;
+            FiguresTrace.NoHistory(logger, options.Storage.DataDirs[0], error.Message);
         }
     }
 

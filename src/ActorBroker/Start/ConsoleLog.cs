@@ -8,6 +8,7 @@ namespace ActorBroker.Start;
 internal sealed class ConsoleLog(TextWriter output, LogSeverity minimum, LogFormat format) : ILoggerFactory
 {
     private readonly Lock gate = new();
+    private long lostLines;
 
     /// <summary>What each logger takes; it can be changed.</summary>
     public LogLevels Levels { get; } = new(minimum);
@@ -19,19 +20,35 @@ internal sealed class ConsoleLog(TextWriter output, LogSeverity minimum, LogForm
 
     public void Dispose()
     {
-        lock (gate)
-        {
-            output.Flush();
-        }
+        // Every line is flushed when it is written.
     }
+
+    private string Format(in LogEntry entry) => format == LogFormat.Json ? JsonLine.Of(entry) : PlainLine.Of(entry);
 
     private void Write(in LogEntry entry)
     {
-        var line = format == LogFormat.Json ? JsonLine.Of(entry) : PlainLine.Of(entry);
+        var line = Format(entry);
         lock (gate)
         {
-            output.WriteLine(line);
-            output.Flush();
+            try
+            {
+                if (lostLines > 0)
+                {
+                    // The last line may be incomplete.
+                    output.WriteLine();
+                    output.WriteLine(Format(new LogEntry(
+                        DateTime.UtcNow, LogSeverity.Warning, "log", 0, $"Failed to write {lostLines} log line(s)", [], null)));
+                }
+
+                output.WriteLine(line);
+                output.Flush();
+                lostLines = 0;
+            }
+            catch (IOException)
+            {
+                // The output is a file on a full disk, for example. That must not fail the code that logs.
+                lostLines++;
+            }
         }
     }
 
