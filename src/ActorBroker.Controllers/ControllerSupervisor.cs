@@ -24,6 +24,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 
     private readonly ControllerSetup setup;
     private readonly IActorRef journal;
+    private readonly QuorumSpace space;
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly Queue<(ControllerCommand Command, IActorRef Sender)> early = new();
     private readonly Dictionary<IActorRef, SubscribeMetadata> earlySubscribers = [];
@@ -35,6 +36,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     public ControllerSupervisor(ControllerSetup setup)
     {
         this.setup = setup;
+        space = new QuorumSpace(setup, Context.System);
         ControllerPersistence.Of(Context.System).Provide(setup);
         journal = Persistence.Instance.Apply(Context.System).JournalFor(ControllerPersistence.Journal);
         Receive<DescribeQuorum>(OnDescribe);
@@ -46,6 +48,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         Receive<ControllerActor.Serves>(_ => OnServes());
         Receive<Terminated>(OnTerminated);
         Receive<DeadLetter>(OnDeadLetter);
+        Receive<JournalFull>(_ => OnJournalFull());
         Receive<StartAgain>(_ => Start());
     }
 
@@ -68,6 +71,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
+        Context.System.EventStream.Subscribe(Self, typeof(JournalFull));
         Start();
         Context.System.EventStream.Publish(new Began(Self));
     }
@@ -151,9 +155,27 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         }
     }
 
+    private void OnJournalFull()
+    {
+        if (space.CanOthersCommit)
+        {
+            space.HandOver(log);
+        }
+        else if (isServing)
+        {
+            // The decisions in flight cannot be committed. Their senders retry, and then receive the reason.
+            isServing = false;
+            Context.Stop(controller);
+        }
+    }
+
     private void OnCommand(ControllerCommand command, IActorRef sender)
     {
-        if (isServing)
+        if (space.Check(command) is { } rejection)
+        {
+            sender.Tell(rejection, Self);
+        }
+        else if (isServing)
         {
             controller.Tell(command, sender);
         }

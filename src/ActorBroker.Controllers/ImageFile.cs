@@ -36,8 +36,7 @@ public sealed class ImageFile
     {
         var state = logs.Directories[0].State;
         var file = new ImageFile(state.FileSystem, Path.Combine(state.Path, MetadataSnapshot.ImageDirectory), time, interval);
-        file.files.CreateDirectory(file.directory);
-        image = file.Load();
+        image = file.files.DirectoryExists(file.directory) ? file.Load() : ClusterImage.Empty;
         file.storedVersion = image.Version;
         return file;
     }
@@ -63,6 +62,7 @@ public sealed class ImageFile
         try
         {
             var position = new JournalPosition(new Offset(image.Version), ControllerEpoch.None);
+            files.CreateDirectory(directory);
             MetadataSnapshot.Store(files, directory, position, MetadataSnapshot.Encode(image, position, voters: null, time.GetUtcNow().ToUnixTimeMilliseconds()));
             storedVersion = image.Version;
             foreach (var older in MetadataSnapshot.Find(files, directory).Where(other => other != position))

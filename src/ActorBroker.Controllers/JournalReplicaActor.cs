@@ -4,6 +4,7 @@ using ActorBroker.InternalTopics;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
+using ActorBroker.Storage.Files;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -15,12 +16,16 @@ namespace ActorBroker.Controllers;
 /// node's image when the journal has grown, and drops what the snapshot holds.
 /// Messages: <see cref="Prepare"/>, <see cref="Pull"/>, <see cref="JournalAppend"/>, <see cref="SnapshotOffered"/>, <see cref="PullSnapshotPart"/> of a controller.
 /// Supervision: an I/O error stops the node; it must not acknowledge anything any more.
+/// On a full disk the actor retries the failed write every second. Until then it drops requests, which proposers resend.
 /// </summary>
 public sealed class JournalReplicaActor : HandlerActor, IWithTimers
 {
     /// <summary>The most bytes of batches in a message, unless one batch alone is larger: a message of 128 KiB with what is around them, so that heartbeats between
     /// the nodes, which share the connection, do not wait long behind one.</summary>
     internal const int MessageBytes = 120 * 1024;
+
+    /// <summary>The number of maintenance runs without a snapshot after one did not fit on the disk.</summary>
+    private const int SnapshotBackoffRuns = 30;
 
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
 
@@ -32,10 +37,15 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     private readonly JournalAcceptor acceptor;
     private readonly ILogger log = ActorLogger.Of(Context);
 
+
+    /// <summary>Effects that are not carried out yet, in order. The first one waits for disk space.</summary>
+    private readonly Queue<(AcceptorEffect Effect, IActorRef ReplyTo, ReadOnlyMemory<byte> Bytes)> pending = new();
     private IActorRef proposer = ActorRefs.Nobody;
     private long flushToken;
     private bool isFlushDue;
     private bool isTakingSnapshot;
+    private bool isFullLogged;
+    private int snapshotBackoff;
     private (SnapshotOffered Offer, IActorRef From, SnapshotDownload Download)? incoming;
 
     public JournalReplicaActor(MetadataJournal journal, ClusterState cluster, SnapshotPolicy policy, TimeProvider time)
@@ -55,7 +65,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
         Receive<PullSnapshotPart>(request => Sender.Tell(snapshots.Answer(request), Self));
         Receive<Maintain>(_ => OnMaintain());
         Receive<SnapshotTaken>(OnTaken);
-        Receive<Status.Failure>(failure => throw new IOException($"a snapshot of the metadata could not be stored: {failure.Cause.Message}", failure.Cause));
+        Receive<Status.Failure>(failure => OnSnapshotFailed(failure.Cause));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -90,50 +100,101 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
             return;
         }
 
+        if (message.Epoch >= acceptor.Promised && !journal.Space.TryAdmit(message.Batches.Length))
+        {
+            ReportFull();
+            return;
+        }
+
         Step(new AppendBatches(message.Epoch, message.Previous, batches, message.Committed), message.Batches);
     }
 
     private void Step(JournalRequest request, ReadOnlyMemory<byte> bytes)
     {
+        if (pending.Count > 0)
+        {
+            return;
+        }
+
         if (request.Epoch >= acceptor.Promised)
         {
             proposer = Sender;
         }
 
         Run(acceptor.Step(request), Sender, bytes);
-        journal.SetCommitted(acceptor.Committed);
+        if (pending.Count == 0)
+        {
+            journal.SetCommitted(acceptor.Committed);
+        }
     }
 
     private void Run(ImmutableArray<AcceptorEffect> effects, IActorRef replyTo, ReadOnlyMemory<byte> bytes)
     {
         foreach (var effect in effects)
         {
-            switch (effect)
+            pending.Enqueue((effect, replyTo, bytes));
+        }
+
+        RunPending();
+    }
+
+    private void RunPending()
+    {
+        try
+        {
+            while (pending.TryPeek(out var next))
             {
-                case StorePromise promise:
-                    journal.StorePromise(promise.Epoch, promise.Proposer);
-                    break;
-                case TruncateJournal truncate:
-                    ControllerTrace.JournalCut(log, truncate.EndOffset);
-                    journal.Truncate(truncate.EndOffset);
-                    break;
-                case WriteBatches write:
-                    journal.Write(Tail(bytes, write.Batches));
-                    break;
-                case FlushJournal flush:
-                    FlushSoon(flush.Token);
-                    break;
-                case StartJournalAt start:
-                    journal.StartAt(start.Snapshot, start.IsWhole);
-                    break;
-                case ReplyToProposer reply:
-                    replyTo.Tell(reply.Reply, Self);
-                    break;
-                case ReadForPull pull:
-                    var slice = journal.Read(pull.Request.From.Offset, acceptor.Outline.EndOffset, MessageBytes);
-                    replyTo.Tell(new JournalPulled(acceptor.Self, pull.Request.Epoch, pull.Request.From, slice.Bytes), Self);
-                    break;
+                Run(next.Effect, next.ReplyTo, next.Bytes);
+                pending.Dequeue();
             }
+
+            journal.Space.OnWriteResumed();
+        }
+        catch (DiskFullException)
+        {
+            journal.Space.OnWriteFailed();
+            ReportFull();
+        }
+    }
+
+    private void ReportFull()
+    {
+        if (!isFullLogged)
+        {
+            isFullLogged = true;
+            JournalSpaceTrace.Full(log, journal.Space.Directory);
+        }
+
+        Context.System.EventStream.Publish(JournalFull.Instance);
+    }
+
+    private void Run(AcceptorEffect effect, IActorRef replyTo, ReadOnlyMemory<byte> bytes)
+    {
+        switch (effect)
+        {
+            case StorePromise promise:
+                journal.StorePromise(promise.Epoch, promise.Proposer);
+                break;
+            case TruncateJournal truncate:
+                ControllerTrace.JournalCut(log, truncate.EndOffset);
+                journal.Truncate(truncate.EndOffset);
+                break;
+            case WriteBatches write:
+                journal.Write(Tail(bytes, write.Batches));
+                break;
+            case FlushJournal flush:
+                FlushSoon(flush.Token);
+                break;
+            case StartJournalAt start:
+                journal.StartAt(start.Snapshot, start.IsWhole);
+                break;
+            case ReplyToProposer reply:
+                replyTo.Tell(reply.Reply, Self);
+                break;
+            case ReadForPull pull:
+                var slice = journal.Read(pull.Request.From.Offset, acceptor.Outline.EndOffset, MessageBytes);
+                replyTo.Tell(new JournalPulled(acceptor.Self, pull.Request.Epoch, pull.Request.From, slice.Bytes), Self);
+                break;
         }
     }
 
@@ -169,6 +230,12 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     {
         isFlushDue = false;
         journal.Flush();
+        if (isFullLogged && pending.Count == 0)
+        {
+            isFullLogged = false;
+            JournalSpaceTrace.Writable(log, journal.Space.Directory);
+        }
+
         Run(acceptor.OnFlushed(flushToken), proposer, default);
     }
 
@@ -201,7 +268,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
             incoming = null;
         }
 
-        if (isWhole == true)
+        if (isWhole == true && pending.Count == 0)
         {
             Install(current.Offer, current.Download);
         }
@@ -223,10 +290,22 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
         {
             ControllerTrace.SnapshotIgnored(log, offer.Snapshot, Sender, e.Message);
         }
+        catch (DiskFullException)
+        {
+            ReportFull();
+        }
     }
 
     private void OnMaintain()
     {
+        journal.Space.Maintain();
+        RunPending();
+        snapshotBackoff = Math.Max(0, snapshotBackoff - 1);
+        if (pending.Count > 0 || snapshotBackoff > 0)
+        {
+            return;
+        }
+
         var image = cluster.Image;
         var applied = new Offset(image.Version);
         if (isTakingSnapshot || applied > acceptor.Committed || applied <= acceptor.Outline.Start.Offset
@@ -246,6 +325,17 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
         journal.StoreSnapshot(position, voters, bytes);
         return position;
     });
+
+    private void OnSnapshotFailed(Exception cause)
+    {
+        if (cause is not (DiskFullException or AggregateException { InnerException: DiskFullException }))
+        {
+            throw new IOException($"a snapshot of the metadata could not be stored: {cause.Message}", cause);
+        }
+
+        (isTakingSnapshot, snapshotBackoff) = (false, SnapshotBackoffRuns);
+        JournalSpaceTrace.SnapshotPostponed(log, journal.Space.Directory);
+    }
 
     private void OnTaken(SnapshotTaken taken)
     {

@@ -28,11 +28,12 @@ public sealed class MetadataJournal
     private JournalOutline outline = JournalOutline.Empty;
     private bool isFresh;
 
-    private MetadataJournal(PartitionLog log, NodeId node, TimeProvider time, EarlierReplicas earlier)
+    private MetadataJournal(LogManager logs, PartitionLog log, NodeId node, TimeProvider time, EarlierReplicas earlier)
     {
         this.log = log;
         this.time = time;
         Earlier = earlier;
+        Space = new JournalSpace(logs, log);
         Self = new JournalReplica(node, log.Directory.Id.Value);
     }
 
@@ -63,6 +64,8 @@ public sealed class MetadataJournal
     /// <summary>Bytes of the log that no snapshot holds yet, about. Any thread.</summary>
     internal long BytesSinceSnapshot => Snapshot is { } stored ? log.View.BytesBetween(stored.Position.Offset, log.View.LogEndOffset) : log.View.SizeInBytes;
 
+    internal JournalSpace Space { get; }
+
     private IFileSystem Files => log.Directory.FileSystem;
 
     /// <summary>A snapshot on disk.</summary>
@@ -84,7 +87,7 @@ public sealed class MetadataJournal
     /// <exception cref="IOException">It cannot be read, or what it holds makes no sense.</exception>
     public static MetadataJournal Open(LogManager logs, NodeId node, TimeProvider time)
     {
-        var journal = new MetadataJournal(logs.GetOrCreate(Partition, TopicId.ClusterMetadata, Config), node, time, EarlierReplicas.Of(logs.Logs.Select(static log => (log.Partition, log.TopicId)), node));
+        var journal = new MetadataJournal(logs, logs.GetOrCreate(Partition, TopicId.ClusterMetadata, Config), node, time, EarlierReplicas.Of(logs.Logs.Select(static log => (log.Partition, log.TopicId)), node));
         try
         {
             journal.Open();
@@ -136,10 +139,17 @@ public sealed class MetadataJournal
     internal void Write(ReadOnlyMemory<byte> batches)
     {
         var result = log.AppendAsFollower(batches, time.GetUtcNow().ToUnixTimeMilliseconds());
+        if (result.Status == AppendStatus.DiskFull)
+        {
+            throw new DiskFullException(log.DirectoryPath);
+        }
+
         if (result.Status != AppendStatus.Appended)
         {
             throw new IOException($"the metadata journal in {log.DirectoryPath} cannot be written: {result.Status}", log.Directory.Failure);
         }
+
+        Space.Replenish();
     }
 
     internal void Flush() => log.Flush();
@@ -172,7 +182,7 @@ public sealed class MetadataJournal
             log.SetLogStartOffset(position.Offset);
             if (log.View.SizeInBytes > 0)
             {
-                log.Roll();
+                RollIfPossible();
                 log.ApplyRetention(time.GetUtcNow().ToUnixTimeMilliseconds());
             }
         }
@@ -180,6 +190,22 @@ public sealed class MetadataJournal
         foreach (var older in MetadataSnapshot.Find(Files, log.DirectoryPath).Where(other => other.Offset < position.Offset))
         {
             MetadataSnapshot.Delete(Files, log.DirectoryPath, older);
+        }
+    }
+
+    private void RollIfPossible()
+    {
+        try
+        {
+            if (Space.AllowsRoll)
+            {
+                log.Roll();
+                Space.Replenish();
+            }
+        }
+        catch (DiskFullException)
+        {
+            // The segment is removed after a later snapshot.
         }
     }
 

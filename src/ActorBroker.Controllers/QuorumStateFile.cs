@@ -46,19 +46,8 @@ internal static class QuorumStateFile
     }
 
     /// <summary>Replaces the file; it survives a power failure when this returns.</summary>
-    public static void Write(IFileSystem files, string directory, ControllerEpoch epoch, NodeId proposer, JournalReplica self)
-    {
-        var path = Path.Combine(directory, Name);
-        var temporary = path + ".tmp";
-        using (var file = files.Open(temporary, FileOpenMode.CreateEmpty))
-        {
-            file.Write(Encode(epoch, proposer, self), 0);
-            file.Sync();
-        }
-
-        files.MoveFile(temporary, path);
-        files.SyncDirectory(directory);
-    }
+    public static void Write(IFileSystem files, string directory, ControllerEpoch epoch, NodeId proposer, JournalReplica self) =>
+        AtomicFile.WriteSector(files, Path.Combine(directory, Name), Encode(epoch, proposer, self));
 
     private static byte[] Encode(ControllerEpoch epoch, NodeId proposer, JournalReplica self) => Encoding.UTF8.GetBytes(string.Create(
         CultureInfo.InvariantCulture,

@@ -96,10 +96,16 @@ public static class MetadataSnapshot
     {
         var path = Path.Combine(directory, FileName(position));
         var temporary = path[..^Suffix.Length] + TemporarySuffix;
-        using (var file = files.Open(temporary, FileOpenMode.CreateEmpty))
+        try
         {
+            using var file = files.Open(temporary, FileOpenMode.CreateEmpty);
             file.Write(bytes, 0);
             file.Sync();
+        }
+        catch (DiskFullException)
+        {
+            files.DeleteFile(temporary);
+            throw;
         }
 
         files.MoveFile(temporary, path);

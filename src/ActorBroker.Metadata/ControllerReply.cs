@@ -44,6 +44,9 @@ public enum MetadataError
     TokenNotFound,
     TokenExpired,
     TokenOwnerMismatch,
+
+    /// <summary>The metadata journal has no disk space for the change. Retriable.</summary>
+    DiskFull,
 }
 
 /// <summary>How one of several things asked for went.</summary>

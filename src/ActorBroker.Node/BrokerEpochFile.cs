@@ -27,8 +27,18 @@ internal static class BrokerEpochFile
 
     /// <summary>Keeps a registration for the next start.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
-    public static void Write(LogManager logs, BrokerEpoch epoch) =>
-        AtomicFile.WriteText(logs.Directories[0].State.FileSystem, PathIn(logs), epoch.Value.ToString(CultureInfo.InvariantCulture), sync: false);
+    public static void Write(LogManager logs, BrokerEpoch epoch)
+    {
+        var (files, text) = (logs.Directories[0].State.FileSystem, epoch.Value.ToString(CultureInfo.InvariantCulture));
+        try
+        {
+            AtomicFile.WriteText(files, PathIn(logs), text, sync: false);
+        }
+        catch (DiskFullException)
+        {
+            // With the outdated epoch, the controller treats a crash of this process like a power failure.
+        }
+    }
 
     private static string PathIn(LogManager logs) => Path.Combine(logs.Directories[0].Path, LogFileNames.BrokerEpoch);
 }

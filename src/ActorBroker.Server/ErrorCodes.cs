@@ -54,6 +54,7 @@ internal static class ErrorCodes
         MetadataError.TokenNotFound => ErrorCode.DelegationTokenNotFound,
         MetadataError.TokenExpired => ErrorCode.DelegationTokenExpired,
         MetadataError.TokenOwnerMismatch => ErrorCode.DelegationTokenOwnerMismatch,
+        MetadataError.DiskFull => ErrorCode.KafkaStorageError,
         _ => ErrorCode.UnknownServerError,
     };
 

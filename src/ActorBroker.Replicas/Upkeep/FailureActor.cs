@@ -12,6 +12,7 @@ namespace ActorBroker.Replicas.Upkeep;
 /// <summary>
 /// Tells the controller of replicas that failed here, so that others lead and nobody waits for them (KIP-112): those of a log directory that went offline, and
 /// those that could not be opened. It compares what failed with the image until the image agrees: nothing is lost with a message or a controller.
+/// While a disk is full, it also reports the followers that cannot be opened there, and triggers retention.
 /// Supervision: restarted; it finds what failed again in the partitions.
 /// </summary>
 public sealed class FailureActor : HandlerActor, IWithTimers
@@ -38,6 +39,7 @@ public sealed class FailureActor : HandlerActor, IWithTimers
         Receive<MetadataChanged>(_ => Compare());
         Receive<Retry>(_ => Compare());
         Receive<Answer>(OnAnswer);
+        Receive<CheckSpace>(_ => OnCheckSpace());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -47,6 +49,8 @@ public sealed class FailureActor : HandlerActor, IWithTimers
 
     /// <summary>When the image is looked at again while it counts on replicas that failed.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    private sealed record CheckSpace;
 
     private sealed record Answer(Verdict? Verdict);
 
@@ -62,6 +66,7 @@ public sealed class FailureActor : HandlerActor, IWithTimers
         foreach (var directory in logs.Directories)
         {
             directory.State.WentOffline += Tell;
+            directory.State.RoomChanged += OnRoomChanged;
         }
 
         foreach (var partition in partitions.All.Where(partition => partition.IsOffline))
@@ -69,7 +74,7 @@ public sealed class FailureActor : HandlerActor, IWithTimers
             failed.Add(partition);
         }
 
-        Compare();
+        OnCheckSpace();
     }
 
     protected override void PostStop()
@@ -77,11 +82,36 @@ public sealed class FailureActor : HandlerActor, IWithTimers
         foreach (var directory in logs.Directories)
         {
             directory.State.WentOffline -= Tell;
+            directory.State.RoomChanged -= OnRoomChanged;
         }
     }
 
     /// <summary>On the thread that met the error.</summary>
     private void Tell(DirectoryState directory, Exception error) => self.Tell(directory, ActorRefs.NoSender);
+
+    private void OnRoomChanged() => self.Tell(new CheckSpace(), ActorRefs.NoSender);
+
+    private void OnCheckSpace()
+    {
+        var full = logs.Directories.Where(static directory => directory.State.IsFull).Select(static directory => directory.Path).ToList();
+        if (full.Count > 0)
+        {
+            Timers.StartSingleTimer(nameof(CheckSpace), new CheckSpace(), RetryInterval);
+            failed.UnionWith(partitions.All.Where(IsFollowerWithoutSpace));
+            foreach (var partition in partitions.All.Where(partition => partition.DataDirectory is { } path && full.Contains(path)))
+            {
+                partition.Replica.Tell(ReplicaActor.Maintain.Instance, Self);
+            }
+        }
+
+        Compare();
+    }
+
+    /// <summary>A leader is not reported: the controller moves it if it can, and would not elect it again otherwise.</summary>
+    private bool IsFollowerWithoutSpace(Partition partition) =>
+        partition.Standing.Phase == ReplicaPhase.AwaitingRoom
+        && cluster.Image.FindTopic(partition.TopicId)?.Partitions[partition.Id.Partition].Leader is { } leader
+        && leader != identity.Id && leader != NodeId.None;
 
     private void OnOffline(DirectoryState directory)
     {
@@ -103,7 +133,8 @@ public sealed class FailureActor : HandlerActor, IWithTimers
 
     private void Compare()
     {
-        failed.RemoveWhere(partition => !partition.IsOffline || partitions.Find(partition.Id.Topic, partition.Id.Partition) != partition);
+        failed.RemoveWhere(partition => !(partition.IsOffline || IsFollowerWithoutSpace(partition))
+            || partitions.Find(partition.Id.Topic, partition.Id.Partition) != partition);
         if (isAsking || failed.Count == 0 || cluster.Image.Brokers.GetValueOrDefault(identity.Id) is not { } broker || broker.IncarnationId != identity.IncarnationId)
         {
             return;

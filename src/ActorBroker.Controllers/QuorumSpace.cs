@@ -1,0 +1,67 @@
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using Akka.Actor;
+using Akka.Cluster;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Controllers;
+
+/// <summary>Decides which commands a controller accepts while its own journal is short of disk space.</summary>
+internal sealed class QuorumSpace(ControllerSetup setup, ActorSystem system)
+{
+    private readonly HashSet<NodeId> fullBrokers = [];
+    private bool isHandingOver;
+
+    /// <summary>Gets whether the other voters that are up and have not reported a full disk form a majority.</summary>
+    public bool CanOthersCommit =>
+        setup.Journals.Count(voter => voter.Key != setup.Node && !fullBrokers.Contains(voter.Key) && IsUp(voter.Value))
+        > setup.Journals.Count / 2;
+
+    /// <summary>
+    /// Moves the controller to another node. The singleton runs on the oldest member, so this node leaves the cluster and
+    /// rejoins as the youngest.
+    /// </summary>
+    public void HandOver(ILogger log)
+    {
+        if (!isHandingOver && system.HasExtension<Cluster>())
+        {
+            isHandingOver = true;
+            JournalSpaceTrace.HandingOver(log, setup.Journal.Space.Directory);
+            var cluster = Cluster.Get(system);
+            cluster.Down(cluster.SelfAddress);
+        }
+    }
+
+    /// <summary>Notes what a heartbeat reports, and returns the rejection of the command; null if it is accepted.</summary>
+    public VerdictReply? Check(ControllerCommand command)
+    {
+        if (command is BrokerHeartbeat heartbeat)
+        {
+            _ = heartbeat.IsFull ? fullBrokers.Add(heartbeat.Id) : fullBrokers.Remove(heartbeat.Id);
+        }
+
+        var space = setup.Journal.Space;
+        if (!(space.IsExhausted || (space.IsLow && CanWait(command))) || CanOthersCommit)
+        {
+            return null;
+        }
+
+        var remedy = space.IsExhausted ? "Free space on that disk" : "Delete a topic or free space on that disk";
+        return new VerdictReply(new Verdict(
+            MetadataError.DiskFull, $"The disk of log directory {space.Directory} on node {setup.Node} is full. {remedy}, then retry."));
+    }
+
+    private bool IsUp(string journalPath)
+    {
+        if (!system.HasExtension<Cluster>())
+        {
+            return true;
+        }
+
+        var (state, address) = (Cluster.Get(system).State, ActorPath.Parse(journalPath).Address);
+        return state.Members.Except(state.Unreachable).Any(member => member.Address == address && member.Status == MemberStatus.Up);
+    }
+
+    private static bool CanWait(ControllerCommand command) => command is CreateTopics or CreatePartitions or AlterConfigs or CreateAcls
+        or AlterQuotas or AlterScram or CreateToken or RenewToken or AlterPartitionReassignments or UpdateFeatures;
+}
