@@ -29,6 +29,9 @@ public sealed class FollowerCore
     private Offset pendingLogStart = Offset.Unknown;
     private FetchState? early;
 
+    /// <summary>The epoch of a state response that waits for the flush.</summary>
+    private LeaderEpoch? deferredState;
+
     private enum Phase : byte
     {
         /// <summary>No session.</summary>
@@ -52,6 +55,12 @@ public sealed class FollowerCore
 
     /// <summary>Whether pushes of the current session have begun.</summary>
     public bool IsStreaming => phase == Phase.Streaming;
+
+    /// <summary>
+    /// Gets the offset that this replica may acknowledge under its own flush mode. It is reported as both the log end and
+    /// the flushed offset, because the leader may use another mode and count either one.
+    /// </summary>
+    private Offset Held => acksAfterFlush ? Offset.Min(flushed, logEnd) : logEnd;
 
     public void Step(BecomeFollower start, MonotonicTime now, List<FollowerEffect> effects)
     {
@@ -121,7 +130,7 @@ public sealed class FollowerCore
 
         phase = Phase.Probed;
         askedEpoch = fetch.Epoch;
-        AddState(stream, askedEpoch, effects);
+        AddStateWhenHeld(askedEpoch, effects);
     }
 
     public void Step(in Truncate truncate, MonotonicTime now, List<FollowerEffect> effects)
@@ -153,10 +162,10 @@ public sealed class FollowerCore
         // A log that was restarted begins at an offset that its leader has committed.
         HighWatermark = logStart == logEnd ? logEnd : Offset.Min(HighWatermark, logEnd);
         logStart = Offset.Min(logStart, logEnd);
-        flushed = Offset.Min(flushed, logEnd);
+        flushed = logStart == logEnd ? logEnd : Offset.Min(flushed, logEnd);
         accepted = logEnd;
         acceptedEpoch = epochs.At(logEnd - 1);
-        AddState(stream, LeaderEpoch.Unknown, effects);
+        AddStateWhenHeld(LeaderEpoch.Unknown, effects);
     }
 
     public void Step(in Push push, MonotonicTime now, List<FollowerEffect> effects)
@@ -236,7 +245,12 @@ public sealed class FollowerCore
         flushed = Offset.Max(flushed, Offset.Min(log.Offset, logEnd));
         if (phase == Phase.Streaming && acksAfterFlush)
         {
-            AddAck(PushVerdict.Written, effects);
+            wantsAck = true;
+            AckIfWanted(effects);
+        }
+        else if (phase == Phase.Probed && deferredState is { } asked)
+        {
+            AddStateWhenHeld(asked, effects);
         }
     }
 
@@ -315,8 +329,9 @@ public sealed class FollowerCore
     /// <summary>An acknowledgement never tells of what is accepted but not yet written.</summary>
     private void AckIfWanted(List<FollowerEffect> effects)
     {
-        if (mustTellGap)
+        if (mustTellGap && Held == accepted)
         {
+            mustTellGap = false;
             gapToldAt = accepted;
             AddAck(PushVerdict.Gap, effects);
         }
@@ -328,12 +343,22 @@ public sealed class FollowerCore
 
     private void AddAck(PushVerdict verdict, List<FollowerEffect> effects)
     {
-        wantsAck = mustTellGap = false;
+        wantsAck = false;
         effects.Add(new FollowerEffect
         {
             Kind = FollowerEffectKind.SendAck,
-            Ack = new PushAck(stream, logEnd, flushed, verdict),
+            Ack = new PushAck(stream, Held, Held, verdict),
         });
+    }
+
+    /// <summary>The leader counts the log end in a state response as acknowledged.</summary>
+    private void AddStateWhenHeld(LeaderEpoch asked, List<FollowerEffect> effects)
+    {
+        deferredState = Held < logEnd ? asked : null;
+        if (deferredState is null)
+        {
+            AddState(stream, asked, effects);
+        }
     }
 
     private void AddState(in StreamKey key, LeaderEpoch asked, List<FollowerEffect> effects)
@@ -342,7 +367,7 @@ public sealed class FollowerCore
         effects.Add(new FollowerEffect
         {
             Kind = FollowerEffectKind.SendState,
-            State = new FollowerState(key, asked, end, logStart, logEnd, HighWatermark, flushed),
+            State = new FollowerState(key, asked, end, logStart, logEnd, HighWatermark, Held),
         });
     }
 
@@ -350,6 +375,7 @@ public sealed class FollowerCore
     {
         phase = Phase.Waiting;
         accepted = logEnd;
+        deferredState = null;
         gapToldAt = Offset.Unknown;
         wantsAck = mustTellGap = false;
         pendingHighWatermark = Offset.Unknown;

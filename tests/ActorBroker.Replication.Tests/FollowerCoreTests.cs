@@ -53,7 +53,7 @@ public class FollowerCoreTests
 
         Write(2);
 
-        Assert.Equal(new PushAck(Key, new(6), new(0), PushVerdict.Written), effects[^1].Ack);
+        Assert.Equal(new PushAck(Key, new(6), new(6), PushVerdict.Written), effects[^1].Ack);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public class FollowerCoreTests
         core.Step(PushOf(9, 10), MonotonicTime.Zero, effects);
 
         var ack = Assert.Single(effects, effect => effect.Kind == FollowerEffectKind.SendAck).Ack;
-        Assert.Equal(new PushAck(Key, new(6), new(0), PushVerdict.Gap), ack);
+        Assert.Equal(new PushAck(Key, new(6), new(6), PushVerdict.Gap), ack);
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public class FollowerCoreTests
 
         core.Step(PushOf(4, 6), MonotonicTime.Zero, effects);
 
-        Assert.Equal(new PushAck(Key, new(6), new(0), PushVerdict.Written), Assert.Single(effects).Ack);
+        Assert.Equal(new PushAck(Key, new(6), new(6), PushVerdict.Written), Assert.Single(effects).Ack);
     }
 
     [Fact]
@@ -184,6 +184,24 @@ public class FollowerCoreTests
         core.Step(PushOf(4, 5) with { Bytes = 0, End = new(4), HighWatermark = new(3), LogStartOffset = new(4) }, MonotonicTime.Zero, effects);
 
         Assert.Contains(effects, effect => effect.Kind == FollowerEffectKind.SetLogStart && effect.Offset.Value == 3);
+    }
+
+    [Fact]
+    public void With_group_commit_no_response_reports_unflushed_records()
+    {
+        Follow(acksAfterFlush: true);
+        core.Step(new FetchState(Key, LeaderEpoch.Unknown), MonotonicTime.Zero, effects);
+        Assert.Empty(effects);
+        core.Step(new LogFlushed(new(4)), MonotonicTime.Zero, effects);
+        Assert.Equal(4, Assert.Single(effects).State.LogEndOffset.Value);
+
+        core.Step(PushOf(4, 6), MonotonicTime.Zero, effects);
+        Write(2);
+        core.Step(PushOf(7, 8) with { WantsAck = true }, MonotonicTime.Zero, effects);
+        Assert.Equal(new PushAck(Key, new(4), new(4), PushVerdict.Written), effects[^1].Ack);
+
+        core.Step(new LogFlushed(new(6)), MonotonicTime.Zero, effects);
+        Assert.Equal(new PushAck(Key, new(6), new(6), PushVerdict.Gap), effects[^1].Ack);
     }
 
     private static Push PushOf(long from, long end) =>

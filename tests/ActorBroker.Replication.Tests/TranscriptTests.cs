@@ -25,9 +25,9 @@ public class TranscriptTests
             1: push tail to 2 [0,2) after e-1, hw 0
             1: push tail to 3 [0,2) after e-1, hw 0
             2: write
-            2: ack s1 Written: log end 2, flushed 0
+            2: ack s1 Written: log end 2, flushed 2
             3: write
-            3: ack s2 Written: log end 2, flushed 0
+            3: ack s2 Written: log end 2, flushed 2
             1: advance hw to 2
             1: hw 2 to 2 at 2
             1: hw 2 to 3 at 2
@@ -61,11 +61,11 @@ public class TranscriptTests
             1: truncate to 0
             1: state s1: log [0,0) hw 0, epoch -1 ends at -1
             3: write
-            3: ack s2 Written: log end 1, flushed 0
+            3: ack s2 Written: log end 1, flushed 1
             2: propose isr [1,2,3] on epoch 2 attempt 1
             2: read and push to 1 from 0 after e-1, 1048576 bytes
             1: write
-            1: ack s1 Written: log end 1, flushed 0
+            1: ack s1 Written: log end 1, flushed 1
             2: advance hw to 1
             2: hw 1 to 1 at 1
             2: hw 1 to 3 at 1
@@ -104,13 +104,13 @@ public class TranscriptTests
             2: read and push to 3 from 0 after e-1, 1048576 bytes
             1: state s3: log [0,4) hw 0, epoch 1 ends at 2
             3: write
-            3: ack s4 Written: log end 1, flushed 0
+            3: ack s4 Written: log end 1, flushed 1
             2: truncate 1 at 0 s3
             1: truncate to 0
             1: state s3: log [0,0) hw 0, epoch -1 ends at -1
             2: read and push to 1 from 0 after e-1, 1048576 bytes
             1: write
-            1: ack s3 Written: log end 1, flushed 0
+            1: ack s3 Written: log end 1, flushed 1
             2: advance hw to 1
             2: hw 1 to 1 at 1
             2: hw 1 to 3 at 1
@@ -134,13 +134,13 @@ public class TranscriptTests
             1: push tail to 2 [1,2) after e1, hw 0
             1: push tail to 3 [1,2) after e1, hw 0
             3: write
-            3: ack s2 Written: log end 1, flushed 0
+            3: ack s2 Written: log end 1, flushed 1
             2: ack s1 Gap: log end 0, flushed 0
             3: write
-            3: ack s2 Written: log end 2, flushed 0
+            3: ack s2 Written: log end 2, flushed 2
             1: read and push to 2 from 0 after e-1, 1048576 bytes
             2: write
-            2: ack s1 Written: log end 2, flushed 0
+            2: ack s1 Written: log end 2, flushed 2
             1: advance hw to 2
             1: hw 2 to 2 at 2
             1: hw 2 to 3 at 2
@@ -166,7 +166,7 @@ public class TranscriptTests
             2: ack s1 Gap: log end 0, flushed 0
             1: read and push to 2 from 0 after e-1, 1048576 bytes
             2: write
-            2: ack s1 Written: log end 1, flushed 0
+            2: ack s1 Written: log end 1, flushed 1
             1: advance hw to 1
             1: hw 1 to 2 at 1
             1: hw 1 to 3 at 1
@@ -202,7 +202,7 @@ public class TranscriptTests
             1: read and push to 3 from 0 after e-1, 1048576 bytes, catch-up
             3: write
             3: set hw 1
-            3: ack s4 Written: log end 1, flushed 0
+            3: ack s4 Written: log end 1, flushed 1
             1: propose isr [1,2,3] on epoch 2 attempt 2
             controller: Accepted, isr [1,2,3] epoch 3
             """);
@@ -233,7 +233,7 @@ public class TranscriptTests
             1: read and push to 3 from 4 after e-1, 1048576 bytes, catch-up
             3: write
             3: set hw 5
-            3: ack s3 Written: log end 5, flushed 0
+            3: ack s3 Written: log end 5, flushed 5
             1: propose isr [1,2,3] on epoch 2 attempt 2
             controller: Accepted, isr [1,2,3] epoch 3
             """);
