@@ -158,6 +158,9 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
                 ClusterId = identity.ClusterId,
                 PreviousEpoch = identity.PreviousEpoch,
                 LogDirs = identity.LogDirs,
+                TrackedIncarnations = identity.TrackedIncarnations,
+                UnsyncedTopics = identity.UnsyncedTopics,
+                TruncatedPartitions = identity.TruncatedPartitions,
                 CordonedDirs = standing.Cordoned,
                 Features = Feature.Ranges,
             };

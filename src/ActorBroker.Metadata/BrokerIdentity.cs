@@ -10,4 +10,14 @@ namespace ActorBroker.Metadata;
 /// <param name="PreviousEpoch">The registration that it stopped cleanly from; -1 after any other end.</param>
 /// <param name="LogDirs">The ids of its log directories.</param>
 public sealed record BrokerIdentity(
-    NodeId Id, string ClusterId, Guid IncarnationId, string? Rack, BrokerEpoch PreviousEpoch, ImmutableArray<Guid> LogDirs);
+    NodeId Id, string ClusterId, Guid IncarnationId, string? Rack, BrokerEpoch PreviousEpoch, ImmutableArray<Guid> LogDirs)
+{
+    /// <inheritdoc cref="RegisterBroker.TrackedIncarnations"/>
+    public ImmutableArray<Guid> TrackedIncarnations { get; init; } = [];
+
+    /// <inheritdoc cref="RegisterBroker.UnsyncedTopics"/>
+    public ImmutableArray<string> UnsyncedTopics { get; init; } = [];
+
+    /// <inheritdoc cref="RegisterBroker.TruncatedPartitions"/>
+    public ImmutableArray<string> TruncatedPartitions { get; init; } = [];
+}

@@ -50,6 +50,8 @@ internal sealed class NodeParts
 
     public NodeShares Shares { get; }
 
+    private DurabilityLedger? Ledger { get; init; }
+
     /// <summary>Starts this node's replicas, which wait for its registration, and the coordinators that belong to them.</summary>
     public static async Task<NodeParts> StartAsync(NodeStart start, MetadataParts metadata)
     {
@@ -59,6 +61,17 @@ internal sealed class NodeParts
         FollowCordons(logs, live);
         var identity = new BrokerIdentity(
             options.Node.Id, logs.ClusterId, Guid.NewGuid(), options.Node.Rack, BrokerEpochFile.Previous(logs), [.. logs.Directories.Select(directory => directory.State.Id.Value)]);
+        var ledger = options.Cluster.IsClustered ? new DurabilityLedger(logs, identity.IncarnationId) : null;
+        if (ledger?.Report is { } report)
+        {
+            identity = identity with
+            {
+                TrackedIncarnations = report.Incarnations,
+                UnsyncedTopics = report.UnsyncedTopics,
+                TruncatedPartitions = report.TruncatedPartitions,
+            };
+        }
+
         var heartbeats = TimeSpan.FromMilliseconds(options.Cluster.BrokerHeartbeatIntervalMs);
         var controllerTimeout = TimeSpan.FromMilliseconds(options.Cluster.ControllerTimeoutMs);
         var retryInterval = TimeSpan.FromMilliseconds(options.Replicas.RetryIntervalMs);
@@ -74,6 +87,7 @@ internal sealed class NodeParts
             options.Node.Id, (image, topic) => ConfigView.TypedTopic(live, image, topic), TimeSpan.FromMilliseconds(options.Storage.RetentionCheckIntervalMs), clocks)
         {
             Incarnation = identity.IncarnationId,
+            Ledger = ledger,
             Restarts = RestartsOf(options.Replicas),
             RetryInterval = retryInterval,
             RepairTimeout = TimeSpan.FromMilliseconds(options.Replicas.RepairTimeoutMs),
@@ -108,7 +122,7 @@ internal sealed class NodeParts
             start.System, cluster, partitions, options.Node.Id, options.Transactions, groups, broker.ProducerIds.TryNext, clocks, start.StartPart).ConfigureAwait(false);
         shares = await NodeShares.StartAsync(
             start.System, cluster, partitions, live, groups, new ShareTopics(() => broker.EnsureTopics([TopicName.ShareGroupState]), broker.EnsureDeadLetterTopic), clocks, start.StartPart).ConfigureAwait(false);
-        return new NodeParts(start, lifecycle, broker, groups, transactions, shares);
+        return new NodeParts(start, lifecycle, broker, groups, transactions, shares) { Ledger = ledger };
     }
 
     /// <summary>The controller's rules that come from the settings.</summary>
@@ -138,6 +152,7 @@ internal sealed class NodeParts
             : endpoints;
         var joined = await lifecycle.Ask<BrokerLifecycleActor.Joined>(new BrokerLifecycleActor.Join([.. all]), Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
         BrokerEpochFile.Write(Start.Logs, joined.Epoch);
+        Ledger?.OnRegistered();
         return joined.Epoch;
     }
 

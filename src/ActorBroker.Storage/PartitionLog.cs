@@ -104,6 +104,9 @@ public sealed class PartitionLog : ICommittable
     /// <summary>Why the log is not compacted any more until restart; null when nothing is wrong. Any thread.</summary>
     public string? CompactionProblem => compaction.Problem;
 
+    /// <summary>Gets whether recovery cut the log at a corrupt batch that no interrupted write explains.</summary>
+    internal bool WasCutAtCorruption { get; private init; }
+
     /// <summary>What is not served. Any thread.</summary>
     internal KnownDamage Damage => published.Damage;
 
@@ -126,7 +129,8 @@ public sealed class PartitionLog : ICommittable
         RecoveryReport? found = null;
         state.Guard(() => found = opening.Run(partition, config));
         report = found;
-        return new PartitionLog(opening, partition, config);
+        var cutAtChecksum = found?.Reason?.EndsWith(SegmentRecovery.ChecksumMismatch, StringComparison.Ordinal) == true;
+        return new PartitionLog(opening, partition, config) { WasCutAtCorruption = cutAtChecksum && !saved.LostPower };
     }
 
     [MemberNotNull(nameof(config))]

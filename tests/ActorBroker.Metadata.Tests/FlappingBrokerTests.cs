@@ -86,7 +86,7 @@ public sealed class FlappingBrokerTests
 
         controller.Fence(1);
 
-        Assert.Equal("leader 2 isr 2", controller.Partition().Form());
+        Assert.Equal("leader 2 isr 1,2", controller.Partition().Form());
         Assert.Equal("leader 2 isr 2", controller.Partition("alone").Form());
         Flap(2, 1);
         Assert.Equal("leader 2 isr 2", controller.Partition("alone").Form());

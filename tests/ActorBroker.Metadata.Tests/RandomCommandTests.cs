@@ -130,7 +130,7 @@ public sealed class RandomCommandTests
     {
         bool IsActive(NodeId id) => image.Brokers.GetValueOrDefault(id) is { IsActive: true };
         var inactive = partition.Isr.Count(id => !IsActive(id));
-        Assert.True(inactive == 0 || (!keepsElr && partition.Isr.Length == 1), partition.Form());
+        Assert.True(inactive == 0 || (keepsElr ? partition.Leader != NodeId.None : partition.Isr.Length == 1), partition.Form());
         if (partition.Leader == NodeId.None)
         {
             // Without eligible leaders, the last member stays in sync although its own replica may have failed.

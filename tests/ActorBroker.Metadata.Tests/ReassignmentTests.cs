@@ -83,7 +83,7 @@ public sealed class ReassignmentTests
         controller.ProposeIsr([1, 2, 3]);
         controller.Fence(1);
         controller.Fence(2);
-        Assert.Equal("leader 3 isr 3 adding 3,4 removing 1,2", controller.Partition().Form());
+        Assert.Equal("leader 3 isr 2,3 adding 3,4 removing 1,2", controller.Partition().Form());
 
         Assert.Equal(MetadataError.InvalidReplicaAssignment, controller.Reassign("t", null).Error);
     }

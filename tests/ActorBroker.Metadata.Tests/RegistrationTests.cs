@@ -100,7 +100,7 @@ public sealed class RegistrationTests
         var reply = controller.Do<ExpireSessionsReply>(new ExpireSessions());
 
         Assert.Equal([new NodeId(1), new NodeId(3)], reply.Fenced.AsEnumerable());
-        Assert.Equal("leader 2 isr 2", controller.Partition().Form());
+        Assert.Equal("leader 2 isr 2,3", controller.Partition().Form());
     }
 
     [Fact]

@@ -33,7 +33,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         {
             NoteBreak(draft, existing);
             draft.Sessions = draft.Sessions.Begin(command.Id, draft.Now);
-            partitions.RemoveFromIsrs(draft, command.Id, LossOf(command, existing));
+            partitions.OnRestarted(draft, command.Id, existing is null ? null : new RestartLoss(command, existing));
         }
 
         return new BrokerRegistration(epoch);
@@ -70,13 +70,6 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
 
         return null;
     }
-
-    /// <summary>What the broker's new incarnation may lack of what the earlier one had.</summary>
-    private static RecordLoss LossOf(RegisterBroker command, BrokerImage? existing) =>
-        existing is null ? RecordLoss.None
-        : !command.LogDirs.IsEmpty && existing.LogDirs.Except(command.LogDirs).Any() ? RecordLoss.Everything
-        : command.PreviousEpoch != existing.Epoch ? RecordLoss.Unflushed
-        : RecordLoss.None;
 
     public ControllerReply Decide(Draft draft, BrokerHeartbeat command)
     {
@@ -159,6 +152,8 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         }
 
         Fence(draft, broker.Id);
+        // This node may take the controller majority with it before the leaders can propose its removal.
+        partitions.RemoveFromIsrs(draft, broker.Id, RecordLoss.None);
         draft.Sessions = draft.Sessions.End(broker.Id);
         return true;
     }
@@ -168,7 +163,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         if (draft.Image.Brokers[id] is { Fenced: false } broker)
         {
             draft.Add(new BrokerChanged(id, broker.Epoch, Fenced: true));
-            partitions.RemoveFromIsrs(draft, id, RecordLoss.None);
+            partitions.OnFenced(draft, id);
         }
     }
 

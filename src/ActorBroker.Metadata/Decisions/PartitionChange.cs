@@ -71,6 +71,12 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
             Isr = [.. before.Isr.Intersect(Replicas)];
         }
 
+        if (keepsElr && !Isr.Any(mayLead))
+        {
+            // No leader is left to remove the fenced members. They move to the ELR, and the first to return is elected.
+            Isr = [];
+        }
+
         MaybeCompleteReassignment();
         Elr = EligibleWith(Isr);
         var leader = Elect(out var unclean);
@@ -103,7 +109,7 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
     private void MaybeCompleteReassignment()
     {
         ImmutableArray<NodeId> staying = [.. Isr.Except(Removing)];
-        if ((Adding.IsEmpty && Removing.IsEmpty) || staying.IsEmpty || Adding.Except(staying).Any())
+        if ((Adding.IsEmpty && Removing.IsEmpty) || !staying.Any(mayLead) || Adding.Except(staying).Any())
         {
             return;
         }

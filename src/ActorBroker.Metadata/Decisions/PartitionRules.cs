@@ -62,16 +62,51 @@ internal sealed class PartitionRules(ControllerOptions options)
     /// <summary>Takes a broker that is not active any more out of the ISRs, which also moves its leaders.</summary>
     public void RemoveFromIsrs(Draft draft, NodeId id, RecordLoss loss)
     {
-        foreach (var (topic, partition) in Where(draft.Image, partition => partition.Isr.Contains(id) || partition.Leader == id
-            || (loss != RecordLoss.None && (partition.Elr.Contains(id) || partition.LastKnownElr.Contains(id)))))
+        foreach (var (topic, partition) in Where(draft.Image, partition => IsCandidate(partition, id)))
         {
-            var change = Change(draft, topic, partition);
-            change.Isr = partition.Isr.Remove(id);
-            change.Removed = id;
-            // Where everything is flushed before it is acknowledged, nothing acknowledged is lost with what was not.
-            change.Loss = loss == RecordLoss.Unflushed && TopicConfig(draft.Image, topic.Name, FlushModeConfig) == GroupCommit ? RecordLoss.None : loss;
-            draft.Add(change.Build());
+            Withdraw(draft, topic, partition, id, loss, mayStayInIsr: false);
         }
+    }
+
+    /// <summary>
+    /// Moves the leaders of a fenced broker. The controller cannot know whether the other in-sync replicas are still
+    /// running, so it never shrinks an ISR below half of the replicas: every majority must include a candidate.
+    /// </summary>
+    public void OnFenced(Draft draft, NodeId id)
+    {
+        foreach (var (topic, partition) in Where(draft.Image, partition => partition.Isr.Contains(id)))
+        {
+            Withdraw(draft, topic, partition, id, RecordLoss.None, mayStayInIsr: (partition.Isr.Length - 1) * 2 < partition.Replicas.Length);
+        }
+    }
+
+    /// <summary>Moves the leaders of a broker that has registered again. Its intact replicas remain candidates.</summary>
+    /// <param name="restart">Null if the broker was not registered before.</param>
+    public void OnRestarted(Draft draft, NodeId id, RestartLoss? restart)
+    {
+        foreach (var (topic, partition) in Where(draft.Image, partition => IsCandidate(partition, id)))
+        {
+            var isConfiguredToSync = TopicConfig(draft.Image, topic.Name, FlushModeConfig) == GroupCommit;
+            var loss = restart?.Of(new TopicPartition(topic.Name, partition.Index), isConfiguredToSync) ?? RecordLoss.None;
+            Withdraw(draft, topic, partition, id, loss, mayStayInIsr: loss == RecordLoss.None);
+        }
+    }
+
+    private static bool IsCandidate(PartitionImage partition, NodeId id) =>
+        partition.Isr.Contains(id) || partition.Elr.Contains(id) || partition.LastKnownElr.Contains(id);
+
+    /// <param name="mayStayInIsr">
+    /// Leaves the removal to the leader, whose proposal proves that it is running. Until then the high watermark waits
+    /// for the replica. Below <c>min.insync.replicas</c> this is unnecessary, because the replica moves to the ELR.
+    /// </param>
+    private void Withdraw(Draft draft, TopicImage topic, PartitionImage partition, NodeId id, RecordLoss loss, bool mayStayInIsr)
+    {
+        var change = Change(draft, topic, partition);
+        var stays = mayStayInIsr && options.EligibleLeaderReplicas && partition.Isr.Length > MinIsrOf(draft.Image, topic.Name);
+        change.Isr = stays ? partition.Isr : partition.Isr.Remove(id);
+        change.Removed = id;
+        change.Loss = loss;
+        draft.Add(change.Build());
     }
 
     /// <summary>

@@ -52,7 +52,7 @@ internal sealed class ReassignmentDecisions(PartitionRules partitions)
                 $"The replication factor would change from {partition.Replicas.Except(partition.Removing).Count()} to {target.Length}, which the request does not allow.");
         }
 
-        var kept = partition.Isr.Intersect(origin.Union(target)).Any() ? origin : partition.Replicas;
+        var kept = partition.Isr.Intersect(origin.Union(target)).Any(draft.Image.IsActive) ? origin : partition.Replicas;
         var change = partitions.Change(draft, topic, partition);
         change.Adding = [.. target.Except(kept)];
         change.Removing = [.. kept.Except(target)];
@@ -71,7 +71,7 @@ internal sealed class ReassignmentDecisions(PartitionRules partitions)
 
         var change = partitions.Change(draft, topic, partition);
         ImmutableArray<NodeId> inSync = [.. partition.Isr.Except(partition.Adding)];
-        if (inSync.IsEmpty && !partition.Isr.IsEmpty && change.Election != LeaderElection.Unclean)
+        if (!inSync.Any(draft.Image.IsActive) && !partition.Isr.IsEmpty && change.Election != LeaderElection.Unclean)
         {
             return new Verdict(
                 MetadataError.InvalidReplicaAssignment,

@@ -180,6 +180,7 @@ internal sealed class Replica
     /// <summary>The topic's settings have changed.</summary>
     public void Configure(LogConfig config)
     {
+        context.Settings.Ledger?.Track(Log, config);
         Log.UpdateConfig(config);
         leader?.OnDurabilityChanged(context.Durability);
         follower?.OnDurabilityChanged(context.Durability);

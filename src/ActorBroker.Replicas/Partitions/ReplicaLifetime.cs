@@ -172,6 +172,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
             if (logs.Find(partition.Id) is { Directory.IsOffline: false } log && log.TopicId == partition.TopicId)
             {
                 logs.Delete(log);
+                settings.Ledger?.Forget(partition.Id);
             }
         }
         catch (IOException e)
@@ -271,6 +272,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
             var config = ConfigOf(partition.Config);
             var log = (known.IsLogInDoubt ? logs.Reopen(partition.Id, config) : null) ?? logs.GetOrCreate(partition.Id, partition.TopicId, config, partition.IsNew);
             known.IsLogInDoubt = false;
+            settings.Ledger?.Track(log, config);
             log.UpdateConfig(config);
             var opened = new Replica(new ReplicaContext(log, logs, settings, known, actor, Fail));
             Replica = opened;

@@ -2,6 +2,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Replicas.Replicating;
+using ActorBroker.Storage;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Partitions;
@@ -42,6 +43,9 @@ public sealed record ReplicaSettings(
 
     /// <summary>Before the others are asked again for what none of them had.</summary>
     public TimeSpan RepairPause { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Gets the ledger of logs that acknowledge without syncing. Null on a single node.</summary>
+    internal DurabilityLedger? Ledger { get; init; }
 
     /// <summary>Milliseconds since 1970.</summary>
     public long WallClockMs() => Clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds();

@@ -13,6 +13,8 @@ internal readonly record struct SegmentScan(int ValidBytes, Offset NextOffset, l
 /// <summary>Finds out what a segment found at start holds, checks what no flush has covered, and makes its indexes whole.</summary>
 internal static class SegmentRecovery
 {
+    public const string ChecksumMismatch = "the checksum does not match";
+
     /// <summary>The recovery point of a segment whose checksums need not be looked at.</summary>
     public static readonly Offset TrustAll = new(long.MaxValue);
 
@@ -93,7 +95,7 @@ internal static class SegmentRecovery
         {
             if (!BatchChecksum.IsValid(reader.Batch))
             {
-                return walk.EndWith("the checksum does not match");
+                return walk.EndWith(ChecksumMismatch);
             }
 
             if (walk.Take(reader.Header) is { } problem)

@@ -1,0 +1,18 @@
+using System.Collections.Immutable;
+
+namespace ActorBroker.Metadata;
+
+public sealed partial record RegisterBroker
+{
+    /// <summary>
+    /// Gets the incarnations for which <see cref="UnsyncedTopics"/> is complete. Empty if the broker does not track its
+    /// flush modes: a single node, or an earlier release.
+    /// </summary>
+    public ImmutableArray<Guid> TrackedIncarnations { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    /// <summary>Gets the topics whose records the broker acknowledged without syncing them. <c>*</c> means all.</summary>
+    public ImmutableArray<string> UnsyncedTopics { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    /// <summary>Gets the partitions that lost records in recovery, as <c>topic-index</c>. <c>*</c> means all.</summary>
+    public ImmutableArray<string> TruncatedPartitions { get; init => field = value.IsDefault ? [] : value; } = [];
+}
