@@ -323,6 +323,8 @@ public sealed class FollowerCore
         {
             logStart = start;
             effects.Add(new FollowerEffect { Kind = FollowerEffectKind.SetLogStart, Offset = start });
+            // Confirms the new log start offset. A streaming leader reads nothing else from this state.
+            AddState(stream, LeaderEpoch.Unknown, effects);
         }
     }
 

@@ -34,6 +34,12 @@ internal sealed class FollowerProgress(ReplicaInfo replica, MonotonicTime now)
 
     public Offset Flushed { get; set; } = Offset.Unknown;
 
+    /// <summary>Gets the log start offset that the follower has confirmed in this session.</summary>
+    public Offset LogStart { get; private set; } = Offset.Unknown;
+
+    /// <summary>Gets the time since which the leader awaits the confirmation of a higher log start offset.</summary>
+    public MonotonicTime? LogStartAwaitedSince { get; set; }
+
     /// <summary>Where the next push begins.</summary>
     public Offset Next { get; set; }
 
@@ -75,6 +81,8 @@ internal sealed class FollowerProgress(ReplicaInfo replica, MonotonicTime now)
             CaughtUpAt = now;
         }
     }
+
+    public void ConfirmLogStart(Offset logStart) => (LogStart, LogStartAwaitedSince) = (Offset.Max(LogStart, logStart), null);
 
     public void BeginLagTime(MonotonicTime now) => CaughtUpAt = now;
 
@@ -159,6 +167,7 @@ internal sealed class FollowerProgress(ReplicaInfo replica, MonotonicTime now)
         Flushed = Offset.Unknown;
         SentHighWatermark = Offset.Unknown;
         SentLogStart = Offset.Unknown;
+        LogStart = Offset.Unknown;
     }
 
     /// <summary>Goes on from an offset in the same session.</summary>

@@ -11,6 +11,7 @@ internal sealed class FollowerPushes(Leadership led, InSyncReplicas inSync, Lead
         follower.Phase = StreamPhase.Streaming;
         follower.LastProgressAt = now;
         follower.LogEnd = Offset.Unknown;
+        follower.ConfirmLogStart(state.LogStartOffset);
         follower.Rewind(state.LogEndOffset);
         follower.Acknowledge(state.LogEndOffset, Offset.Min(state.FlushedOffset, state.LogEndOffset), led.LogEnd, now);
     }
@@ -87,6 +88,12 @@ internal sealed class FollowerPushes(Leadership led, InSyncReplicas inSync, Lead
             return false;
         }
 
+        // A message was lost, or the follower runs an earlier release, which reports its log start only in a new session.
+        if (follower.LogStart < follower.SentLogStart && now - (follower.LogStartAwaitedSince ??= now) >= settings.NudgeMs)
+        {
+            return false;
+        }
+
         if (LacksAcknowledgement(follower) && now - MonotonicTime.Max(follower.LastProgressAt, follower.LastNudgeAt) >= settings.NudgeMs)
         {
             follower.LastNudgeAt = now;
@@ -102,7 +109,7 @@ internal sealed class FollowerPushes(Leadership led, InSyncReplicas inSync, Lead
 
     /// <summary>Whether the follower has everything, has said so, and knows the offsets.</summary>
     public bool HasAll(FollowerProgress follower) =>
-        follower.Phase == StreamPhase.Streaming && follower.LogEnd == led.LogEnd
+        follower.Phase == StreamPhase.Streaming && follower.LogEnd == led.LogEnd && follower.LogStart >= led.LogStart
         && follower.SentHighWatermark == led.HighWatermark && follower.SentLogStart == led.LogStart && !LacksAcknowledgement(follower);
 
     private bool LacksAcknowledgement(FollowerProgress follower) =>

@@ -166,6 +166,7 @@ internal sealed class InSyncReplicas(Leadership led, LeaderSettings settings)
 
         return follower.Phase == StreamPhase.Streaming
             && now >= follower.NoProposalBefore
+            && follower.LogStart >= led.LogStart
             && led.HeldBy(follower) >= led.HighWatermark
             && led.HeldBy(follower) >= led.EpochStart;
     }

@@ -38,6 +38,10 @@ public sealed class LeaderCore
 
     public Offset LogEndOffset => led.LogEnd;
 
+    /// <summary>Gets the lowest log start offset that the maximal ISR has confirmed. Unknown while a member has no session.</summary>
+    public Offset LowWatermark => led.Followers.Values.Where(follower => IsInMaximalIsr(follower.Node))
+        .Aggregate(led.LogStart, static (lowest, follower) => Offset.Min(lowest, follower.LogStart));
+
     /// <summary>Unknown before the first leadership.</summary>
     public LeaderEpoch LeaderEpoch => led.State?.LeaderEpoch ?? LeaderEpoch.Unknown;
 
@@ -211,6 +215,11 @@ public sealed class LeaderCore
         if (answer.Stream.Session == 0)
         {
             sessions.OnAnnounced(follower, now, effects);
+        }
+        else if (answer.Stream.Session == follower.Session && follower.Phase == StreamPhase.Streaming)
+        {
+            follower.ConfirmLogStart(answer.LogStartOffset);
+            inSync.Review(now, effects);
         }
         else if (answer.Stream.Session == follower.Session && follower.Phase == StreamPhase.Probing && sessions.TryAlign(follower, answer, now, effects))
         {

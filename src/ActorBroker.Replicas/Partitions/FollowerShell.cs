@@ -116,7 +116,11 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
 
     protected override void AdvanceHighWatermark(Offset highWatermark) => replica.AdvanceHighWatermark(highWatermark);
 
-    protected override void SetLogStart(Offset logStart) => replica.Log.SetLogStartOffset(logStart);
+    protected override void SetLogStart(Offset logStart)
+    {
+        replica.Log.SetLogStartOffset(logStart);
+        _ = LogStartCheckpoint.TryWrite(replica);
+    }
 
     protected override void ReportDivergence(Offset at) => ReplicaTrace.CommittedLost(replica.Logger, replica.Partition.Id, at, replica.Log.View.HighWatermark);
 
@@ -136,6 +140,9 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
     {
         var before = replica.Log.View;
         replica.Log.TruncateFullyAndStartAt(start);
+        // The next state response confirms this log start offset to the leader.
+        replica.Log.Flush();
+        _ = LogStartCheckpoint.TryWrite(replica);
         if (before.LogStartOffset < before.LogEndOffset)
         {
             ReplicaTrace.BegunAnew(replica.Logger, replica.Partition.Id, before.LogStartOffset, before.LogEndOffset, start);

@@ -13,6 +13,7 @@ namespace ActorBroker.Replicas.Partitions;
 internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) : LeaderRole(replica.Replication.Leader)
 {
     private readonly FollowerFeeder feeder = new(replica);
+    private readonly List<(DeleteRecords Request, DeletedRecords Result)> deletions = [];
 
     /// <summary>What was just appended, while it is pushed.</summary>
     private PushPayload? tail;
@@ -36,6 +37,28 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
         }
 
         Lead(known.State);
+        CompleteDeletions();
+    }
+
+    /// <summary>Responds to the request when every in-sync replica has stored the new log start offset.</summary>
+    public void AwaitDeletion(DeleteRecords request, DeletedRecords result)
+    {
+        deletions.Add((request, result));
+        CompleteDeletions();
+    }
+
+    /// <summary>Responds to the deletions that are confirmed, and drops those that timed out.</summary>
+    public void CompleteDeletions()
+    {
+        foreach (var (request, result) in deletions)
+        {
+            if (result.LowWatermark <= Core.LowWatermark)
+            {
+                request.Reply(result);
+            }
+        }
+
+        deletions.RemoveAll(static deletion => deletion.Request.Answer.IsCompleted);
     }
 
     /// <summary>Why the leader takes no append just now; null when it does.</summary>
@@ -87,11 +110,13 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
         }
 
         OnProposalAnswered(answered);
+        CompleteDeletions();
     }
 
     public void Close()
     {
         tail?.Dispose();
+        FailDeletions();
         StopTicking();
         replica.Replication.Offsets.Remove(replica.Self);
     }
@@ -151,8 +176,15 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
         appends.AnswerSafe(replica.Safety);
     }
 
-    protected override void FailWaiting(WaitingFailure failure) => appends.FailUnreplicated(AppendOutcome.Failed(
-        failure == WaitingFailure.NotLeader ? ReplicaError.NotLeader : ReplicaError.NotEnoughReplicasAfterAppend));
+    protected override void FailWaiting(WaitingFailure failure)
+    {
+        appends.FailUnreplicated(AppendOutcome.Failed(
+            failure == WaitingFailure.NotLeader ? ReplicaError.NotLeader : ReplicaError.NotEnoughReplicasAfterAppend));
+        if (failure == WaitingFailure.NotLeader)
+        {
+            FailDeletions();
+        }
+    }
 
     protected override void Propose(IsrProposal proposal)
     {
@@ -164,6 +196,12 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
         var command = new AlterPartition(partition.Self, replica.Known.State.Find(partition.Self)!.Value.BrokerEpoch, [change]);
         replica.Replication.Controller.Ask<AlterPartitionReply>(command, replica.Replication.ControllerTimeout).PipeTo(
             replica.Self, replica.Self, reply => new ReplicaActor.ProposalReply(proposal, reply), _ => new ReplicaActor.ProposalReply(proposal, null));
+    }
+
+    private void FailDeletions()
+    {
+        deletions.ForEach(static deletion => deletion.Request.Refuse(ReplicaError.NotLeader, null));
+        deletions.Clear();
     }
 
     private void Count(ProposalResult result)

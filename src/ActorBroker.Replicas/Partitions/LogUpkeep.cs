@@ -26,6 +26,12 @@ internal sealed class LogUpkeep(ReplicaContext replica)
             {
                 return new DeletedRecords(ReplicaError.OffsetOutOfRange, Offset.Unknown);
             }
+
+            replica.Partition.Readable.WakeAll();
+            if (!LogStartCheckpoint.TryWrite(replica))
+            {
+                return new DeletedRecords(ReplicaError.DiskFull, Offset.Unknown);
+            }
         }
         catch (IOException e)
         {
@@ -33,7 +39,6 @@ internal sealed class LogUpkeep(ReplicaContext replica)
             return new DeletedRecords(e is DiskFullException ? ReplicaError.DiskFull : ReplicaError.Offline, Offset.Unknown);
         }
 
-        replica.Partition.Readable.WakeAll();
         return new DeletedRecords(ReplicaError.None, log.View.LogStartOffset);
     }
 

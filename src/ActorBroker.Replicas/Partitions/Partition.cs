@@ -115,6 +115,23 @@ public sealed partial class Partition
     /// <summary>Moves the log start offset up; -1 means to the high watermark.</summary>
     public Task<DeletedRecords> DeleteRecordsAsync(Offset before) => Ask(new DeleteRecords(before));
 
+    /// <summary>Raises the log start offset, and waits up to the timeout for the in-sync followers to store it.</summary>
+    /// <exception cref="TimeoutException">A follower did not confirm in time. The deletion still proceeds.</exception>
+    public async Task<DeletedRecords> DeleteRecordsAsync(Offset before, TimeSpan timeout)
+    {
+        var request = new DeleteRecords(before);
+        try
+        {
+            return await Ask(request).WaitAsync(Standing.Followers is null ? Timeout.InfiniteTimeSpan : timeout).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // Completes the request, so that the leader drops it.
+            request.Refuse(ReplicaError.NotLeader, null);
+            throw;
+        }
+    }
+
     /// <summary>Asks the replica; it is also answered when the replica does not serve, or ends meanwhile.</summary>
     internal Task<TAnswer> Ask<TAnswer>(ReplicaQuestion<TAnswer> question)
     {

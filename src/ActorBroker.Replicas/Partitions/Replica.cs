@@ -150,6 +150,7 @@ internal sealed class Replica
                 break;
             case FollowerStateMessage told:
                 leader?.OnState(told.State);
+                leader?.CompleteDeletions();
                 break;
             case RefusalMessage refusal:
                 leader?.OnRefusal(refusal.Refusal);
@@ -193,9 +194,8 @@ internal sealed class Replica
         WriteGathered();
         switch (question)
         {
-            case DeleteRecords delete:
-                delete.Reply(upkeep.DeleteRecords(delete.Before));
-                TellLogStart();
+            case DeleteRecords delete when IsLeading:
+                Delete(delete);
                 break;
             case AnnounceTransaction announce when IsLeading:
                 announce.Reply(Announce(announce.Transaction));
@@ -267,6 +267,20 @@ internal sealed class Replica
         }
     }
 
+    private void Delete(DeleteRecords request)
+    {
+        var result = upkeep.DeleteRecords(request.Before);
+        TellLogStart();
+        if (leader is null || result.Error != ReplicaError.None)
+        {
+            request.Reply(result);
+        }
+        else
+        {
+            leader.AwaitDeletion(request, result);
+        }
+    }
+
     private TransactionAnnounced Announce(in NewTransaction transaction)
     {
         var status = Log.AnnounceTransaction(transaction, context.Settings.WallClockMs(), out var number);
@@ -280,6 +294,7 @@ internal sealed class Replica
         {
             // The copy is on disk, and so is what waited for a flush of the log before it.
             OnFlushed();
+            context.Logs.WriteLogStartOffsets();
         }
 
         return ended;

@@ -9,7 +9,8 @@ namespace ActorBroker.Server.Handlers;
 
 /// <summary>
 /// DeleteRecords, versions 0 to 2: moves log start offsets up (KIP-107); -1 means up to the high watermark. Errors:
-/// OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION for internal topics, NOT_LEADER_OR_FOLLOWER, POLICY_VIOLATION for compacted topics, KAFKA_STORAGE_ERROR.
+/// OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION for internal topics, NOT_LEADER_OR_FOLLOWER, POLICY_VIOLATION for compacted topics, KAFKA_STORAGE_ERROR,
+/// REQUEST_TIMED_OUT if an in-sync replica does not confirm the new offset in time.
 /// </summary>
 public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<DeleteRecordsRequest>(DeleteRecordsRequest.MinVersion, DeleteRecordsRequest.MaxVersion)
 {
@@ -18,16 +19,19 @@ public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<Delete
     protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, DeleteRecordsRequest request)
     {
         var response = new DeleteRecordsResponse();
-        foreach (var topic in request.Topics)
+        var timeout = TimeSpan.FromMilliseconds(Math.Max(request.TimeoutMs, 0));
+        // All deletions start before any is awaited, so that they share one timeout.
+        var started = request.Topics.Select(topic => topic.Partitions.Select(asked => Delete(context, topic.Name, asked, timeout)).ToList());
+        foreach (var (topic, answers) in request.Topics.Zip(started.ToList()))
         {
-            var answers = topic.Partitions.Select(asked => Delete(context, topic.Name, asked)).ToList();
             response.Topics.Add(new() { Name = topic.Name, Partitions = [.. await Task.WhenAll(answers).ConfigureAwait(false)] });
         }
 
         return response;
     }
 
-    private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> Delete(RequestContext context, string topic, DeleteRecordsRequest.DeleteRecordsPartition asked)
+    private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> Delete(
+        RequestContext context, string topic, DeleteRecordsRequest.DeleteRecordsPartition asked, TimeSpan timeout)
     {
         Partition? partition = null;
         var error = context.Check(AclOperation.Delete, Resource.Topic(topic));
@@ -46,7 +50,14 @@ public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<Delete
             return new() { PartitionIndex = asked.PartitionIndex, LowWatermark = -1, ErrorCode = error };
         }
 
-        var reply = await partition!.DeleteRecordsAsync(new Offset(asked.Offset)).ConfigureAwait(false);
-        return new() { PartitionIndex = asked.PartitionIndex, LowWatermark = reply.LowWatermark.Value, ErrorCode = reply.Error.ToErrorCode() };
+        try
+        {
+            var reply = await partition!.DeleteRecordsAsync(new Offset(asked.Offset), timeout).ConfigureAwait(false);
+            return new() { PartitionIndex = asked.PartitionIndex, LowWatermark = reply.LowWatermark.Value, ErrorCode = reply.Error.ToErrorCode() };
+        }
+        catch (TimeoutException)
+        {
+            return new() { PartitionIndex = asked.PartitionIndex, LowWatermark = -1, ErrorCode = ErrorCode.RequestTimedOut };
+        }
     }
 }
