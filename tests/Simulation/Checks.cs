@@ -16,6 +16,8 @@ public sealed class Checks(World world)
     private readonly Dictionary<(TopicIdPartition, NodeId, LeaderEpoch), int> reigns = [];
     private readonly Dictionary<(TopicIdPartition, LeaderEpoch), Offset> highWatermarks = [];
     private readonly Dictionary<TopicIdPartition, Offset> deleted = [];
+    private readonly Dictionary<TopicIdPartition, Offset> confirmedStarts = [];
+    private readonly Dictionary<TopicIdPartition, long> acknowledgedEnds = [];
     private ClusterImage image = World.NoImage;
 
     public long Acknowledged { get; private set; }
@@ -129,7 +131,25 @@ public sealed class Checks(World world)
         Demand(Of(committed, partition).GetValueOrDefault(offset) == record, () => $"partition {partition.Partition}: {record} at {offset} was acknowledged without being committed");
         Demand(Of(acknowledged, partition).TryAdd(offset, record), () => $"partition {partition.Partition}: offset {offset} was acknowledged twice");
         Acknowledged++;
+        acknowledgedEnds[partition] = Math.Max(offset + 1, acknowledgedEnds.GetValueOrDefault(partition));
+        if (partition.TopicId == Client.TopicId)
+        {
+            world.Progress.Note(ApiFamily.Produce, partition.Partition);
+        }
     }
+
+    /// <summary>Notes the offset up to which a leader would acknowledge DeleteRecords. No later leader starts below it.</summary>
+    public void OnDeletionConfirmed(TopicIdPartition partition, Offset lowWatermark)
+    {
+        if (lowWatermark > confirmedStarts.GetValueOrDefault(partition))
+        {
+            confirmedStarts[partition] = lowWatermark;
+            world.Progress.Note(ApiFamily.DeleteRecords, partition.Partition);
+        }
+    }
+
+    /// <summary>Returns whether a consumer can read every acknowledged record from the replica.</summary>
+    public bool ShowsAcknowledged(SimReplica replica) => replica.HighWatermark.Value >= acknowledgedEnds.GetValueOrDefault(replica.Partition);
 
     /// <summary>Whether the cluster is as it should be: all up, all unfenced, every replica in sync, no reassignment left.</summary>
     public bool IsWhole() =>
@@ -187,6 +207,8 @@ public sealed class Checks(World world)
 
     private void CheckHolds(TopicIdPartition partition, NodeId node, SimLog log)
     {
+        var confirmed = confirmedStarts.GetValueOrDefault(partition);
+        Demand(log.Start >= confirmed.Value, () => $"{partition.Partition}@{node}: the deleted records {log.Start} to {confirmed} are back");
         Demand(log.Start <= deleted.GetValueOrDefault(partition).Value, () => $"{partition.Partition}@{node}: the log starts at {log.Start}, and nobody deleted so much");
         foreach (var (offset, record) in Of(acknowledged, partition).Where(entry => entry.Key >= log.Start))
         {
@@ -194,7 +216,7 @@ public sealed class Checks(World world)
         }
     }
 
-    private string Describe() => string.Join("; ", image.Brokers.Values.OrderBy(broker => broker.Id).Select(broker => $"broker {broker.Id}{(broker.IsActive ? "" : " fenced or leaving")} {(world[broker.Id].IsUp ? "up" : "down")} image {world[broker.Id].Image.Version} of {image.Version}")
+    public string Describe() => string.Join("; ", image.Brokers.Values.OrderBy(broker => broker.Id).Select(broker => $"broker {broker.Id}{(broker.IsActive ? "" : " fenced or leaving")} {(world[broker.Id].IsUp ? "up" : "down")} image {world[broker.Id].Image.Version} of {image.Version}")
         .Concat(image.Topics.Values.SelectMany(topic => topic.Partitions).Select(Describe)));
 
     private void TraceChanges(ClusterImage before, ClusterImage after)

@@ -34,7 +34,8 @@ public sealed class Client(World world)
 
     private static ImmutableArray<NewTopic> TopicsOf(World world)
     {
-        var configs = ImmutableSortedDictionary<string, string?>.Empty.Add("min.insync.replicas", "2").Add("flush.mode", world.Shape.GroupCommit ? "group-commit" : "os");
+        var configs = ImmutableSortedDictionary<string, string?>.Empty;
+        configs = world.Shape.MinIsr == 1 ? configs : configs.Add("min.insync.replicas", $"{world.Shape.MinIsr}");
         NewTopic Topic(string name, TopicId id, int partitions) => new(name, id, partitions, 3, ImmutableSortedDictionary<int, ImmutableArray<NodeId>>.Empty, configs);
 
         ImmutableArray<NewTopic> always = [Topic(TopicName, TopicId, world.Shape.Partitions), Topic(world.GroupLaws.Name, world.GroupLaws.Topic, CoordinatorTopics.PartitionCount)];

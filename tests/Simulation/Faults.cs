@@ -13,6 +13,12 @@ public sealed class Faults(World world)
 
     public bool IsActive { get; private set; }
 
+    /// <summary>
+    /// A graceful stop or a full disk shrinks the ISR without the leader. With <c>min.insync.replicas=1</c> that can
+    /// leave only the replica whose loss the controller has not noticed yet.
+    /// </summary>
+    private bool MayShrinkBlindly => !lacksDisk || world.Shape.MinIsr > 1;
+
     public void Begin()
     {
         IsActive = true;
@@ -63,7 +69,7 @@ public sealed class Faults(World world)
             case 8:
                 world.Network.Loss = world.Chance(0.5) ? 0.2 : 0.02;
                 break;
-            case 9:
+            case 9 when MayShrinkBlindly:
                 node.Leave();
                 world.At(world.Between(500, 4_000), node.Start);
                 break;
@@ -76,7 +82,7 @@ public sealed class Faults(World world)
             case 12:
                 node.Jump(world.Between(100, 5_000));
                 break;
-            case 13:
+            case 13 when MayShrinkBlindly:
                 FillDisk(node);
                 break;
             case 14:
@@ -97,12 +103,12 @@ public sealed class Faults(World world)
     {
         if (MayEnd(node))
         {
-            node.Kill(world.Shape.GroupCommit && world.Chance(0.7));
+            node.Kill(node.Syncs && world.Chance(0.7));
             world.At(world.Between(20, 3_000), node.Start);
         }
     }
 
-    private void Isolate(SimNode node)
+    public void Isolate(SimNode node)
     {
         world.Trace($"node {node.Id} is cut off");
         foreach (var other in world.Nodes.Where(other => other != node))
@@ -133,9 +139,12 @@ public sealed class Faults(World world)
             return;
         }
 
+        // One node that does not sync may lose its page cache: the others still hold what it acknowledged.
+        var lossy = world.Nodes.All(node => node.IsRegistered) ? world.Nodes.FirstOrDefault(node => !node.Syncs && MayLoseRecords(node)) : null;
+        lacksDisk |= lossy is not null;
         foreach (var node in world.Nodes.Where(MayEnd))
         {
-            node.Kill(world.Shape.GroupCommit);
+            node.Kill(node.Syncs || node == lossy);
             world.At(world.Between(20, 2_000), node.Start);
         }
     }
@@ -221,7 +230,20 @@ public sealed class Faults(World world)
         });
     }
 
+    /// <summary>Returns whether the node is not, and is not about to become, the only candidate of any partition.</summary>
+    private bool MayLoseRecords(SimNode node) => world.Checks.IsWhole() && (world.Shape.MinIsr > 1
+        || !(node.Replicas.Values.Any(replica => replica.IsProposing) || world.Nodes.Any(other => other.IsLeaving || other.IsDiskFull)));
+
     private bool MayEnd(SimNode node) => node.IsUp && (!lacksDisk || node.IsRegistered);
+
+    private void CrashAll(SimNode except)
+    {
+        foreach (var node in world.Nodes.Where(node => node != except && MayEnd(node)))
+        {
+            node.Kill(node.Syncs);
+            world.At(world.Between(20, 4_000), node.Start);
+        }
+    }
 
     private void FillDisk(SimNode node)
     {
@@ -260,14 +282,31 @@ public sealed class Faults(World world)
     /// <summary>Only when every replica is in sync, and all voters hold the journal: what one disk held, two others hold.</summary>
     private void LoseDisk(SimNode node)
     {
-        if (!node.IsUp || !world.Checks.IsWhole() || world.Nodes.Any(other => other.IsPaused) || !world.Nodes.Any(other => other.Controller is { HasAllVoters: true }))
+        if (!MayLoseRecords(node) || world.Nodes.Any(other => other.IsPaused) || !world.Nodes.Any(other => other.Controller is { HasAllVoters: true }))
         {
             return;
         }
 
         lacksDisk = true;
-        node.Kill(losesPower: false);
-        node.LoseDisk();
+        node.Kill(losesPower: true);
+        switch (world.Random.Next(3))
+        {
+            case 0 when !node.Syncs:
+                // Only the page cache is lost.
+                break;
+            case 1:
+                node.LoseTails();
+                break;
+            default:
+                node.LoseDisk();
+                break;
+        }
+
+        if (world.Chance(0.3))
+        {
+            CrashAll(except: node);
+        }
+
         world.At(world.Between(20, 3_000), node.Start);
     }
 }

@@ -72,8 +72,13 @@ public sealed class GroupLaws(World world) : CoordinatorLaws<GroupRecord, GroupR
                     var key = (call.Id, offset.Partition);
                     acknowledged[key] = Math.Max(acknowledged.GetValueOrDefault(key), places[offset.Offset]);
                     Acknowledged++;
+                    World.Progress.Note(ApiFamily.OffsetCommit, call.Id);
                 }
 
+                break;
+            case (_, GroupReply.Heartbeat { Error: CoordinatorError.None } or ConsumerHeartbeatReply { Error: CoordinatorError.None }
+                or ShareGroupReply.MemberHeartbeat { Error: CoordinatorError.None }):
+                World.Progress.Note(ApiFamily.GroupHeartbeat, call.Id);
                 break;
             case (GroupRequest.Sync sync, GroupReply.Sync { Error: CoordinatorError.None, Assignment.Length: > 0 } answer):
                 OnAssignment(call.Id, sync.GenerationId, answer.Assignment);

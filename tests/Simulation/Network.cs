@@ -1,3 +1,4 @@
+using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
 
 namespace Simulation;
@@ -10,6 +11,9 @@ public sealed class Network(World world)
 
     /// <summary>The share of messages that are lost.</summary>
     public double Loss { get; set; }
+
+    /// <summary>Gets whether the controllers cannot reach each other, while the brokers can.</summary>
+    public bool DropsJournalRequests { get; set; }
 
     public void Cut(NodeId from, NodeId to) => cut.Add((from, to));
 
@@ -29,7 +33,7 @@ public sealed class Network(World world)
             return;
         }
 
-        if (cut.Contains((from, to)) || world.Chance(Loss))
+        if (cut.Contains((from, to)) || (DropsJournalRequests && message is JournalRequest) || world.Chance(Loss))
         {
             return;
         }

@@ -3,13 +3,13 @@ using System.Globalization;
 using Simulation;
 
 // Clusters of the pure cores with faults, one for each seed: see run. A failing seed is printed with the command that replays it.
-var options = new Dictionary<string, long> { ["seeds"] = 200, ["steps"] = 20_000, ["first"] = 1, ["seed"] = -1, ["fine"] = 0, ["until-failure"] = 0 };
+var options = new Dictionary<string, long> { ["seeds"] = 200, ["steps"] = 20_000, ["first"] = 1, ["seed"] = -1, ["fine"] = 0, ["drill"] = 0, ["until-failure"] = 0 };
 for (var i = 0; i < args.Length; i += 2)
 {
     var name = args[i].TrimStart('-');
     if (!options.ContainsKey(name) || i + 1 == args.Length || !long.TryParse(args[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var value))
     {
-        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas");
+        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas, with --drill 1 its drill");
         return 2;
     }
 
@@ -20,23 +20,36 @@ if (options["seed"] >= 0)
 {
     var world = new World(Shape.Of((int)options["seed"]), Console.WriteLine) { IsFine = options["fine"] > 0 };
     Console.WriteLine(world.Shape);
-    world.Run(options["steps"]);
+    if (options["drill"] > 0)
+    {
+        world.RunDrill();
+    }
+    else
+    {
+        world.Run(options["steps"]);
+    }
+
     Console.WriteLine($"{world.Steps} steps, {world.Checks.Acknowledged} records and {world.GroupLaws.Acknowledged} offsets acknowledged, {world.TransactionLaws.Committed} transactions committed, {world.SharingLaws.Done} records of a share group done, all laws held");
     return 0;
 }
 
 var clock = Stopwatch.StartNew();
 long passed = 0, failed = 0, steps = 0, acknowledged = 0, offsets = 0, committed = 0, overtaken = 0, shared = 0;
+var pauses = new SortedDictionary<DrillFault, long[]>();
 var gate = new Lock();
 // The pool takes work that lasts for work that waits, and would add one thread after the other.
 var parallel = new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount };
 Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (seed, loop) =>
 {
     var world = new World(Shape.Of((int)seed));
+    World? drill = null;
     string? problem = null;
     try
     {
         world.Run(options["steps"]);
+        // A drill takes longer than a run with random faults. The stride is coprime with the number of faults.
+        drill = seed % 3 == 0 ? new World(world.Shape) : null;
+        drill?.RunDrill();
     }
     catch (Exception e)
     {
@@ -52,6 +65,12 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
         committed += world.TransactionLaws.Committed;
         overtaken += world.TransactionLaws.Overtaken;
         shared += world.SharingLaws.Done;
+        foreach (var (family, pause) in drill?.Progress.LongestPauses ?? [])
+        {
+            pauses.TryAdd(drill!.Drill.Fault, new long[Enum.GetValues<ApiFamily>().Length]);
+            pauses[drill.Drill.Fault][(int)family] = Math.Max(pause, pauses[drill.Drill.Fault][(int)family]);
+        }
+
         if (problem is not null)
         {
             if (options["until-failure"] > 0)
@@ -60,7 +79,7 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
             }
 
             Console.WriteLine($"seed {seed} failed after {world.Steps} steps: {problem}");
-            Console.WriteLine($"  replay: tests/Simulation/run --seed {seed} --steps {options["steps"]}");
+            Console.WriteLine($"  replay: tests/Simulation/run --seed {seed} {(drill is null ? $"--steps {options["steps"]}" : "--drill 1")}");
         }
 
         if ((passed + failed) % Math.Max(50, options["seeds"] / 20) == 0)
@@ -69,6 +88,12 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
         }
     }
 });
+Console.WriteLine($"{"longest pause, ms",-18}{string.Concat(Enum.GetNames<ApiFamily>().Select(name => $"{name,17}"))}");
+foreach (var (fault, longest) in pauses)
+{
+    Console.WriteLine($"{fault,-18}{string.Concat(longest.Select(pause => $"{pause,17}"))}");
+}
+
 Console.WriteLine($"{steps:N0} steps in {clock.Elapsed.TotalSeconds:F0} s, {acknowledged:N0} records and {offsets:N0} offsets acknowledged, {committed:N0} transactions committed, {shared:N0} records of share groups done");
 Console.WriteLine($"{overtaken:N0} transactions were ended by what was meant for another one, as only transaction.version 0 and 1 allow");
 Console.WriteLine($"{passed} passed, {failed} failed");

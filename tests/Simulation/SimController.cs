@@ -38,7 +38,12 @@ public sealed class SimController
         {
             BrokerSessionTimeoutMs = 1_500,
             Flapping = new FlappingRule(2, 5_000, 1_000, 8_000),
-            TopicConfigDefault = name => name == "min.insync.replicas" ? "1" : null,
+            TopicConfigDefault = name => name switch
+            {
+                "min.insync.replicas" => "1",
+                "flush.mode" => node.Syncs ? "group-commit" : "os",
+                _ => null,
+            },
         });
         decided = core.Begin(World.NoImage);
         var options = new ProposerOptions(node.Id, world.Voters) { MaxInFlight = 4, MajorityTimeoutTicks = 30 };

@@ -33,7 +33,7 @@ public sealed class SimLeader(World world, SimNode node, SimReplica replica) : L
         replica.Log.AssignEpoch(state.LeaderEpoch);
         world.Checks.OnLeader(replica, node, state.LeaderEpoch);
         var before = replica.Memory;
-        return new BecomeLeader(node.Id, state, replica.Offsets, replica.Log, new DurabilityRule(2, world.Shape.GroupCommit), Math.Max(Core.LastSession, before.LastSession))
+        return new BecomeLeader(node.Id, state, replica.Offsets, replica.Log, new DurabilityRule(world.Shape.MinIsr, node.Syncs), Math.Max(Core.LastSession, before.LastSession))
         {
             Undecided = before.Undecided,
         };

@@ -21,6 +21,8 @@ public sealed class SimNode(World world, NodeId id)
     private readonly Dictionary<TopicIdPartition, LeaderMemory> memories = [];
     private readonly List<Action> held = [];
     private readonly Dictionary<long, Action<ControllerReply>> asked = [];
+    private readonly List<Guid> trackedIncarnations = [];
+    private readonly List<string> truncated = [];
     private Guid disk = world.NewGuid();
     private Guid incarnation;
     private BrokerEpoch epoch;
@@ -37,6 +39,11 @@ public sealed class SimNode(World world, NodeId id)
     public SimController? Controller { get; private set; }
 
     public ClusterImage Image { get; private set; } = World.NoImage;
+
+    /// <summary>Gets whether the node syncs its logs before it acknowledges.</summary>
+    public bool Syncs => world.Shape.GroupCommit != (Id.Value == world.Shape.OtherModeNode);
+
+    public bool IsLeaving => leaves;
 
     public bool IsUp => Life > 0;
 
@@ -87,6 +94,7 @@ public sealed class SimNode(World world, NodeId id)
 
         Life = ++Lives;
         incarnation = world.NewGuid();
+        trackedIncarnations.Add(incarnation);
         epoch = new BrokerEpoch(-1);
         leaves = false;
         Image = World.NoImage;
@@ -130,9 +138,21 @@ public sealed class SimNode(World world, NodeId id)
     {
         world.Trace($"node {Id} has lost its disk");
         logs.Clear();
+        trackedIncarnations.Clear();
         disk = world.NewGuid();
         Journal?.Lose();
         stoppedFrom = new BrokerEpoch(-1);
+    }
+
+    /// <summary>The next recovery finds that the logs end too early.</summary>
+    public void LoseTails()
+    {
+        world.Trace($"node {Id} has lost synced records");
+        foreach (var (partition, log) in logs)
+        {
+            log.TruncateTo(new Offset(world.Random.NextInt64(log.Start, log.End + 1)));
+            truncated.Add($"{Image.FindTopic(partition.TopicId)!.Name}-{partition.Partition}");
+        }
     }
 
     public void Leave() => leaves = IsUp;
@@ -350,11 +370,15 @@ public sealed class SimNode(World world, NodeId id)
             {
                 PreviousEpoch = stoppedFrom,
                 LogDirs = [disk],
+                TrackedIncarnations = [.. trackedIncarnations],
+                UnsyncedTopics = Syncs ? [] : ["*"],
+                TruncatedPartitions = [.. truncated],
             };
             AskController(command, reply => epoch = ((BrokerRegistration)reply).Epoch);
             return;
         }
 
+        truncated.Clear();
         var heartbeat = new BrokerHeartbeat(Id, epoch, Image.Version, WantFence: false, WantShutdown: leaves, OfflineDirs: []) { IsFull = IsDiskFull };
         AskController(heartbeat, reply => OnHeartbeat((BrokerHeartbeatReply)reply));
     }

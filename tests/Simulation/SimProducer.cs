@@ -190,6 +190,7 @@ public sealed class SimProducer(World world, string id, TransactionVersion versi
             }
 
             current.Told = isCommit;
+            world.Progress.Note(ApiFamily.Transaction, id);
             if (version.RaisesEpoch)
             {
                 (identity, wantsNewEpoch) = (reply.Next, false);

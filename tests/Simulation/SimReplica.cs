@@ -50,9 +50,11 @@ public sealed class SimReplica
 
     public bool IsLeading => Memory.State.Leader == node.Id && leader.Core.IsLeading;
 
+    public bool IsProposing => leader.Core.Proposal is not null;
+
     public LogOffsets Offsets => new(new(Log.Start), new(Log.End), HighWatermark, new(Log.Flushed));
 
-    private LogSafety Safety => new(new(Log.Start), HighWatermark, new(Log.Flushed), world.Shape.GroupCommit);
+    private LogSafety Safety => new(new(Log.Start), HighWatermark, new(Log.Flushed), node.Syncs);
 
     /// <summary>Becomes what the memory says, or hears news of the partition.</summary>
     public void TakeRole()
@@ -67,7 +69,7 @@ public sealed class SimReplica
         {
             leader.Resign();
             FailAll(WriteOutcome.NotLeader);
-            follower.Follow(new BecomeFollower(node.Id, Memory.State, Offsets, Log, world.Shape.GroupCommit));
+            follower.Follow(new BecomeFollower(node.Id, Memory.State, Offsets, Log, node.Syncs));
         }
 
         Flush();
@@ -80,6 +82,11 @@ public sealed class SimReplica
         if (leader.IsTicking)
         {
             leader.OnTick();
+        }
+
+        if (IsLeading && !leader.Core.IsUnderMinIsr)
+        {
+            world.Checks.OnDeletionConfirmed(Partition, leader.Core.LowWatermark);
         }
 
         Repair.OnDamage();
@@ -157,7 +164,7 @@ public sealed class SimReplica
     }
 
     /// <summary>Whether a record can no longer be lost.</summary>
-    public bool IsSafe(Offset offset) => offset < HighWatermark && (!world.Shape.GroupCommit || offset.Value < Log.Flushed);
+    public bool IsSafe(Offset offset) => offset < HighWatermark && (!node.Syncs || offset.Value < Log.Flushed);
 
     public void OnDelete(Offset before)
     {
@@ -232,7 +239,7 @@ public sealed class SimReplica
         isFlushing = true;
         var end = Log.End;
         var last = Log[end - 1];
-        Later(node.FlushMs(), () =>
+        Later(node.Syncs ? node.FlushMs() : world.Between(100, 2_000), () =>
         {
             isFlushing = false;
             follower.Write();

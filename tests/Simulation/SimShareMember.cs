@@ -110,6 +110,11 @@ public sealed class SimShareMember(World world, string groupId, int number) : Si
 
         Await<bool>(leader, complete => new ShareCall.Acknowledge(partition, MemberId, [.. records.Select(one => isRenewing ? new Acknowledgement(one.First, one.Last, [AcknowledgeType.Renew]) : Judge(one))], complete), isTaken =>
         {
+            if (isTaken && !isRenewing)
+            {
+                World.Progress.Note(ApiFamily.ShareAcknowledge, GroupId);
+            }
+
             if (isRenewing && !isTaken)
             {
                 held.RemoveAll(one => one.Partition == partition && one.Leader == leader);

@@ -26,11 +26,17 @@ public enum GroupsShape
 /// <summary>What a run is like; all of it follows from the seed.</summary>
 /// <param name="NodeCount">Nodes; the first three are controllers too.</param>
 /// <param name="Partitions">Of the one topic, each with three replicas.</param>
-/// <param name="GroupCommit">Acknowledged only after fsync: then crashes lose what was not flushed. Otherwise only processes die, and their files stay.</param>
+/// <param name="GroupCommit">Whether nodes sync before they acknowledge.</param>
 /// <param name="Groups">Which members its groups have.</param>
 /// <param name="Transactions">The cluster's <c>transaction.version</c>; null when there are no transactional producers, so that all steps are for the others.</param>
 public sealed record Shape(int Seed, int NodeCount, int Partitions, bool GroupCommit, TransactionVersion? Transactions, GroupsShape Groups)
 {
+    /// <summary>Gets the topics' <c>min.insync.replicas</c>. With 1, the topics have no settings.</summary>
+    public int MinIsr { get; init; }
+
+    /// <summary>Gets the id of the node that uses the other flush mode, or 0.</summary>
+    public int OtherModeNode { get; init; }
+
     public static Shape Of(int seed)
     {
         var random = new Random(seed);
@@ -39,7 +45,11 @@ public sealed record Shape(int Seed, int NodeCount, int Partitions, bool GroupCo
             0 => TransactionVersion.Classic,
             1 => TransactionVersion.EpochBump,
             _ => null,
-        }, (GroupsShape)random.Next(3));
+        }, (GroupsShape)random.Next(3))
+        {
+            MinIsr = random.Next(1, 3),
+            OtherModeNode = random.Next(2) * random.Next(1, 4),
+        };
     }
 }
 
@@ -73,6 +83,8 @@ public sealed class World
         SharingLaws = new SharingLaws(this);
         Client = new Client(this);
         Faults = new Faults(this);
+        Progress = new Progress(this);
+        Drill = new Drill(this);
     }
 
     /// <summary>An image without anything, whose topics have the same order in each process: hashes of strings do not.</summary>
@@ -105,6 +117,10 @@ public sealed class World
     public SimProducers Producers { get; }
 
     public Faults Faults { get; }
+
+    public Progress Progress { get; }
+
+    public Drill Drill { get; }
 
     /// <summary>Whether the trace has every step of the replicas.</summary>
     public bool IsFine { get; init; }
@@ -161,6 +177,23 @@ public sealed class World
     /// <exception cref="LawBrokenException">A law was broken.</exception>
     public void Run(long steps)
     {
+        Start();
+        At(2_000, Faults.Begin);
+        Advance(() => Steps < steps);
+        Finish();
+    }
+
+    /// <summary>Runs the seed's <see cref="Drill"/> instead of random faults.</summary>
+    /// <exception cref="LawBrokenException">A law was broken, or a pause was too long.</exception>
+    public void RunDrill()
+    {
+        Start();
+        Drill.Run();
+        Finish();
+    }
+
+    private void Start()
+    {
         foreach (var node in Nodes)
         {
             node.Start();
@@ -171,8 +204,10 @@ public sealed class World
         Topics.Begin();
         Consumers.Begin();
         Producers.Begin();
-        At(2_000, Faults.Begin);
-        Advance(() => Steps < steps);
+    }
+
+    private void Finish()
+    {
         Faults.HealAll();
         Producers.OnHealed();
         Topics.OnHealed();
@@ -212,11 +247,12 @@ public sealed class World
     /// <summary>Stands in for the cluster singleton, which may be started late, twice, or where it was not wanted.</summary>
     private void ElectSomebody()
     {
-        var serving = Nodes.Where(node => node.IsUp && node.Controller is { IsServing: true }).ToList();
-        var trying = Nodes.Any(node => node.IsUp && node.Controller is not null);
+        var members = Nodes.Where(node => node.IsUp && node != Drill.Unreachable).ToList();
+        var serving = members.Where(node => node.Controller is { IsServing: true }).ToList();
+        var trying = members.Any(node => node.Controller is not null);
         if ((serving.Count == 0 && (!trying || Chance(0.2))) || Chance(Faults.IsActive ? 0.02 : 0))
         {
-            var candidates = Voters.Select(id => this[id]).Where(node => node.IsUp && node.Controller is null).ToList();
+            var candidates = Voters.Select(id => this[id]).Where(node => members.Contains(node) && node.Controller is null).ToList();
             if (candidates.Count > 0)
             {
                 candidates[Random.Next(candidates.Count)].StartController();
@@ -226,7 +262,7 @@ public sealed class World
         At(Between(100, 500), ElectSomebody);
     }
 
-    private void Advance(Func<bool> goesOn)
+    public void Advance(Func<bool> goesOn)
     {
         while (goesOn() && queue.TryDequeue(out var action, out var key))
         {
