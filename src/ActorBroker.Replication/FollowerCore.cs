@@ -140,7 +140,7 @@ public sealed class FollowerCore
             return;
         }
 
-        if (truncate.To < HighWatermark)
+        if (truncate.To < HighWatermark && !truncate.RestartAt)
         {
             effects.Add(new FollowerEffect { Kind = FollowerEffectKind.ReportDivergedBelowHighWatermark, Offset = truncate.To });
         }

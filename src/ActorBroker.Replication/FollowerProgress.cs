@@ -34,6 +34,12 @@ internal sealed class FollowerProgress(ReplicaInfo replica, MonotonicTime now)
 
     public Offset Flushed { get; set; } = Offset.Unknown;
 
+    /// <summary>
+    /// Gets the offset below which tombstones were removed since the follower started to copy this log from scratch.
+    /// Null if the follower's log has another origin.
+    /// </summary>
+    public Offset? RemovedDuringCopy { get; set; }
+
     /// <summary>Gets the log start offset that the follower has confirmed in this session.</summary>
     public Offset LogStart { get; private set; } = Offset.Unknown;
 
@@ -104,6 +110,7 @@ internal sealed class FollowerProgress(ReplicaInfo replica, MonotonicTime now)
         var registeredAgain = Replica.BrokerEpoch != news.BrokerEpoch;
         var returned = Replica.IsFenced && !news.IsFenced;
         Replica = news;
+        RemovedDuringCopy = registeredAgain ? null : RemovedDuringCopy;
         if (returned)
         {
             NoProposalBefore = MonotonicTime.Zero;

@@ -6,7 +6,7 @@ namespace ActorBroker.Replication;
 /// How a leader's streams begin and break: a follower is asked for its state, the divergence of its log is found by epochs (KIP-101, KIP-279), and it truncates until its log is a prefix of the
 /// leader's. Every attempt is a session.
 /// </summary>
-internal sealed class FollowerSessions(Leadership led, LeaderSettings settings)
+internal sealed class FollowerSessions(Leadership led, InSyncReplicas inSync, LeaderSettings settings)
 {
     /// <summary>The largest session used so far.</summary>
     public long Last { get; private set; }
@@ -79,7 +79,8 @@ internal sealed class FollowerSessions(Leadership led, LeaderSettings settings)
         }
 
         // What the follower has below this log's start cannot be compared, and may be another history.
-        if (divergence < led.LogStart || (divergence == led.LogStart && answer.LogStartOffset < led.LogStart))
+        if (divergence < led.LogStart || (divergence == led.LogStart && answer.LogStartOffset < led.LogStart)
+            || HasMissedTombstones(follower, divergence))
         {
             Truncate(follower, led.LogStart, restartAt: true, now, effects);
             return false;
@@ -92,8 +93,16 @@ internal sealed class FollowerSessions(Leadership led, LeaderSettings settings)
             return false;
         }
 
+        follower.RemovedDuringCopy = end == led.LogStart ? Offset.Zero : follower.RemovedDuringCopy;
         return true;
     }
+
+    /// <summary>
+    /// Returns whether the follower may hold records whose tombstones or transaction markers this log can no longer supply.
+    /// An in-sync replica never does, because only committed records are compacted.
+    /// </summary>
+    private bool HasMissedTombstones(FollowerProgress follower, Offset end) =>
+        end > led.LogStart && end < (follower.RemovedDuringCopy ?? led.TombstoneWatermark) && !inSync.IsInMaximalIsr(follower.Node);
 
     /// <summary>Where the follower's epoch ended in this log; with an older epoch when it is not known here.</summary>
     private EpochEnd OwnEndOf(LeaderEpoch epoch)

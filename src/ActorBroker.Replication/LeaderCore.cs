@@ -24,7 +24,7 @@ public sealed class LeaderCore
     {
         this.settings = settings;
         inSync = new InSyncReplicas(led, settings);
-        sessions = new FollowerSessions(led, settings);
+        sessions = new FollowerSessions(led, inSync, settings);
         pushes = new FollowerPushes(led, inSync, settings);
     }
 
@@ -94,6 +94,20 @@ public sealed class LeaderCore
 
     /// <summary>Whether the follower is being pushed to (its log is a prefix of this one).</summary>
     public bool IsStreaming(NodeId node) => LogEndOf(node) is not null;
+
+    /// <summary>Gets the offset from which compaction must keep tombstones and markers for the connected followers.</summary>
+    public Offset KeepTombstonesFrom =>
+        led.Followers.Keys.Aggregate(new Offset(long.MaxValue), (lowest, node) => Offset.Min(lowest, LogEndOf(node) ?? lowest));
+
+    /// <summary>Notes a compaction that removed tombstones or markers, all below <see cref="KeepTombstonesFrom"/>.</summary>
+    public void OnTombstonesRemoved(Offset below)
+    {
+        led.TombstoneWatermark = Offset.Max(led.TombstoneWatermark, below);
+        foreach (var follower in led.Followers.Values.Where(follower => follower.RemovedDuringCopy < below))
+        {
+            follower.RemovedDuringCopy = below;
+        }
+    }
 
     public void Step(BecomeLeader start, MonotonicTime now, List<LeaderEffect> effects)
     {

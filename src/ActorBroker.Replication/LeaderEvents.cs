@@ -10,6 +10,9 @@ public sealed record BecomeLeader(NodeId Self, PartitionState State, LogOffsets 
     /// <summary>The proposal that the same registration of this broker made in this epoch and that was not decided when its replica failed: it counts, and is sent
     /// again, since the controller may have accepted it.</summary>
     public IsrProposal? Undecided { get; init; }
+
+    /// <summary>Gets the offset below which compaction may have removed tombstones or transaction markers from the log.</summary>
+    public Offset TombstoneWatermark { get; init; }
 }
 
 /// <summary>What a record needs before it counts as replicated.</summary>

@@ -25,6 +25,9 @@ internal sealed class Leadership
 
     public Offset HighWatermark { get; set; }
 
+    /// <inheritdoc cref="BecomeLeader.TombstoneWatermark"/>
+    public Offset TombstoneWatermark { get; set; }
+
     /// <summary>None while this replica does not lead.</summary>
     public Dictionary<NodeId, FollowerProgress> Followers { get; } = [];
 
@@ -39,6 +42,7 @@ internal sealed class Leadership
         (LogStart, LogEnd, Flushed) = (start.Log.LogStartOffset, start.Log.LogEndOffset, start.Log.FlushedOffset);
         HighWatermark = Offset.Min(start.Log.HighWatermark, LogEnd);
         EpochStart = LogEnd;
+        TombstoneWatermark = Offset.Min(start.TombstoneWatermark, LogEnd);
         Followers.Clear();
     }
 

@@ -29,11 +29,13 @@ internal sealed class FutureLog(PartitionLog log)
 public sealed class ReplicaMove
 {
     private readonly FutureLog future;
+    private int sourceResets;
 
     internal ReplicaMove(PartitionLog source, FutureLog future)
     {
         Source = source;
         this.future = future;
+        sourceResets = source.Compaction.Resets;
     }
 
     public PartitionLog Source { get; }
@@ -59,11 +61,13 @@ public sealed class ReplicaMove
 
     private long CopyBatches(int maxBytes, long nowMs)
     {
+        var resets = Source.Compaction.Resets;
         var from = Source.View;
         // Retention at the source, or a truncation there, may have overtaken the copy.
-        if (Target.View.LogEndOffset < from.LogStartOffset)
+        if (Target.View.LogEndOffset < from.LogStartOffset || resets != sourceResets)
         {
             Target.TruncateFullyAndStartAt(from.LogStartOffset);
+            sourceResets = resets;
         }
         else if (Target.View.LogEndOffset > from.LogEndOffset)
         {

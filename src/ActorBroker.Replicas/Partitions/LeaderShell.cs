@@ -125,7 +125,11 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
     {
         replica.AssignEpoch();
         var before = replica.Known.Leadership;
-        return new BecomeLeader(replica.Partition.Self, state, replica.Offsets, replica, replica.Durability, Math.Max(Core.LastSession, before.LastSession)) { Undecided = before.Undecided };
+        return new BecomeLeader(replica.Partition.Self, state, replica.Offsets, replica, replica.Durability, Math.Max(Core.LastSession, before.LastSession))
+        {
+            Undecided = before.Undecided,
+            TombstoneWatermark = replica.Log.Compaction.TombstoneWatermark,
+        };
     }
 
     /// <summary>All partitions share what a node takes.</summary>

@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Replication;
 using ActorBroker.Storage.Compaction;
 using ActorBroker.Storage.Files;
 
@@ -60,8 +61,9 @@ internal sealed class LogUpkeep(ReplicaContext replica)
     }
 
     /// <returns>Null when there is nothing to compact.</returns>
-    public CompactionJob? BeginCompaction(CompactionLimits limits)
+    public CompactionJob? BeginCompaction(CompactionLimits limits, LeaderCore? leader)
     {
+        limits = limits with { KeepTombstonesFrom = KeepTombstonesFrom(leader) };
         var job = replica.Log.TryBeginCompaction(limits, replica.Settings.WallClockMs());
         IsCompacting |= job is not null;
         return job;
@@ -69,17 +71,19 @@ internal sealed class LogUpkeep(ReplicaContext replica)
 
     /// <param name="error">Why the job could not be done; null when it is.</param>
     /// <returns>Null when nothing was put in place.</returns>
-    public CompactionResult? EndCompaction(CompactionJob job, Exception? error)
+    public CompactionResult? EndCompaction(CompactionJob job, Exception? error, LeaderCore? leader)
     {
         IsCompacting = false;
         try
         {
-            if (error is not null)
+            // A copy that started while the job was running may need what the job removed.
+            if (error is not null || job.TombstonesRemovedBelow > KeepTombstonesFrom(leader))
             {
                 replica.Log.AbandonCompaction(job, error is UncleanableLogException ? error.Message : null);
                 return null;
             }
 
+            leader?.OnTombstonesRemoved(job.TombstonesRemovedBelow);
             var result = replica.Log.CompleteCompaction(job);
             if (result is { } done)
             {
@@ -93,5 +97,12 @@ internal sealed class LogUpkeep(ReplicaContext replica)
             replica.Fail(e);
             return null;
         }
+    }
+
+    /// <summary>Returns the lowest position of the copies in progress: followers, and a move to another directory.</summary>
+    private Offset KeepTombstonesFrom(LeaderCore? leader)
+    {
+        var followers = leader?.KeepTombstonesFrom ?? new Offset(long.MaxValue);
+        return Offset.Min(followers, replica.Logs.FindFuture(replica.Log.Partition)?.View.LogEndOffset ?? followers);
     }
 }

@@ -211,10 +211,10 @@ internal sealed class Replica
                 complete.Reply(End(complete.Move));
                 break;
             case BeginCompaction begin:
-                begin.Reply(upkeep.BeginCompaction(begin.Limits));
+                begin.Reply(upkeep.BeginCompaction(begin.Limits, leader?.Core));
                 break;
             case EndCompaction end when ReferenceEquals(end.Job.Log, Log):
-                end.Reply(upkeep.EndCompaction(end.Job, end.Error));
+                end.Reply(upkeep.EndCompaction(end.Job, end.Error, leader?.Core));
                 break;
             default:
                 // Of the log that the replica had before it started again, or for a leader.

@@ -28,6 +28,7 @@ internal sealed class FollowerAppender(
                     return AppendResult.Refused(AppendStatus.InvalidBatches);
                 }
 
+                NoteGaps();
                 MakeRoom(piece.Length, maxTimestamp, config, nowMs);
                 Stage(piece);
                 first = first == Offset.Unknown ? batches[0].BaseOffset : first;
@@ -59,6 +60,30 @@ internal sealed class FollowerAppender(
         {
             staged.Write(config, nowMs);
             rolling.RollTo(first);
+        }
+    }
+
+    /// <summary>Any record that compaction removed at the source may have been a tombstone or a marker.</summary>
+    private void NoteGaps()
+    {
+        var (next, gapEnd) = (staged.EndOffset, Offset.Zero);
+        foreach (var header in batches)
+        {
+            if (header.Magic == RecordBatch.CurrentMagic && header.RecordCount <= header.LastOffsetDelta)
+            {
+                gapEnd = header.NextOffset;
+            }
+            else if (header.BaseOffset > next)
+            {
+                gapEnd = header.BaseOffset;
+            }
+
+            next = header.NextOffset;
+        }
+
+        if (gapEnd > Offset.Zero)
+        {
+            segments.Tombstones.RaiseTo(gapEnd);
         }
     }
 

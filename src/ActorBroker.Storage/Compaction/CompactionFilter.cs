@@ -44,6 +44,9 @@ internal sealed class CompactionFilter(
 
     public long RecordsDropped { get; private set; }
 
+    /// <summary>Gets the offset after the last expired tombstone or marker that was removed, or zero.</summary>
+    public Offset TombstonesRemovedBelow { get; private set; }
+
     /// <summary>Appends what is kept of the batch.</summary>
     public RecordsProblem Write(RecordBatchView batch, PooledBytes output)
     {
@@ -51,8 +54,9 @@ internal sealed class CompactionFilter(
         // The last batch of the round stays as a mark of how far the log was compacted, and the last one of a producer for its sequence.
         var keepsEmpty = producers.IsLastOf(batch) || batch.NextOffset == end.Value;
         var horizon = batch.HasDeleteHorizon ? batch.BaseTimestamp : (long?)null;
-        var dropsAll = isWithoutData && (!batch.IsControl || horizon <= nowMs);
-        var retention = new Retention(map, end, horizon is null || nowMs < horizon, batch.IsControl && !dropsAll, dropsAll);
+        var isExpired = horizon <= nowMs && batch.NextOffset <= limits.KeepTombstonesFrom.Value;
+        var dropsAll = isWithoutData && (!batch.IsControl || isExpired);
+        var retention = new Retention(map, end, isExpired ? batch.NextOffset : 0, batch.IsControl && !dropsAll, dropsAll);
 
         var start = output.Length;
         var problem = BatchFilter.Filter(batch, ref retention, null, keepsEmpty, limits.MaxDecompressedBytes, output, out var result);
@@ -66,6 +70,7 @@ internal sealed class CompactionFilter(
         }
         RecordsKept += retention.Kept;
         RecordsDropped += batch.RecordCount - retention.Kept;
+        NoteRemoved(batch.IsControl && dropsAll ? batch.NextOffset : retention.ExpiredBelow);
         return problem;
     }
 
@@ -73,10 +78,11 @@ internal sealed class CompactionFilter(
     /// <param name="keepsTombstones">Whether the segment is so young that its tombstones stay.</param>
     public RecordsProblem WriteOld(BatchEntry entry, bool keepsTombstones, PooledBytes output)
     {
-        var retention = new Retention(map, end, keepsTombstones, keepsAll: false, dropsAll: false);
+        var retention = new Retention(map, end, keepsTombstones ? 0 : limits.KeepTombstonesFrom.Value, keepsAll: false, dropsAll: false);
         var problem = MessageFilter.Filter(entry, ref retention, limits.MaxDecompressedBytes, output, out _, out var count);
         RecordsKept += retention.Kept;
         RecordsDropped += count - retention.Kept;
+        NoteRemoved(retention.ExpiredBelow);
         return problem;
     }
 
@@ -88,11 +94,15 @@ internal sealed class CompactionFilter(
         return taken;
     }
 
-    private struct Retention(OffsetMap map, Offset end, bool keepsTombstones, bool keepsAll, bool dropsAll) : IRecordRetention
+    private void NoteRemoved(long below) => TombstonesRemovedBelow = Offset.Max(TombstonesRemovedBelow, new Offset(below));
+
+    private struct Retention(OffsetMap map, Offset end, long keepsTombstonesFrom, bool keepsAll, bool dropsAll) : IRecordRetention
     {
         public long Kept { get; private set; }
 
         public bool KeptTombstone { get; private set; }
+
+        public long ExpiredBelow { get; private set; }
 
         public bool Retains(in Record record)
         {
@@ -105,9 +115,9 @@ internal sealed class CompactionFilter(
             return keeps;
         }
 
-        public readonly Retention Again() => new(map, end, keepsTombstones, keepsAll, dropsAll);
+        public readonly Retention Again() => new(map, end, keepsTombstonesFrom, keepsAll, dropsAll);
 
-        private readonly bool IsLast(in Record record)
+        private bool IsLast(in Record record)
         {
             // Beyond the map nothing is known yet.
             if (record.Offset >= end.Value)
@@ -120,7 +130,13 @@ internal sealed class CompactionFilter(
                 return false;
             }
 
-            return record.Value.HasValue || keepsTombstones;
+            if (record.Value.HasValue || record.Offset >= keepsTombstonesFrom)
+            {
+                return true;
+            }
+
+            ExpiredBelow = record.Offset + 1;
+            return false;
         }
     }
 }

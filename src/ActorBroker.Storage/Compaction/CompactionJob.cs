@@ -42,6 +42,9 @@ public sealed class CompactionJob
 
     internal CompactionResult Result { get; private set; }
 
+    /// <inheritdoc cref="CompactionFilter.TombstonesRemovedBelow"/>
+    internal Offset TombstonesRemovedBelow { get; private set; }
+
     /// <summary>Reads the dirty part for the last offset of each key, then writes what is kept of all segments into new files beside them. The log is not
     /// changed. Throws <see cref="UncleanableLogException"/> for a batch that cannot be read, <see cref="IOException"/>,
     /// <see cref="OperationCanceledException"/>; the files are gone then.</summary>
@@ -153,7 +156,9 @@ public sealed class CompactionJob
 
     private void Rewrite(OffsetMap map, Offset end, CancellationToken cancellation)
     {
-        var filter = new CompactionFilter(map, end, Trail(view.FirstSegmentBaseOffset, end), producers, log.Config, limits, nowMs);
+        // Whole segments are rewritten, so the aborted transactions beyond the map must be known too.
+        var trail = Trail(view.FirstSegmentBaseOffset, Estimate.EndOffset);
+        var filter = new CompactionFilter(map, end, trail, producers, log.Config, limits, nowMs);
         long before = 0, after = 0;
         var segments = 0;
         foreach (var group in Groups(end))
@@ -171,6 +176,7 @@ public sealed class CompactionJob
             writer.Complete(filter.TakeStillAborted());
             after += target.Size;
         }
+        TombstonesRemovedBelow = filter.TombstonesRemovedBelow;
         Result = new CompactionResult(end, segments, Replacements.Count, before, after, filter.RecordsKept, filter.RecordsDropped);
     }
 

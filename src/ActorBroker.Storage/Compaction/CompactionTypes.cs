@@ -24,6 +24,9 @@ public sealed record CompactionLimits
 
     /// <summary>log.cleaner.io.max.bytes.per.second, of what is read and written together.</summary>
     public BandwidthLimit Bandwidth { get; init; } = BandwidthLimit.None;
+
+    /// <summary>Gets the offset from which expired tombstones and markers stay, because a copy in progress needs them.</summary>
+    internal Offset KeepTombstonesFrom { get; init; } = new(long.MaxValue);
 }
 
 /// <summary>What a compaction did.</summary>

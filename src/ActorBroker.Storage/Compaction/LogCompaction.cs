@@ -16,6 +16,13 @@ internal sealed class LogCompaction(
     private long firstDirtyOffset = firstDirtyOffset.Value;
     private CompactionJob? running;
     private string? problem;
+    private int resets;
+
+    /// <inheritdoc cref="Segments.TombstoneWatermark"/>
+    public Offset TombstoneWatermark => segments.Tombstones.Value;
+
+    /// <summary>Gets the number of times that the log was emptied. Any thread.</summary>
+    public int Resets => Volatile.Read(ref resets);
 
     /// <summary>Everything below was compacted before. Any thread.</summary>
     public Offset FirstDirtyOffset => new(Volatile.Read(ref firstDirtyOffset));
@@ -100,6 +107,16 @@ internal sealed class LogCompaction(
             return false;
         }
 
+        try
+        {
+            state.Guard(() => segments.Tombstones.RaiseTo(job.TombstonesRemovedBelow));
+        }
+        catch (DiskFullException)
+        {
+            Abandon(job, problem: null);
+            throw;
+        }
+
         Volatile.Write(ref running, null);
         state.Guard(() =>
         {
@@ -131,7 +148,14 @@ internal sealed class LogCompaction(
     }
 
     /// <summary>What was compacted from the offset on is no longer in the log.</summary>
-    public void MoveBackTo(Offset offset) => Volatile.Write(ref firstDirtyOffset, Math.Min(firstDirtyOffset, offset.Value));
+    public void MoveBackTo(Offset offset)
+    {
+        Volatile.Write(ref firstDirtyOffset, Math.Min(firstDirtyOffset, offset.Value));
+        if (offset == Offset.Zero)
+        {
+            Interlocked.Increment(ref resets);
+        }
+    }
 
     /// <summary>A segment for what a job keeps, under a name that shows that it is not finished. Any thread.</summary>
     public Segment NewSegment(Offset baseOffset)

@@ -21,6 +21,8 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
 
     public Segment Active => All[^1];
 
+    public TombstoneWatermark Tombstones { get; } = new(state, directory);
+
     /// <summary>Base offset of the oldest segment.</summary>
     public Offset BaseOffset => All[0].BaseOffset;
 
@@ -41,6 +43,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
         All = [NewSegment(offset, isFirst)];
         tail.Clear();
         offsets.StartAt(offset);
+        Tombstones.LowerTo(Offset.Zero);
     }
 
     /// <summary>Writes batches behind the last one with one positional write, then makes them part of the log in memory.</summary>
@@ -108,6 +111,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
         tail.Clear();
         offsets.CutTo(cut.EndOffset);
         state.FileSystem.SyncDirectory(directory.Path);
+        Tombstones.LowerTo(cut.EndOffset);
     }
 
     /// <summary>Takes the oldest segments out of the log.</summary>

@@ -120,6 +120,7 @@ internal sealed class LogOpening
 
         RecoveryPoint = saved.WasCleanShutdown ? Offsets.End : Offset.Max(Offset.Zero, Offset.Min(saved.RecoveryPoint, Offsets.End));
         FirstDirtyOffset = saved.FirstDirtyOffset;
+        Segments.Tombstones.Load(FirstDirtyOffset, Offsets.End);
         // Indexes that recovery made are to be synced with the next flush.
         Directory.IsUnsynced |= !saved.WasCleanShutdown;
     }
