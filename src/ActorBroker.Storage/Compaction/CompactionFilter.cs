@@ -54,13 +54,15 @@ internal sealed class CompactionFilter(
         // The last batch of the round stays as a mark of how far the log was compacted, and the last one of a producer for its sequence.
         var keepsEmpty = producers.IsLastOf(batch) || batch.NextOffset == end.Value;
         var horizon = batch.HasDeleteHorizon ? batch.BaseTimestamp : (long?)null;
-        var isExpired = horizon <= nowMs && batch.NextOffset <= limits.KeepTombstonesFrom.Value;
+        // Earlier releases stored a negative horizon when the sum overflowed.
+        var isExpired = horizon >= 0 && horizon <= nowMs && batch.NextOffset <= limits.KeepTombstonesFrom.Value;
         var dropsAll = isWithoutData && (!batch.IsControl || isExpired);
         var retention = new Retention(map, end, isExpired ? batch.NextOffset : 0, batch.IsControl && !dropsAll, dropsAll);
 
         var start = output.Length;
         var problem = BatchFilter.Filter(batch, ref retention, null, keepsEmpty, limits.MaxDecompressedBytes, output, out var result);
-        var needsHorizon = horizon is null && (retention.KeptTombstone || (isWithoutData && batch.IsControl));
+        var canExpire = config.DeleteRetentionMs <= long.MaxValue - nowMs;
+        var needsHorizon = horizon is null && canExpire && (retention.KeptTombstone || (isWithoutData && batch.IsControl));
         if (problem == RecordsProblem.None && needsHorizon && result is FilterResult.Copied or FilterResult.Rewritten)
         {
             // Tombstones and lone markers are kept from now on for delete.retention.ms; the batch says until when.

@@ -147,7 +147,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     {
         if (removed.Length > 0)
         {
-            DeleteLater(removed, delayMs);
+            DeleteLater(removed, long.CreateSaturating((Int128)state.WallClockMs + delayMs));
             removed = [];
         }
     }
@@ -196,7 +196,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
         removed = [.. removed, .. segments];
     }
 
-    private void DeleteLater(Segment[] segments, long delayMs) => state.Deletions.Add(state.WallClockMs + delayMs, () =>
+    private void DeleteLater(Segment[] segments, long dueMs) => state.Deletions.Add(dueMs, () =>
     {
         foreach (var segment in segments)
         {
