@@ -20,6 +20,14 @@ public sealed class DataDirectories(IReadOnlyList<string> configured, LogManager
     /// <summary>Whether the directory gets no new replicas.</summary>
     public bool IsCordoned(string path) => logs.Directories.Any(directory => directory.Path == path && directory.State.IsCordoned);
 
+    /// <summary>Returns the size and the free space of the file system that holds an online directory.</summary>
+    /// <exception cref="IOException">The file system cannot be queried.</exception>
+    public (long TotalBytes, long UsableBytes) GetSpace(string path)
+    {
+        var files = logs.Directories.First(directory => directory.Path == path).State.FileSystem;
+        return (files.TotalBytes(path), files.AvailableBytes(path));
+    }
+
     /// <summary>Asks for a replica to be moved into a directory; the answer does not wait for the move's end.</summary>
     /// <returns>None, unknown or cordoned log directory, offline for the directory or the replica, or no replica: its log is then created in that directory when it comes.</returns>
     public async Task<ReplicaError> MoveAsync(string topic, int index, string path)

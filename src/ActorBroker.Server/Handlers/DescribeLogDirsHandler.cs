@@ -59,8 +59,7 @@ public sealed class DescribeLogDirsHandler(Broker broker)
 
         try
         {
-            var drive = new DriveInfo(directory);
-            (result.TotalBytes, result.UsableBytes) = (drive.TotalSize, drive.AvailableFreeSpace);
+            (result.TotalBytes, result.UsableBytes) = broker.DataDirectories.GetSpace(directory);
         }
         catch (IOException)
         {
