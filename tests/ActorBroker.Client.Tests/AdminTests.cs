@@ -4,8 +4,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Tests;
 
-[Collection(KafkaCollection.Name)]
-public sealed class AdminTests(KafkaPeer kafka)
+public abstract class AdminTests(BrokerPeer kafka)
 {
     [KafkaFact]
     public async Task The_cluster_describes_itself()
@@ -79,3 +78,8 @@ public sealed class AdminTests(KafkaPeer kafka)
         Assert.Contains(directories.SelectMany(directory => directory.Replicas), replica => replica.Partition == partition && replica.SizeBytes > 0);
     }
 }
+
+public sealed class AdminTestsOnActorBroker(ActorBrokerPeer peer) : AdminTests(peer), IClassFixture<ActorBrokerPeer>;
+
+[Collection(KafkaCollection.Name)]
+public sealed class AdminTestsOnKafka(KafkaPeer peer) : AdminTests(peer);

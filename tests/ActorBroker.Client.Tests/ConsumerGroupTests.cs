@@ -6,8 +6,7 @@ using ActorBroker.Protocol.Messages;
 namespace ActorBroker.Client.Tests;
 
 /// <summary>Groups whose coordinator assigns (KIP-848). The broker sets the pace of heartbeats, which here is quick.</summary>
-[Collection(KafkaCollection.Name)]
-public sealed class ConsumerGroupTests(KafkaPeer kafka)
+public abstract class ConsumerGroupTests(BrokerPeer kafka)
 {
     [KafkaFact]
     public async Task Only_what_another_member_gets_is_given_up()
@@ -225,3 +224,8 @@ public sealed class ConsumerGroupTests(KafkaPeer kafka)
         }
     }
 }
+
+public sealed class ConsumerGroupTestsOnActorBroker(ActorBrokerPeer peer) : ConsumerGroupTests(peer), IClassFixture<ActorBrokerPeer>;
+
+[Collection(KafkaCollection.Name)]
+public sealed class ConsumerGroupTestsOnKafka(KafkaPeer peer) : ConsumerGroupTests(peer);

@@ -3,26 +3,14 @@ using ActorBroker.Harness;
 
 namespace ActorBroker.Client.Tests;
 
-/// <summary>Runs only where Apache Kafka is there to talk to: KAFKA_BOOTSTRAP names a running one, or ../shared/peers holds it and Java is installed.</summary>
-public sealed class KafkaFactAttribute : FactAttribute
-{
-    public KafkaFactAttribute() => Skip = KafkaPeer.WhyNot;
-}
-
-/// <inheritdoc cref="KafkaFactAttribute"/>
-public sealed class KafkaTheoryAttribute : TheoryAttribute
-{
-    public KafkaTheoryAttribute() => Skip = KafkaPeer.WhyNot;
-}
-
 [CollectionDefinition(Name)]
 public sealed class KafkaCollection : ICollectionFixture<KafkaPeer>
 {
     public const string Name = "kafka";
 }
 
-/// <summary>One Kafka node for all tests of the collection.</summary>
-public sealed class KafkaPeer : IAsyncLifetime
+/// <summary>One Apache Kafka node for the collection: the one in KAFKA_BOOTSTRAP, or one started from ../shared/peers.</summary>
+public sealed class KafkaPeer : BrokerPeer, IAsyncLifetime
 {
     private static readonly string? Given = Environment.GetEnvironmentVariable("KAFKA_BOOTSTRAP");
     private static readonly string Script = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "peers", "kafka", "cluster"));
@@ -35,10 +23,6 @@ public sealed class KafkaPeer : IAsyncLifetime
         : !File.Exists(Script) ? $"Apache Kafka is not at {Script}"
         : !Environment.GetEnvironmentVariable("PATH")!.Split(':').Any(folder => File.Exists(Path.Combine(folder, "java"))) ? "java is not installed"
         : null;
-
-    public string Bootstrap { get; private set; } = "";
-
-    public ClientOptions Options => new() { BootstrapServers = Bootstrap };
 
     public async Task InitializeAsync()
     {
@@ -92,16 +76,6 @@ public sealed class KafkaPeer : IAsyncLifetime
             await RunAsync("stop", "--dir", directory);
             Directory.Delete(Path.GetDirectoryName(directory)!, recursive: true);
         }
-    }
-
-    /// <summary>A topic of its own for a test.</summary>
-    public async Task<string> CreateTopicAsync(int partitions = 1, params (string Name, string Value)[] configs)
-    {
-        var name = "t-" + Guid.NewGuid().ToString("N");
-        await using var admin = new KafkaAdmin(Options);
-        var created = await admin.CreateTopicsAsync([new NewTopic(name, partitions, 1) { Configs = configs.ToDictionary(config => config.Name, config => (string?)config.Value) }]);
-        created[0].ThrowIfFailed();
-        return name;
     }
 
     private static async Task RunAsync(params string[] arguments)

@@ -4,8 +4,7 @@ using ActorBroker.Records;
 
 namespace ActorBroker.Client.Tests;
 
-[Collection(KafkaCollection.Name)]
-public sealed class ProducerConsumerTests(KafkaPeer kafka)
+public abstract class ProducerConsumerTests(BrokerPeer kafka)
 {
     [KafkaTheory]
     [InlineData(CompressionCodec.None)]
@@ -282,3 +281,8 @@ public sealed class ProducerConsumerTests(KafkaPeer kafka)
         public Task OnLostAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation) => Task.CompletedTask;
     }
 }
+
+public sealed class ProducerConsumerTestsOnActorBroker(ActorBrokerPeer peer) : ProducerConsumerTests(peer), IClassFixture<ActorBrokerPeer>;
+
+[Collection(KafkaCollection.Name)]
+public sealed class ProducerConsumerTestsOnKafka(KafkaPeer peer) : ProducerConsumerTests(peer);

@@ -3,8 +3,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client.Tests;
 
 /// <summary>Members of share groups. The broker sets the pace of heartbeats, which here is quick.</summary>
-[Collection(KafkaCollection.Name)]
-public sealed class ShareConsumerTests(KafkaPeer kafka)
+public abstract class ShareConsumerTests(BrokerPeer kafka)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
@@ -223,3 +222,8 @@ public sealed class ShareConsumerTests(KafkaPeer kafka)
         }
     }
 }
+
+public sealed class ShareConsumerTestsOnActorBroker(ActorBrokerPeer peer) : ShareConsumerTests(peer), IClassFixture<ActorBrokerPeer>;
+
+[Collection(KafkaCollection.Name)]
+public sealed class ShareConsumerTestsOnKafka(KafkaPeer peer) : ShareConsumerTests(peer);

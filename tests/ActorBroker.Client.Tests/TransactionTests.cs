@@ -3,8 +3,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Tests;
 
-[Collection(KafkaCollection.Name)]
-public sealed class TransactionTests(KafkaPeer kafka)
+public abstract class TransactionTests(BrokerPeer kafka)
 {
     [KafkaFact]
     public async Task Committed_records_are_read_and_aborted_ones_are_not()
@@ -157,3 +156,8 @@ public sealed class TransactionTests(KafkaPeer kafka)
         return values;
     }
 }
+
+public sealed class TransactionTestsOnActorBroker(ActorBrokerPeer peer) : TransactionTests(peer), IClassFixture<ActorBrokerPeer>;
+
+[Collection(KafkaCollection.Name)]
+public sealed class TransactionTestsOnKafka(KafkaPeer peer) : TransactionTests(peer);

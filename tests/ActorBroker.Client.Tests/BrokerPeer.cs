@@ -1,0 +1,42 @@
+using ActorBroker.Testing;
+
+namespace ActorBroker.Client.Tests;
+
+/// <summary>A running broker that client tests share: ActorBroker or Apache Kafka.</summary>
+public abstract class BrokerPeer
+{
+    public string Bootstrap { get; protected set; } = "";
+
+    public ClientOptions Options => new() { BootstrapServers = Bootstrap };
+
+    /// <summary>Creates a topic with a unique name.</summary>
+    public async Task<string> CreateTopicAsync(int partitions = 1, params (string Name, string Value)[] configs)
+    {
+        var topic = new NewTopic("t-" + Guid.NewGuid().ToString("N"), partitions, 1)
+        {
+            Configs = configs.ToDictionary(config => config.Name, config => (string?)config.Value),
+        };
+        await using var admin = new KafkaAdmin(Options);
+        (await admin.CreateTopicsAsync([topic]))[0].ThrowIfFailed();
+        return topic.Name;
+    }
+}
+
+/// <summary>One in-process ActorBroker node for a test class.</summary>
+public sealed class ActorBrokerPeer : BrokerPeer, IAsyncLifetime
+{
+    private TestKafka? broker;
+
+    public async Task InitializeAsync()
+    {
+        broker = await TestKafka.StartAsync(options => options
+            .Config("group.consumer.min.heartbeat.interval.ms", "200")
+            .Config("group.consumer.heartbeat.interval.ms", "200")
+            .Config("group.share.min.heartbeat.interval.ms", "200")
+            .Config("group.share.heartbeat.interval.ms", "200")
+            .Config("log.retention.check.interval.ms", "86400000")); // Tests write records with timestamps from 1970.
+        Bootstrap = broker.BootstrapServers;
+    }
+
+    public Task DisposeAsync() => broker?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+}
