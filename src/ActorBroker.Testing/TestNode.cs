@@ -94,6 +94,22 @@ public sealed class TestNode
     /// <summary>Connects a client of this process without a socket.</summary>
     internal void Connect(IByteTransport client) => node!.Serve(client);
 
+    /// <summary>Connects an in-process client. Returns false while the node is stopped or starting.</summary>
+    internal bool TryConnect(IByteTransport client)
+    {
+        if (node is not { Listeners.Count: > 0 } serving)
+        {
+            return false;
+        }
+
+        serving.Serve(client);
+        return true;
+    }
+
+    /// <summary>Simulates a power failure of a killed node that damages only one topic. Returns the number of lost bytes.</summary>
+    internal long LoseUnsyncedTail(string topic) =>
+        disk.LosePower(path => Path.GetFileName(Path.GetDirectoryName(path))!.StartsWith($"{topic}-", StringComparison.Ordinal));
+
     /// <summary>Fills its disk.</summary>
     /// <param name="seen">Called each time when the node finds no room.</param>
     internal void FillDisk(Action seen)

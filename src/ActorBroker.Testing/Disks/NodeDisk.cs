@@ -32,13 +32,14 @@ internal sealed class NodeDisk(IFileSystem files) : IFileSystem
     /// Of each segment half of what was not synced is gone, most likely in the middle of a batch. Only while nobody uses the disk.
     /// </summary>
     /// <returns>How many bytes that were.</returns>
-    public long LosePower()
+    /// <param name="affects">Selects the segments by their path; null for all.</param>
+    public long LosePower(Func<string, bool>? affects = null)
     {
         var lost = 0L;
         powerCycles++;
         foreach (var (path, from) in unsynced)
         {
-            if (files.FileExists(path))
+            if (files.FileExists(path) && affects?.Invoke(path) != false)
             {
                 using var segment = files.Open(path, FileOpenMode.Existing);
                 var kept = from + (Math.Max(0, segment.Length - from) / 2);

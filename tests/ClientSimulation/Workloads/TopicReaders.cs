@@ -1,0 +1,66 @@
+namespace ClientSimulation;
+
+/// <summary>A consumer group, or one consumer with assigned partitions, and the history of what it has read.</summary>
+internal sealed class TopicReaders(SimulatedCluster cluster, TopicHistory topic, GroupChoice? group = null, bool readCommitted = false)
+{
+    private readonly Dice dice = cluster.DiceOf($"{topic.Name}/{group?.Id}/readers");
+    private readonly Queue<ConsumerApp> members = [];
+    private readonly List<(string Member, int Assignment, ConsumeResult Record)> reads = [];
+    private readonly HashSet<string> seen = [];
+
+    private string Name => $"{topic.Name}-{(group is null ? "consumer" : "member")}";
+
+    public async Task AddAsync()
+    {
+        var host = cluster.NewHost(Name);
+        var consumer = host.Consumer(group, readCommitted);
+        var counter = new AssignmentCounter(cluster.Report, host.Name);
+        if (group is null)
+        {
+            consumer.Assign(topic.Partitions.ToDictionary(partition => partition, _ => 0L));
+        }
+        else
+        {
+            await consumer.SubscribeAsync([topic.Name], counter);
+        }
+
+        members.Enqueue(new ConsumerApp(cluster, host, consumer, record =>
+        {
+            reads.Add((host.Name, counter.AssignmentsOf(record.Partition), record));
+            seen.Add(record.KeyText!);
+            return cluster.Loop.DelayAsync(dice.Chance(0.05) ? dice.Next(2000) : 0);
+        }));
+    }
+
+    /// <summary>Adds a second member, or closes the older of two.</summary>
+    public async Task RebalanceAsync()
+    {
+        await cluster.Loop.DelayAsync(dice.Next(3000));
+        await (members.Count > 1 ? members.Dequeue().StopAsync() : AddAsync());
+    }
+
+    public IEnumerable<string> Missing(IEnumerable<string> ids) =>
+        ids.Where(id => !seen.Contains(id)).Select(id => $"{Name} does not receive {id}");
+
+    public IEnumerable<string> Deny() =>
+        members.Count(member => member.Deny()) > 0 ? [] : [$"{Name} does not report the missing Read permission"];
+
+    public Task StopAsync() => Task.WhenAll(members.Select(member => member.StopAsync()));
+
+    /// <summary>Checks that each member has read a contiguous part of the log during each of its assignments.</summary>
+    public void Verify(List<ConsumeResult> log)
+    {
+        foreach (var run in reads.GroupBy(read => (read.Member, read.Assignment, read.Record.Partition), read => read.Record))
+        {
+            var expected = new Queue<ConsumeResult>(
+                log.Where(entry => entry.Partition == run.Key.Partition && entry.Offset >= run.First().Offset));
+            foreach (var record in run)
+            {
+                cluster.Report.Check(
+                    expected.TryDequeue(out var entry) && (entry.Offset, entry.KeyText) == (record.Offset, record.KeyText),
+                    "read order",
+                    $"{run.Key.Member} read {record.KeyText} at {record.Partition}@{record.Offset} instead of {entry?.KeyText ?? "nothing"}");
+            }
+        }
+    }
+}
