@@ -40,6 +40,18 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>The same without a look at the others.</summary>
     public void Replace(int id, string program) => Run(program, "bash", ["-c", StopAndStart(id)]);
 
+    /// <summary>Freezes all nodes before it kills them, so that none reacts to the loss of another.</summary>
+    public void Kill()
+    {
+        foreach (var signal in new[] { "STOP", "KILL" })
+        {
+            for (var id = 1; id <= count; id++)
+            {
+                Run("", LocalCluster, ["kill", "--dir", directory, "--node", $"{id}", "--signal", signal]);
+            }
+        }
+    }
+
     public void Stop() => Run("", LocalCluster, ["stop", "--dir", directory]);
 
     /// <summary>Done when a condition holds.</summary>

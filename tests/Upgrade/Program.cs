@@ -3,20 +3,24 @@ using ActorBroker.Upgrade;
 using ActorBroker.Upgrade.Kept;
 
 // See the scripts run and keep, which build what is needed, start this, and stop the nodes that it leaves.
-var options = new Options(args, "program", "work", "earlier", "config", "open", "keep");
+var options = new Options(args, "program", "work", "earlier", "config", "from", "keep");
 var (program, work) = (options.Text("program", "artifacts/actorbroker/actorbroker"), options.Text("work", "artifacts/upgrade/nodes"));
-if (options.Text("keep", "") is { Length: > 0 } archive)
+if (options.Text("keep", "") is { Length: > 0 } version)
 {
-    await Keeper.KeepAsync(program, work, archive);
+    await Keeper.KeepAsync(program, work, Release.Find(version));
     return 0;
 }
 
 var report = new CheckReport("upgrade");
 var suite = new Suite(program, work, report);
-await suite.OpenAsync(options.Text("open", ""));
+foreach (var release in Release.All)
+{
+    await suite.OpenAsync(release);
+}
+
 if (options.Text("earlier", "") is { Length: > 0 } earlier)
 {
-    await suite.RollAsync(earlier, options.Text("config", ""));
+    await suite.RollAsync(Release.Find(options.Text("from", "")), earlier, options.Text("config", ""));
 }
 
 report.Close();

@@ -12,25 +12,24 @@ internal sealed class Suite(string program, string work, CheckReport report)
 {
     private const string Feature = "metadata.version";
 
-    /// <summary>Of the release, and of this version.</summary>
-    private const short Before = 29, Newest = 30;
+    /// <summary>The highest level of this version.</summary>
+    private const short Newest = 30;
 
     /// <summary>Whatever is another after so long stays so.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
 
     /// <summary>Nodes start with what an earlier version has left, and the upgrade is finalised.</summary>
-    /// <param name="archive">Of <see cref="Keeper"/>.</param>
-    public async Task OpenAsync(string archive)
+    public async Task OpenAsync(Release release)
     {
         foreach (var (name, count) in Keeper.Clusters)
         {
-            var nodes = new Nodes(Path.Combine(work, name), count, Nodes.FreePort());
-            var view = Keeper.Unpack(archive, name, nodes.DataOf);
+            var nodes = new Nodes(Path.Combine(work, $"{release.Name}-{name}"), count, Nodes.FreePort());
+            var view = Keeper.Unpack(release.Fixture, name, nodes.DataOf);
             await nodes.StartAsync(program, KeptData.Settings);
-            await AddAsync($"{name}: clients see what they saw", nodes, view);
-            await RaiseAsync(nodes);
+            await AddAsync($"{release.Name} {name}: clients see what they saw", nodes, view);
+            await RaiseAsync(nodes, release);
             nodes.Replace(1, program);
-            await AddAsync($"{name}: and after a restart", nodes, view);
+            await AddAsync($"{release.Name} {name}: and after a restart", nodes, view);
             nodes.Stop();
         }
     }
@@ -38,7 +37,7 @@ internal sealed class Suite(string program, string work, CheckReport report)
     /// <summary>Nodes of an earlier version are replaced one by one, and back, and again; then the level is raised, and there is no way back.</summary>
     /// <param name="earlier">The program of the earlier version.</param>
     /// <param name="config">Its settings file, which the nodes keep.</param>
-    public async Task RollAsync(string earlier, string config)
+    public async Task RollAsync(Release release, string earlier, string config)
     {
         var nodes = new Nodes(Path.Combine(work, "rolled"), 3, Nodes.FreePort(), config);
         await nodes.StartAsync(earlier);
@@ -47,19 +46,27 @@ internal sealed class Suite(string program, string work, CheckReport report)
         Roll(nodes, load, "later", program, 1, 2);
         Raise(nodes); // too early: it is refused, or an earlier version says yes to what it does not know, and nothing comes of it
         Roll(nodes, load, "later", program, 3);
-        await LevelIsAsync(nodes, Before);
+        await LevelIsAsync(nodes, release.Level);
         Roll(nodes, load, "earlier", earlier, 3, 2, 1);
         Roll(nodes, load, "later", program, 1, 2, 3);
-        await RaiseAsync(nodes);
+        await RaiseAsync(nodes, release);
+        if (release.Level < Newest)
+        {
+            await CheckRejectedAsync(nodes, earlier);
+        }
 
+        Roll(nodes, load, "later", program, 1);
+        await load.JudgeAsync(report);
+        nodes.Stop();
+    }
+
+    private async Task CheckRejectedAsync(Nodes nodes, string earlier)
+    {
         nodes.Replace(3, earlier);
         const string refusal = "which this broker does not know";
         await Nodes.Await("the earlier version says why it cannot run", () => Task.FromResult(nodes.LogOf(3).Contains(refusal, StringComparison.Ordinal)));
         report.Add("then the earlier version is refused", true, nodes.LogOf(3).Split('\n').First(static line => line.Contains(refusal, StringComparison.Ordinal)).Trim());
         nodes.Replace(3, program);
-        Roll(nodes, load, "later", program, 1);
-        await load.JudgeAsync(report);
-        nodes.Stop();
     }
 
     private void Roll(Nodes nodes, Load load, string version, string to, params int[] ids)
@@ -88,9 +95,14 @@ internal sealed class Suite(string program, string work, CheckReport report)
         report.Add($"the cluster is at level {level}", found.Level == level, $"{Feature} {found.Level}, known are {found.MinLevel} to {found.MaxLevel}");
     }
 
-    private async Task RaiseAsync(Nodes nodes)
+    private async Task RaiseAsync(Nodes nodes, Release release)
     {
-        await LevelIsAsync(nodes, Before);
+        await LevelIsAsync(nodes, release.Level);
+        if (release.Level == Newest)
+        {
+            return;
+        }
+
         var (isDone, output) = Raise(nodes);
         report.Add("the level is raised", isDone, output);
         await LevelIsAsync(nodes, Newest);

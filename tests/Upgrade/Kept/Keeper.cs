@@ -11,25 +11,28 @@ internal static class Keeper
     /// <summary>What is kept, with the number of nodes.</summary>
     public static (string Name, int Count)[] Clusters { get; } = [("alone", 1), ("cluster", 3)];
 
-    public static async Task KeepAsync(string program, string work, string archive)
+    public static async Task KeepAsync(string program, string work, Release release)
     {
         var kept = Directory.CreateDirectory(Path.Combine(work, "kept")).FullName;
         foreach (var (name, count) in Clusters)
         {
             var nodes = new Nodes(Path.Combine(work, name), count, Nodes.FreePort());
-            await nodes.StartAsync(program, KeptData.Settings);
+            await nodes.StartAsync(program, [.. KeptData.Settings, .. release.HasCommitLog ? PowerCut.Settings : []]);
             await KeptData.FillAsync(nodes.Bootstrap, (short)count);
-            var view = await KeptView.TellAsync(nodes.Bootstrap, CancellationToken.None);
+            var view = release.HasCommitLog
+                ? await PowerCut.ApplyAsync(nodes, count)
+                : await KeptView.TellAsync(nodes.Bootstrap, CancellationToken.None);
             nodes.Stop();
             var place = Directory.CreateDirectory(Path.Combine(kept, name)).FullName;
             File.WriteAllText(Path.Combine(place, View), view);
             for (var id = 1; id <= count; id++)
             {
+                File.Delete(Path.Combine(nodes.DataOf(id), ".actorbroker_status")); // An archive cannot hold a socket.
                 Directory.Move(nodes.DataOf(id), Path.Combine(place, $"data-{id}"));
             }
         }
 
-        await using var file = File.Create(archive);
+        await using var file = File.Create(release.Fixture);
         await using var compressed = new GZipStream(file, CompressionLevel.SmallestSize);
         await TarFile.CreateFromDirectoryAsync(kept, compressed, includeBaseDirectory: false);
     }

@@ -53,6 +53,17 @@ internal static class KeptData
         await AdministerAsync(admin);
     }
 
+    /// <summary>Appends to all partitions of a topic in the same requests, so that one sync covers several logs.</summary>
+    public static async Task AppendToAllCodecsAsync(string bootstrap)
+    {
+        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = bootstrap, LingerMs = 100 });
+        for (var i = 0; i < 3; i++)
+        {
+            await Task.WhenAll(Enum.GetValues<CompressionCodec>()
+                .Select(codec => producer.ProduceAsync(RecordOf(Codecs, (int)codec, "late", $"{codec} {i}", Count + i))));
+        }
+    }
+
     private static async Task ProduceAsync(string bootstrap, string topic, int partition, CompressionCodec codec, Func<int, string> keyOf)
     {
         await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = bootstrap, Compression = codec, LingerMs = 20 });

@@ -1,0 +1,20 @@
+using System.Globalization;
+
+namespace ActorBroker.Upgrade;
+
+/// <summary>A released version: one line of <c>tests/Upgrade/versions</c>.</summary>
+/// <param name="Level">The <c>metadata.version</c> of its new clusters.</param>
+/// <param name="HasCommitLog">Whether it writes a commit log. Its fixture then has an unreplayed one.</param>
+internal sealed record Release(string Name, short Level, bool HasCommitLog)
+{
+    public static IReadOnlyList<Release> All { get; } =
+    [
+        .. File.ReadLines("tests/Upgrade/versions").Where(static line => !line.StartsWith('#')).Select(static line => line.Split(' '))
+            .Select(static words => new Release(words[0], short.Parse(words[2], CultureInfo.InvariantCulture), words.Contains("commit-log"))),
+    ];
+
+    public string Fixture => $"tests/Upgrade/kept/{Name}.tar.gz";
+
+    public static Release Find(string name) =>
+        All.FirstOrDefault(release => release.Name == name) ?? throw new ArgumentException($"tests/Upgrade/versions does not list {name}.");
+}
