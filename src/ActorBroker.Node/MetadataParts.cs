@@ -57,9 +57,17 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
         var controller = options.Cluster.IsClustered
             ? await StartInCluster(start, journal, cluster, core).ConfigureAwait(false)
             : await start.StartPart(ControllerSupervisor.Create(Alone(start, journal!, cluster, core)), "controller").ConfigureAwait(false);
+        var commands = options.Cluster.IsClustered ? await StartGateway(start, controller, cluster).ConfigureAwait(false) : controller;
         var metadata = await start.StartPart(MetadataSubscriberActor.Create(options.Node.Id, cluster, controller, file), "metadata").ConfigureAwait(false);
         await metadata.Ask(MetadataSubscriberActor.WhenSynced.Instance, Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
-        return new MetadataParts(cluster, controller);
+        return new MetadataParts(cluster, commands);
+    }
+
+    private static Task<IActorRef> StartGateway(NodeStart start, IActorRef proxy, ClusterState cluster)
+    {
+        var timeout = TimeSpan.FromMilliseconds(start.Options.Cluster.ControllerTimeoutMs);
+        var maxClientWait = TimeSpan.FromMilliseconds(start.Options.Limits.ControllerWaitMaxMs);
+        return start.StartPart(ControllerGateway.Create(proxy, cluster, timeout, maxClientWait, start.Time), "gateway");
     }
 
     /// <summary>Joins the cluster; the controller is a singleton on the nodes of that role, and everybody finds it through a proxy.</summary>

@@ -32,7 +32,8 @@ public sealed partial class Broker
 
     /// <summary>
     /// Asks the controller, wherever it is; it answers when the change is durable, and this returns when it is applied here too. A node that is not the controller any more is not the
-    /// last word while there is time: its successor is asked. A controller that is not known, or not heard of in time, is REQUEST_TIMED_OUT, which clients try again.
+    /// last word while there is time: its successor is asked. The error is NOT_CONTROLLER when no controller responds to
+    /// this node, and REQUEST_TIMED_OUT when the timeout expires first.
     /// </summary>
     /// <param name="timeoutMs">What the client said; 0 and less for no word on it.</param>
     public async Task<ControllerAnswer<TReply>> AskController<TReply>(ControllerCommand command, int timeoutMs = 0)
@@ -43,13 +44,18 @@ public sealed partial class Broker
         {
             var answer = await AskUntilDecided(command, wait).ConfigureAwait(false);
             // Past the deadline the change is true all the same, and this node shows it soon.
-            await cluster.WhenAsync(image => image.Version >= answer.Version, wait, time).ConfigureAwait(false);
+            await WhenPublished(image => image.Version >= answer.Version, wait).ConfigureAwait(false);
             return answer switch
             {
                 TReply reply => new(reply, ErrorCode.None, null),
                 VerdictReply refused => new(null, refused.Verdict.ToErrorCode(), refused.Verdict.Message),
                 var other => new(null, ErrorCode.UnknownServerError, $"The controller answered a {command.GetType().Name} with a {other.GetType().Name}."),
             };
+        }
+        catch (ControllerUnreachableException e)
+        {
+            // Kafka's admin client retries UnregisterBroker only on REQUEST_TIMED_OUT.
+            return new(null, command is UnregisterBroker ? ErrorCode.RequestTimedOut : ErrorCode.NotController, e.Message);
         }
         catch (AskTimeoutException)
         {
@@ -74,6 +80,21 @@ public sealed partial class Broker
 
     /// <summary>Waits until this node knows what the controller has decided up to now.</summary>
     public Task CatchUp() => AskController<VerdictReply>(new SweepTokens(DelegationTokens.NowMs)); // which it does anyway, and which changes nothing else
+
+    /// <summary>Waits for an image. Returns false when the timeout expires, or when no controller is left to send it.</summary>
+    private async Task<bool> WhenPublished(Func<ClusterImage, bool> condition, TimeSpan wait)
+    {
+        var start = time.GetTimestamp();
+        while (!await cluster.WhenAsync(condition, ControllerPause, time).ConfigureAwait(false))
+        {
+            if (cluster.IsControllerUnreachable || time.GetElapsedTime(start) >= wait)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>A change that the controller before had begun may be made twice that way, so commands that create something carry its id.</summary>
     private async Task<ControllerReply> AskUntilDecided(ControllerCommand command, TimeSpan wait)
@@ -102,7 +123,7 @@ public sealed partial class Broker
     {
         var names = topics.ToHashSet();
         var wait = Bounded(timeoutMs);
-        if (!await cluster.WhenAsync(isApplied, wait, time).ConfigureAwait(false) || names.Count == 0)
+        if (!await WhenPublished(isApplied, wait).ConfigureAwait(false) || names.Count == 0)
         {
             return;
         }
