@@ -1,3 +1,4 @@
+using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
@@ -12,12 +13,14 @@ public sealed class LeaderAppends
 
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(10);
 
+    private readonly ClusterState cluster;
     private readonly LocalPartitions partitions;
     private readonly NodeId self;
     private readonly Func<NodeId, ICanTell?> find;
 
     /// <param name="find">The <see cref="ShareServiceActor"/> of another node; null while its address is unknown.</param>
-    internal LeaderAppends(LocalPartitions partitions, NodeId self, Func<NodeId, ICanTell?> find) => (this.partitions, this.self, this.find) = (partitions, self, find);
+    internal LeaderAppends(ClusterState cluster, LocalPartitions partitions, NodeId self, Func<NodeId, ICanTell?> find) =>
+        (this.cluster, this.partitions, this.self, this.find) = (cluster, partitions, self, find);
 
     /// <summary>Appends a batch; with no error every in-sync replica has it. After an error it may be there all the same.</summary>
     /// <param name="leader">Of the partition, as the image says.</param>
@@ -40,13 +43,8 @@ public sealed class LeaderAppends
             service.Tell(new AppendDeadLetters(id, partition, batch.Length, batch[at..(at + PartBytes)]), ActorRefs.NoSender);
         }
 
-        try
-        {
-            return (await service.Ask<DeadLettersAppended>(new AppendDeadLetters(id, partition, batch.Length, batch[at..]), NodeTimeout).ConfigureAwait(false)).Error;
-        }
-        catch (AskTimeoutException)
-        {
-            return ReplicaError.NotLeader;
-        }
+        var last = new AppendDeadLetters(id, partition, batch.Length, batch[at..]);
+        var appended = await service.AskBrokerAsync<DeadLettersAppended>(last, leader, cluster, NodeTimeout).ConfigureAwait(false);
+        return appended?.Error ?? ReplicaError.NotLeader;
     }
 }

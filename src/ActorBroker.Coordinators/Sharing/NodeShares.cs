@@ -50,8 +50,8 @@ public sealed class NodeShares
         var coordinators = new ShareStateCoordinators(cluster, partitions, self, options.ShareGroups, clocks);
         ICanTell? Find(NodeId node) => addresses.AddressOf(node) is { } address ? system.ActorSelection(new RootActorPath(address) / "user" / "node" / ServiceName) : null;
 
-        var states = new ShareStates(coordinators, partitions, self, Find, topics.EnsureState, clocks.Waits);
-        var appends = new LeaderAppends(partitions, self, Find);
+        var states = new ShareStates(coordinators, partitions, self, Find, topics.EnsureState, clocks.Waits) { Cluster = cluster };
+        var appends = new LeaderAppends(cluster, partitions, self, Find);
         var deadLetters = new DeadLetterWriter(cluster, appends, options.Topics.Defaults, topics.EnsureDeadLetters, clocks.Policy);
         await startPart(coordinators.Manager, "share-states").ConfigureAwait(false);
         await startPart(ActorProps.Of(() => new ShareServiceActor(coordinators, partitions)), ServiceName).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using ActorBroker.Coordination;
 using ActorBroker.Coordination.Sharing;
+using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
@@ -16,9 +17,12 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
 
     public ShareStateCoordinators Coordinators => coordinators;
+
+    /// <summary>Gets the source of broker failures; null to rely on timeouts only.</summary>
+    internal ClusterState? Cluster { get; init; }
 
     /// <summary>Asks until there is an answer, also where the coordinator moves meanwhile. <see cref="CoordinatorError.CoordinatorNotAvailable"/>: there was none for too long.</summary>
     public async Task<ShareStateReply> AskAsync(SharePartitionKey key, ShareStateRequest request)
@@ -32,7 +36,7 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
                 return reply;
             }
 
-            if (time.GetElapsedTime(started) >= Patience)
+            if (time.GetElapsedTime(started) >= (Cluster is { IsControllerUnreachable: true } ? BrokerRequests.IsolatedTimeout : Patience))
             {
                 return new ShareStateReply(CoordinatorError.CoordinatorNotAvailable);
             }
@@ -54,14 +58,9 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
             return Offset.Unknown;
         }
 
-        try
-        {
-            return (await service.Ask<PartitionEnd>(new AskPartitionEnd(partition), NodeTimeout).ConfigureAwait(false)).HighWatermark;
-        }
-        catch (AskTimeoutException)
-        {
-            return Offset.Unknown;
-        }
+        var end = await service.AskBrokerAsync<PartitionEnd>(new AskPartitionEnd(partition), leader, Cluster, NodeTimeout)
+            .ConfigureAwait(false);
+        return end?.HighWatermark ?? Offset.Unknown;
     }
 
     private static bool IsPassing(CoordinatorError error) => error is CoordinatorError.CoordinatorNotAvailable or CoordinatorError.NotCoordinator or CoordinatorError.CoordinatorLoadInProgress;
@@ -85,13 +84,8 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
             return new ShareStateReply(CoordinatorError.CoordinatorNotAvailable);
         }
 
-        try
-        {
-            return await service.Ask<ShareStateReply>(new AskShareState(key, request), NodeTimeout).ConfigureAwait(false);
-        }
-        catch (AskTimeoutException)
-        {
-            return new ShareStateReply(CoordinatorError.CoordinatorNotAvailable);
-        }
+        var reply = await service.AskBrokerAsync<ShareStateReply>(new AskShareState(key, request), leader, Cluster, NodeTimeout)
+            .ConfigureAwait(false);
+        return reply ?? new ShareStateReply(CoordinatorError.CoordinatorNotAvailable);
     }
 }

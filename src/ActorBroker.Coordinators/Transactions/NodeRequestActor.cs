@@ -120,7 +120,7 @@ internal abstract class NodeRequestActor<TItem> : UntypedActor
         if (!isWatching && !requests.IsIdle)
         {
             isWatching = true;
-            Context.RemindAfter(peers.Timeout / 4, CheckDeadlines.Instance);
+            Context.RemindAfter(peers.Timeout / 10, CheckDeadlines.Instance);
         }
     }
 }
