@@ -38,6 +38,24 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
+    public async Task Unregistering_warns_about_a_running_broker_and_its_replicas()
+    {
+        await using var cluster = new ThreeNodes();
+        await cluster.InitializeAsync();
+        await cluster.StopAsync(3);
+        await cluster.CreateSpreadTopic("orders");
+
+        var unused = await CommandRun.Of("cluster", "--unregister", "--id", "3", "--bootstrap-server", cluster.AddressOf(1));
+        var running = await CommandRun.Of("cluster", "--unregister", "--id", "2", "--bootstrap-server", cluster.AddressOf(1));
+
+        Assert.Equal(new CommandRun(0, "Broker 3 is no longer registered.\n", ""), unused);
+        Assert.Equal((0, "Broker 2 is no longer registered.\n"), (running.ExitCode, running.Out));
+        Assert.Contains("Warning: Broker 2 is running.", running.Error);
+        Assert.Contains("Warning: Broker 2 holds replicas", running.Error);
+        Assert.Contains("have no other in-sync replica", running.Error);
+    }
+
+    [Fact]
     public async Task Without_a_majority_the_controllers_that_do_not_answer_are_named()
     {
         await using var cluster = new ThreeNodes();

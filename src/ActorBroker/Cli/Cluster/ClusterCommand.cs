@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Cli.Cluster;
 
@@ -56,9 +57,38 @@ internal sealed class ClusterCommand(CommandContext context)
     private async Task UnregisterAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
         var broker = arguments.GetValue(id) ?? throw CommandException.Usage("--id is needed.");
+        await WarnIfInUseAsync(admin, broker, cancellation);
         await context.ConfirmAsync($"Forget broker {broker}?", arguments.GetValue(yes), cancellation);
         await admin.UnregisterBrokerAsync(broker, cancellation);
         context.Line($"Broker {broker} is no longer registered.");
+    }
+
+    /// <summary>Writes to standard error only, so scripts see the same output and exit code with or without a warning.</summary>
+    private async Task WarnIfInUseAsync(KafkaAdmin admin, int broker, CancellationToken cancellation)
+    {
+        try
+        {
+            if ((await admin.DescribeClusterAsync(cancellation)).Brokers.Any(live => live.NodeId == broker))
+            {
+                await context.Error.WriteLineAsync(
+                    $"Warning: Broker {broker} is running. Unregistering it interrupts its clients, and it registers again. "
+                    + "To remove it permanently, stop it first.");
+            }
+
+            var held = (await PartitionsAsync(admin, cancellation)).FindAll(partition => partition.Replicas.Contains(broker));
+            if (held.Count > 0)
+            {
+                var offline = held.Count(partition => partition.Isr.All(replica => replica == broker));
+                await context.Error.WriteLineAsync(
+                    $"Warning: Broker {broker} holds replicas of {held.Count} partition(s), including {held[0].Name}. "
+                    + (offline > 0 ? $"{offline} partition(s) have no other in-sync replica and are offline without it. " : "")
+                    + "Unregistering does not move replicas: use 'actorbroker reassign'.");
+            }
+        }
+        catch (KafkaException e) when (e.Error == ErrorCode.ClusterAuthorizationFailed)
+        {
+            await context.Error.WriteLineAsync($"Warning: Failed to check whether broker {broker} is in use: {e.Message}");
+        }
     }
 
     private async Task ShowBrieflyAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
