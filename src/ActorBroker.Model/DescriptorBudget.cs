@@ -30,6 +30,9 @@ internal readonly partial record struct DescriptorBudget(int Limit)
     /// <summary>Gets the ceiling for segments that fetch responses hold open until they are sent.</summary>
     public int FetchCeiling => Limit - (Headroom / 2);
 
+    /// <summary>Gets the ceiling for the first segment of a response, without which its client makes no progress.</summary>
+    public int FirstReadCeiling => Limit - (Headroom / 8);
+
     /// <summary>Gets the maximum number of unauthenticated connections on each of the two ports for other nodes.</summary>
     public int MaxHandshakes => Headroom / 8;
 

@@ -57,11 +57,11 @@ public sealed partial class Partition
         try
         {
             var result = view.ReadChecked(from, maxBytes, upTo, atLeastOneBatch);
-            if (!atLeastOneBatch && result.Slice.HoldsScarceDescriptor)
+            if (result.Slice.HoldsScarceDescriptor(isFirstRead: atLeastOneBatch))
             {
-                // The response has records of other partitions. This one is read by a later fetch, as at the size limit.
+                // If the response has records of other partitions, this one waits for a later fetch, as at the size limit.
                 result.Slice.Release();
-                return offsets;
+                return atLeastOneBatch ? PartitionRead.Failed(ReplicaError.Unreadable) : offsets;
             }
 
             return result.Status switch

@@ -1,10 +1,10 @@
-using ActorBroker.Network;
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
+using ActorBroker.Network;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Auditing;
 using ActorBroker.Server.Logins;
@@ -361,7 +361,8 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
             {
                 var remote = (IPEndPoint)socket.RemoteEndPoint!;
                 remote = new IPEndPoint(AddressQuotas.Plain(remote.Address), remote.Port);
-                if (await arrivals.EnterAsync(socket, remote.Address, name, stopping.Token).ConfigureAwait(false))
+                if (TryKeep(socket, remote.Address, name)
+                    && await arrivals.EnterAsync(socket, remote.Address, name, stopping.Token).ConfigureAwait(false))
                 {
                     Serve(listener, socket, remote);
                 }
@@ -372,6 +373,21 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
                 socket.Dispose();
             }
         }
+    }
+
+    /// <summary>Closes a new connection if the remaining file descriptors are needed for files and for other nodes.</summary>
+    private bool TryKeep(Socket socket, IPAddress remote, string listener)
+    {
+        var budget = DescriptorBudget.Current;
+        if (!DescriptorBudget.Reaches(socket.SafeHandle, budget.ClientCeiling))
+        {
+            return true;
+        }
+
+        socket.Dispose();
+        metrics.Refused();
+        NetworkTrace.Refused(connectionLogger, listener, remote, connections.Count, $"the limit of {budget.Limit} open files (ulimit -n)");
+        return false;
     }
 
     private void Serve(Listener listener, Socket socket, IPEndPoint remote)

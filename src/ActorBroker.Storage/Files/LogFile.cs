@@ -45,8 +45,9 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
 
     public string Path => directory.Combine(Name);
 
-    /// <summary>Gets whether the file holds one of the last descriptors of the process. Requires a lease.</summary>
-    public bool HoldsScarceDescriptor => closesWhenIdle && DescriptorBudget.Reaches(file!.Handle, DescriptorBudget.Current.FetchCeiling);
+    /// <summary>Returns whether the file holds one of the last descriptors of the process. Requires a lease.</summary>
+    public bool HoldsScarceDescriptor(bool isFirstRead) => closesWhenIdle && DescriptorBudget.Current is var budget
+        && DescriptorBudget.Reaches(file!.Handle, isFirstRead ? budget.FirstReadCeiling : budget.FetchCeiling);
 
     /// <summary>Opens the file when it is closed and keeps it open until <see cref="Release"/>. Creates it when asked to.
     /// Throws <see cref="FileNotFoundException"/> when it was deleted.</summary>
@@ -294,8 +295,8 @@ public readonly struct FileSlice
 
     public bool IsEmpty => Length == 0;
 
-    /// <summary>Gets whether the slice holds a descriptor that must not be kept waiting for a client.</summary>
-    internal bool HoldsScarceDescriptor => lease is { HoldsScarceDescriptor: true };
+    /// <summary>Returns whether the slice holds a descriptor that must not be kept waiting for a client.</summary>
+    internal bool HoldsScarceDescriptor(bool isFirstRead) => lease?.HoldsScarceDescriptor(isFirstRead) == true;
 
     internal bool IsOf(LogFile file) => lease == file;
 
