@@ -1,4 +1,5 @@
 using ActorBroker.Storage;
+using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Controllers;
 
@@ -19,6 +20,8 @@ internal sealed class JournalSpace(LogManager logs, PartitionLog log)
 
     /// <summary>The number of maintenance runs for which a rejected append counts, so that its retry gets the error.</summary>
     private const int RejectionRuns = 2;
+
+    private const int BlockBytes = 4096;
 
     private readonly PreallocatedTail tail = new(log);
     private readonly long targetBytes = (log.Directory.Reserve?.TargetBytes ?? 0) / 2;
@@ -48,6 +51,19 @@ internal sealed class JournalSpace(LogManager logs, PartitionLog log)
 
         rejectionRunsLeft = RejectionRuns;
         return false;
+    }
+
+    /// <summary>
+    /// Gets one block for a start on a full disk without any reserve, as after an upgrade, by giving up the cleaner's
+    /// checkpoint. At worst, the cleaner then compacts some segments again.
+    /// </summary>
+    public void PrepareStart()
+    {
+        if (log.Directory is { IsFull: true, Reserve.HeldBytes: 0 } && !tail.TryEnsure(BlockBytes))
+        {
+            log.Directory.FileSystem.DeleteFile(Path.Combine(Directory, LogFileNames.CleanerOffsetCheckpoint));
+            tail.TryEnsure(BlockBytes);
+        }
     }
 
     public void OnWriteFailed()

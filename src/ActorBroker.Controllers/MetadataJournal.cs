@@ -91,6 +91,7 @@ public sealed class MetadataJournal
         try
         {
             journal.Open();
+            journal.Space.PrepareStart();
             return journal;
         }
         catch (InvalidDataException e)

@@ -36,6 +36,20 @@ public sealed class AbortedTransactionTests
         }
     }
 
+    [Fact]
+    public void Recovery_needs_no_space_for_aborted_transactions()
+    {
+        var log = new LogFixture();
+        var aborted = Fill(log, new Random(1));
+        var end = log.View.LogEndOffset;
+        log.Disk.FreeBytes = 0;
+
+        log.Reopen(new(WasCleanShutdown: false, Offset.Zero, Offset.Zero, end));
+
+        var found = log.View.Content.Segments.SelectMany(static segment => segment.Aborted.ReadAll());
+        Assert.Equal(aborted, found.Select(static transaction => (transaction.FirstOffset.Value, transaction.LastOffset.Value)));
+    }
+
     /// <summary>Transactions of three producers that overlap, over several segments.</summary>
     private static List<(long First, long Last)> Fill(LogFixture log, Random random)
     {
