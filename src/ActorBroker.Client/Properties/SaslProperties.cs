@@ -1,4 +1,5 @@
 using ActorBroker.Model.Security;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Client;
 
@@ -70,7 +71,7 @@ internal static class SaslProperties
 
         if (url.IsFile)
         {
-            return async cancellation => (await File.ReadAllTextAsync(url.LocalPath, cancellation)).Trim();
+            return async cancellation => (await Task.Run(() => TextInput.ReadText(url.LocalPath), cancellation)).Trim();
         }
 
         var id = values.Text(ClientId) ?? login?.Find("clientId") ?? throw values.Wrong(Endpoint, $"needs {ClientId}.");

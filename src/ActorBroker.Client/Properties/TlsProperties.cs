@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Client;
 
@@ -50,7 +51,8 @@ internal static class TlsProperties
 
         if (values.Text("ssl.certificate.location") is { } certificate)
         {
-            return values.Try("ssl.certificate.location", () => CertificateStore.FromPem(File.ReadAllText(certificate), values.Text("ssl.key.location") is { } key ? File.ReadAllText(key) : null, keyPassword));
+            return values.Try("ssl.certificate.location", () => CertificateStore.FromPem(
+                TextInput.ReadText(certificate), values.Text("ssl.key.location") is { } key ? TextInput.ReadText(key) : null, keyPassword));
         }
 
         if (location is null)

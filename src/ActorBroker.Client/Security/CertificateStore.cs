@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Client;
 
@@ -32,7 +33,7 @@ public sealed class CertificateStore
     /// <exception cref="FormatException">It is something else, or the password is wrong.</exception>
     public static CertificateStore FromFile(string path, string? password = null, string? keyPassword = null)
     {
-        var bytes = File.ReadAllBytes(path);
+        var bytes = TextInput.ReadPemOrBinary(path);
         if (bytes.Length >= sizeof(uint) && JavaFormats.Contains(BinaryPrimitives.ReadUInt32BigEndian(bytes)))
         {
             throw new FormatException(
@@ -41,7 +42,7 @@ public sealed class CertificateStore
 
         try
         {
-            return bytes.AsSpan().IndexOf("-----BEGIN "u8) >= 0 ? ReadPem(System.Text.Encoding.UTF8.GetString(bytes), null, keyPassword) : ReadPkcs12(bytes, password);
+            return bytes.AsSpan().IndexOf("-----BEGIN "u8) >= 0 ? ReadPem(System.Text.Encoding.UTF8.GetString(bytes), null, keyPassword) : ReadBinary(bytes, password);
         }
         catch (CryptographicException problem)
         {
@@ -55,7 +56,7 @@ public sealed class CertificateStore
     {
         try
         {
-            return ReadPem(certificates, key, keyPassword);
+            return ReadPem(certificates.TrimStart('\uFEFF'), key?.TrimStart('\uFEFF'), keyPassword);
         }
         catch (CryptographicException problem)
         {
@@ -79,9 +80,11 @@ public sealed class CertificateStore
                 : X509Certificate2.CreateFromPem(text, key)));
     }
 
-    private static CertificateStore ReadPkcs12(byte[] bytes, string? password)
+    private static CertificateStore ReadBinary(byte[] bytes, string? password)
     {
-        var certificates = X509CertificateLoader.LoadPkcs12Collection(bytes, password);
+        var certificates = bytes.Length > 0 && X509Certificate2.GetCertContentType(bytes) == X509ContentType.Cert
+            ? [X509CertificateLoader.LoadCertificate(bytes)]
+            : X509CertificateLoader.LoadPkcs12Collection(bytes, password);
         return new CertificateStore(certificates, certificates.FirstOrDefault(static certificate => certificate.HasPrivateKey));
     }
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Network.Tls;
 
@@ -64,7 +65,7 @@ public static class CertificateStores
     {
         try
         {
-            return File.ReadAllBytes(file);
+            return TextInput.ReadPemOrBinary(file);
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Network.Tls;
 
@@ -113,7 +114,7 @@ public sealed class ReloadingCredentials : IDisposable
         {
             try
             {
-                hash.AppendData(SHA256.HashData(File.ReadAllBytes(file)));
+                hash.AppendData(SHA256.HashData(TextInput.ReadBytes(file, TextInput.MaxDataBytes).Span));
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
