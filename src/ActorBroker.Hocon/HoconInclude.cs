@@ -9,7 +9,7 @@ internal sealed record HoconIncludeName(string Name, bool IsRequired, HoconOrigi
 /// The include statement: <c>include "name"</c>, <c>include file("name")</c>, each also within <c>required(...)</c>.
 /// What does not exist is skipped unless it is required.
 /// </summary>
-internal sealed class HoconInclude(HoconScanner scanner, HoconSource source, int depth)
+internal sealed class HoconInclude(HoconScanner scanner, HoconSource source, int depth, HoconBudget budget)
 {
     /// <summary>Longest chain of includes; a longer one is taken for a file that includes itself.</summary>
     private const int MaxDepth = 50;
@@ -70,7 +70,8 @@ internal sealed class HoconInclude(HoconScanner scanner, HoconSource source, int
 
         if (Find(include) is { } included)
         {
-            return new HoconReader(included, depth + 1).Read();
+            budget.AddInclude(included, include.Origin);
+            return new HoconReader(included, depth + 1, budget).Read();
         }
 
         return include.IsRequired ? throw include.Origin.Error($"the required include \"{include.Name}\" does not exist.") : null;

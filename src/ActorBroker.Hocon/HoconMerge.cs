@@ -4,16 +4,17 @@ namespace ActorBroker.Hocon;
 internal static class HoconMerge
 {
     /// <summary>The value that results from <paramref name="upper"/> over <paramref name="lower"/>. Neither is changed.</summary>
-    public static HoconValue Over(HoconValue? lower, HoconValue upper)
+    public static HoconValue Over(HoconValue? lower, HoconValue upper, HoconBudget budget)
     {
         if (lower is null || ReferenceEquals(lower, upper))
         {
             return upper;
         }
 
+        budget.AddValue(0, upper.Origin);
         if (upper.NeedsResolving)
         {
-            return upper.WithPrevious(lower);
+            return upper.WithPrevious(lower, budget);
         }
 
         if (upper.Object is not { } fields)
@@ -26,28 +27,29 @@ internal static class HoconMerge
             return new HoconValue(fields, upper.Origin) { Previous = lower, NeedsResolving = true };
         }
 
-        return lower.Object is { } below ? new HoconValue(Over(below, fields), upper.Origin) : upper;
+        return lower.Object is { } below ? new HoconValue(Over(below, fields, budget), upper.Origin) : upper;
     }
 
     /// <summary>A new object with the keys of both.</summary>
-    public static HoconObject Over(HoconObject lower, HoconObject upper)
+    public static HoconObject Over(HoconObject lower, HoconObject upper, HoconBudget budget)
     {
         var merged = new HoconObject();
         foreach (var (key, value) in lower.Items)
         {
+            budget.AddValue(0, value.Origin);
             merged.Fields.Add(key, value);
         }
 
         foreach (var (key, value) in upper.Items)
         {
-            merged.Fields[key] = Over(merged.Fields.GetValueOrDefault(key), value);
+            merged.Fields[key] = Over(merged.Fields.GetValueOrDefault(key), value, budget);
         }
 
         return merged;
     }
 
     /// <summary>The same into <paramref name="fields"/>, which only the parser holds.</summary>
-    public static void Assign(HoconObject fields, string key, HoconValue value)
+    public static void Assign(HoconObject fields, string key, HoconValue value, HoconBudget budget)
     {
         if (!fields.Fields.TryGetValue(key, out var existing))
         {
@@ -59,13 +61,13 @@ internal static class HoconMerge
         {
             foreach (var (innerKey, inner) in upper.Items)
             {
-                Assign(lower, innerKey, inner);
+                Assign(lower, innerKey, inner, budget);
             }
 
             return;
         }
 
-        fields.Fields[key] = Over(existing, value);
+        fields.Fields[key] = Over(existing, value, budget);
     }
 
     /// <summary>The object under <paramref name="key"/>, made where there is none, for writing keys into.</summary>

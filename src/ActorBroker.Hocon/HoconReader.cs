@@ -14,16 +14,18 @@ internal sealed class HoconReader
 
     private readonly HoconScanner scanner;
     private readonly HoconInclude include;
+    private readonly HoconBudget budget;
     private readonly List<HoconSubstitution> substitutions = [];
     private readonly List<string> path = [];
     private int depth;
 
     /// <param name="source">The text.</param>
     /// <param name="includeDepth">How many texts include this one, each within the next.</param>
-    public HoconReader(HoconSource source, int includeDepth)
+    public HoconReader(HoconSource source, int includeDepth, HoconBudget budget)
     {
+        this.budget = budget;
         scanner = new HoconScanner(source.Text, source.Name);
-        include = new HoconInclude(scanner, source, includeDepth);
+        include = new HoconInclude(scanner, source, includeDepth, budget);
     }
 
     public ParsedHocon Read()
@@ -134,13 +136,19 @@ internal sealed class HoconReader
         scanner.SkipBlank();
         path.AddRange(key);
         var value = ReadValue(origin, key);
+        if (path.Count > MaxDepth + 1)
+        {
+            throw origin.Error($"nested deeper than {MaxDepth} levels.");
+        }
+
         path.RemoveRange(path.Count - key.Count, key.Count);
         for (var i = 0; i < key.Count - 1; i++)
         {
+            budget.AddValue(0, origin);
             fields = HoconMerge.Descend(fields, key[i], origin);
         }
 
-        HoconMerge.Assign(fields, key[^1], appends ? Appending(value, origin) : value);
+        HoconMerge.Assign(fields, key[^1], appends ? Appending(value, origin) : value, budget);
     }
 
     private HoconValue Appending(HoconValue value, HoconOrigin origin)
@@ -163,6 +171,7 @@ internal sealed class HoconReader
         var resolves = first is HoconSubstitution;
         while (true)
         {
+            budget.AddValue(0, origin);
             var space = scanner.ReadSpace();
             var next = ReadPart();
             if (next is null)
@@ -185,7 +194,7 @@ internal sealed class HoconReader
             return new HoconValue(parts ?? [first], origin) { NeedsResolving = true };
         }
 
-        return new HoconValue(parts is null ? first : HoconResolver.Combine(parts, origin)!, origin);
+        return new HoconValue(parts is null ? first : HoconResolver.Combine(parts, origin, budget)!, origin);
     }
 
     private IHoconElement? ReadPart()
@@ -299,7 +308,7 @@ internal sealed class HoconReader
 
         foreach (var (key, value) in included.Fields.Items)
         {
-            HoconMerge.Assign(fields, key, value);
+            HoconMerge.Assign(fields, key, value, budget);
         }
     }
 }

@@ -11,10 +11,21 @@ internal sealed class HoconResolver(HoconObject root)
     /// <summary>Longest chain of values that each stand in the one before, or are substituted for it; a longer one is an error instead of a stack overflow.</summary>
     private const int MaxDepth = 1_000;
 
+    private readonly HoconBudget copied = new();
     private int depth;
 
     /// <summary>Resolves everything that can be reached from the root.</summary>
-    public void ResolveAll() => ResolveFields(root);
+    public void ResolveAll()
+    {
+        ResolveFields(root);
+
+        // An object can be substituted before its own substitutions are resolved, so its size is known only now.
+        var result = new HoconBudget();
+        foreach (var value in root.Fields.Values)
+        {
+            result.AddTree(value.Element, value.Origin);
+        }
+    }
 
     private void ResolveFields(HoconObject fields)
     {
@@ -68,7 +79,7 @@ internal sealed class HoconResolver(HoconObject root)
         {
             Resolve(previous);
             var below = previous.Element;
-            content = content is null ? below : below is HoconObject lower ? HoconMerge.Over(lower, (HoconObject)content) : content;
+            content = content is null ? below : below is HoconObject lower ? HoconMerge.Over(lower, (HoconObject)content, copied) : content;
         }
 
         value.SetResolved(content);
@@ -94,15 +105,16 @@ internal sealed class HoconResolver(HoconObject root)
             }
             else if (Lookup(substitution, value)?.Element is { } found)
             {
+                copied.AddTree(found, substitution.Origin);
                 parts.Add(found);
             }
         }
 
-        return Combine(parts, value.Origin);
+        return Combine(parts, value.Origin, copied);
     }
 
     /// <summary>One element out of the parts of a value; null when they say nothing.</summary>
-    public static IHoconElement? Combine(List<IHoconElement> parts, HoconOrigin origin)
+    public static IHoconElement? Combine(List<IHoconElement> parts, HoconOrigin origin, HoconBudget budget)
     {
         if (parts.Count == 1)
         {
@@ -117,7 +129,7 @@ internal sealed class HoconResolver(HoconObject root)
 
         if (solid.TrueForAll(part => part is HoconObject))
         {
-            return solid.Aggregate((lower, upper) => HoconMerge.Over((HoconObject)lower, (HoconObject)upper));
+            return solid.Aggregate((lower, upper) => HoconMerge.Over((HoconObject)lower, (HoconObject)upper, budget));
         }
 
         if (solid.TrueForAll(part => part is HoconList))

@@ -11,17 +11,21 @@ public sealed record HoconSource(string Text, string? Name = null, Func<string, 
     private static readonly string[] Extensions = ["", ".conf", ".hocon", ".json"];
 
     /// <summary>A text whose includes are files, relative to <paramref name="directory"/>.</summary>
-    public static HoconSource In(string directory, string text, string name) => new(text, name, included => FindFile(directory, included));
+    public static HoconSource In(string directory, string text, string name) => In(directory, text, name, File.ReadAllText);
+
+    /// <param name="readFile">Reads and decodes an included file.</param>
+    internal static HoconSource In(string directory, string text, string name, Func<string, string> readFile) =>
+        new(text, name, included => FindFile(directory, included, readFile));
 
     /// <summary>What the text includes under a name; null when there is no such thing.</summary>
     /// <exception cref="IOException">There is a file, but it cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">There is a file, but it must not be read.</exception>
-    internal HoconSource? Find(string name) => Include is null ? FindFile(Environment.CurrentDirectory, name) : Include(name);
+    internal HoconSource? Find(string name) => Include is null ? FindFile(Environment.CurrentDirectory, name, File.ReadAllText) : Include(name);
 
-    private static HoconSource? FindFile(string directory, string name)
+    private static HoconSource? FindFile(string directory, string name, Func<string, string> readFile)
     {
         var path = Path.GetFullPath(name, directory);
         var file = Extensions.Select(extension => path + extension).FirstOrDefault(File.Exists);
-        return file is null ? null : In(Path.GetDirectoryName(file)!, File.ReadAllText(file), file);
+        return file is null ? null : In(Path.GetDirectoryName(file)!, readFile(file), file, readFile);
     }
 }

@@ -52,9 +52,9 @@ public sealed class HoconValue
     /// <summary>As HOCON that reads back the same.</summary>
     public override string ToString() => HoconPrinter.Print(this);
 
-    internal HoconValue WithPrevious(HoconValue lower)
+    internal HoconValue WithPrevious(HoconValue lower, HoconBudget budget)
     {
-        var bottom = Previous is null || ReferenceEquals(Previous, lower) ? lower : HoconMerge.Over(lower, Previous);
+        var bottom = Previous is null || ReferenceEquals(Previous, lower) ? lower : HoconMerge.Over(lower, Previous, budget);
         return new HoconValue(parts, Origin) { NeedsResolving = true, Previous = bottom };
     }
 

@@ -102,11 +102,11 @@ public sealed class HoconSubstitutionTests
         Assert.Contains("refers to itself", Assert.Throws<HoconException>(() => Parse(hocon)).Message);
 
     [Fact]
-    public void Deep_chains_of_shared_lists_resolve_quickly()
+    public void Chains_of_shared_lists_resolve_within_the_expansion_limit()
     {
-        var hocon = "a0 = [1]\n" + string.Concat(Enumerable.Range(1, 60).Select(i => $"a{i} = [${{a{i - 1}}}, ${{a{i - 1}}}]\n"));
+        var lines = Enumerable.Range(1, 14).Select(i => $"v{i} = [${{v{i - 1}}}, ${{v{i - 1}}}]").Prepend("v0 = 1");
 
-        Assert.Equal(2, Parse(hocon).At("a60")!.List!.Count);
+        Assert.Equal(2, HoconDocument.Parse(string.Join('\n', lines)).Items["v14"].List!.Count);
     }
 
     [Theory]
