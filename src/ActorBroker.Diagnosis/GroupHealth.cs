@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Text;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Diagnosis;
@@ -37,7 +38,8 @@ public sealed class GroupHealth(KafkaAdmin admin)
         var seconds = (int)between.TotalSeconds;
         foreach (var (first, second) in before.Join(after, static look => look.Group, static look => look.Group, static (first, second) => (first, second)))
         {
-            var advice = $"actorbroker groups --describe --why --group {first.Group} shows who keeps it waiting";
+            var group = CommandArgument.IsExpressible(first.Group) ? CommandArgument.Quote(first.Group) : "NAME";
+            var advice = $"actorbroker groups --describe --why --group {group} shows who keeps it waiting";
             if (Rebalancing.Contains(first.State) && first.State == second.State)
             {
                 yield return Finding.Warning($"group {first.Group} has been in state {first.State} for {seconds} s", advice);

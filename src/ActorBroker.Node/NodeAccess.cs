@@ -63,7 +63,9 @@ internal sealed class NodeAccess : IAsyncDisposable
             Reason = explanation.Text,
             Acl = explanation.Acl is { } acl ? AclText.Of(acl) : null,
             Rule = explanation.Acl,
-            Command = explanation.IsAllowed ? null : AclText.CommandToAllow(question.Principal, operation, resource, explanation),
+            Command = explanation.IsAllowed || !AclText.HasCommandToAllow(question.Principal, resource, explanation)
+                ? null
+                : AclText.CommandToAllow(question.Principal, operation, resource, explanation),
         };
     }
 

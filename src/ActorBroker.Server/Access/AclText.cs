@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Server.Access;
 
@@ -15,9 +16,20 @@ public static class AclText
 
     public static string Of(Resource resource) => resource == Resource.Cluster ? "the cluster" : $"{resource.Type} {Visible(resource.Name)}";
 
+    /// <summary>Returns whether <see cref="CommandToAllow"/> has a command that applies to exactly these names.</summary>
+    public static bool HasCommandToAllow(string principal, Resource resource, AccessExplanation explanation) =>
+        explanation is { Reason: AccessReason.Acl, Acl: { } denying }
+            ? IsExact(denying.Principal) && IsExact(denying.Host) && IsExact(denying.ResourceName)
+            : IsExact(principal) && IsExact(resource.Name) && principal != "User:*" && resource.Name != "*";
+
     /// <summary>The command that would let a principal do what it may not: another ACL, or one less where one denies it.</summary>
     public static string CommandToAllow(string principal, AclOperation operation, Resource resource, AccessExplanation explanation)
     {
+        if (!HasCommandToAllow(principal, resource, explanation))
+        {
+            return "no command is suggested, because a name is a wildcard or cannot be written exactly on a command line";
+        }
+
         if (explanation is not { Reason: AccessReason.Acl, Acl: { } denying })
         {
             return $"actorbroker acls --add --allow-principal {Quoted(principal)} --operation {operation} {OptionOf(resource.Type, resource.Name)}";
@@ -67,12 +79,7 @@ public static class AclText
         _ => "--cluster",
     };
 
-    /// <summary>As a shell takes it for one word, whatever it says.</summary>
-    private static string Quoted(string text)
-    {
-        var shown = Visible(text);
-        return shown.Length > 0 && shown.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or ':' or '/' or '@' or ',' or '=' or '+')
-            ? shown
-            : $"'{shown.Replace("'", @"'\''", StringComparison.Ordinal)}'";
-    }
+    private static bool IsExact(string name) => name.Length <= MostChars && CommandArgument.IsExpressible(name);
+
+    private static string Quoted(string text) => CommandArgument.Quote(text);
 }
