@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 
@@ -7,6 +8,9 @@ namespace ActorBroker.Metadata.Decisions;
 /// <summary>Settings, and what a changed one means for partitions.</summary>
 internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules partitions)
 {
+    /// <summary>The longest string that DescribeConfigs can return.</summary>
+    private const int MaxValueBytes = short.MaxValue;
+
     public ControllerReply Decide(Draft draft, AlterConfigs command)
     {
         var events = new List<ConfigChanged>();
@@ -168,6 +172,14 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         }
 
         value = edit.Apply(before ?? options.TopicConfigDefault(edit.Name));
+
+        // SUBTRACT stays possible for a longer value that an earlier release stored.
+        if (edit.Operation != ConfigOperation.Subtract && Encoding.UTF8.GetByteCount(value ?? "") is > MaxValueBytes and var bytes)
+        {
+            return new Verdict(
+                MetadataError.InvalidConfig, $"The value of {edit.Name} would have {bytes} bytes, but the limit is {MaxValueBytes}.");
+        }
+
         var (error, problem) = resource.Type switch
         {
             ConfigResourceType.Topic => (MetadataError.InvalidConfig, options.TopicConfigProblem(edit.Name, value)),

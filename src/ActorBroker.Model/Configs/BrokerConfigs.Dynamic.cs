@@ -59,14 +59,15 @@ public static partial class BrokerConfigs
     public static bool IsDynamic(string name) => FindDynamic(name) is not null;
 
     /// <summary>Whether the setting is a list, to which values can be appended.</summary>
-    public static bool IsList(string name) => FindDynamic(name) is { } dynamic && dynamic.Definition.Type == ConfigType.List;
+    public static bool IsList(string name) => (FindDynamic(name)?.Definition ?? InertConfigs.Find(name))?.Type == ConfigType.List;
 
     /// <summary>Whether each broker has a value of its own, and there is none for all.</summary>
-    public static bool IsOfSingleBrokers(string name) => ListenerConfigs.Find(name) is not null;
+    public static bool IsOfSingleBrokers(string name) => ListenerConfigs.Find(name) is not null || InertConfigs.IsPerBroker(name);
 
     /// <summary>Null when the setting may be changed to this value at run time, else what is in the way, in Kafka's words where it has some.</summary>
     public static string? DynamicProblem(string name, string? value) =>
         FindDynamic(name) is { } dynamic ? dynamic.Definition.Problem(value)
+        : InertConfigs.Find(name) is { } inert ? inert.Problem(value)
         : ListenerConfigs.IsWithoutListener(name) ? $"These security configs can be dynamically updated only per-listener using the listener prefix: [{name}]"
         : IsKnown(name) ? $"Cannot update these configs dynamically: [{name}]. Change the node's own settings and restart it."
         : $"Unknown broker config name: {name}";
@@ -100,7 +101,8 @@ public static partial class BrokerConfigs
         var defaults = new Dictionary<string, string>();
         foreach (var topic in TopicConfigs.All)
         {
-            if (topic.Synonyms.Length > 0 && settings.TryGetValue(topic.Synonyms[0].Name, out var value) && DynamicProblem(topic.Synonyms[0].Name, value) is null)
+            if (topic.Synonyms.Length > 0 && settings.TryGetValue(topic.Synonyms[0].Name, out var value)
+                && IsDynamic(topic.Synonyms[0].Name) && DynamicProblem(topic.Synonyms[0].Name, value) is null)
             {
                 defaults[topic.Name] = value;
             }

@@ -184,6 +184,12 @@ public static partial class BrokerConfigs
         foreach (var name in made.Where(static name => !IsKnown(name) && !IsDynamic(name)).Order(StringComparer.Ordinal))
         {
             var synonyms = Made(name, own, ofAll);
+            if (InertConfigs.Find(name) is { } inert)
+            {
+                yield return new(inert, synonyms[0].Value, synonyms[0].Source, IsReadOnly: false, synonyms);
+                continue;
+            }
+
             yield return new(new ConfigDefinition(name, ConfigType.Unknown, null, "This broker does not know it."), null, synonyms[0].Source, IsReadOnly: true, synonyms) { IsSensitive = true };
         }
     }
@@ -204,7 +210,8 @@ public static partial class BrokerConfigs
     {
         var value = entry.Read(options);
         var byDefault = entry.HasDefault ? entry.Read(Defaults) : null;
-        var isDynamic = IsDynamic(entry.Name);
+        var inert = own.ContainsKey(entry.Name) || ofAll.ContainsKey(entry.Name) ? InertConfigs.Find(entry.Name) : null;
+        var isDynamic = inert is not null || IsDynamic(entry.Name);
         var synonyms = isDynamic ? Made(entry.Name, own, ofAll) : [];
         if (value is not null && value != (entry.HasDefault ? byDefault : entry.Unset))
         {
@@ -224,7 +231,7 @@ public static partial class BrokerConfigs
             synonyms.Add(new(entry.Name, byDefault, ConfigSource.Default));
         }
 
-        var definition = new ConfigDefinition(entry.Name, entry.Type, byDefault, entry.Documentation);
+        var definition = new ConfigDefinition(entry.Name, entry.Type, byDefault, inert?.Documentation ?? entry.Documentation);
         return synonyms.Count > 0
             ? new(definition, synonyms[0].Value, synonyms[0].Source, IsReadOnly: !isDynamic, synonyms)
             : new(definition, null, ConfigSource.Default, IsReadOnly: !isDynamic, synonyms);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Model.Configs;
 
@@ -110,5 +111,6 @@ public sealed record ConfigDefinition(string Name, ConfigType Type, string? Defa
 
     private string NotAllowed(string value) => Invalid(value, $"String must be one of: {string.Join(", ", Allowed)}");
 
-    private string Invalid(string value, string why) => $"Invalid value {(Type == ConfigType.Password ? "[hidden]" : value)} for configuration {Name}: {why}";
+    private string Invalid(string value, string why) =>
+        $"Invalid value {(Type == ConfigType.Password ? "[hidden]" : TextInput.Excerpt(value))} for configuration {Name}: {why}";
 }

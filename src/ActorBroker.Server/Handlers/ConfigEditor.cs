@@ -53,6 +53,15 @@ internal sealed class ConfigEditor(Broker broker)
             answers.AddRange(await AskController(new AlterConfigs(forController.ToImmutable(), validateOnly)).ConfigureAwait(false));
         }
 
+        var stored = answers.Where(answer => !validateOnly && answer.Error == ErrorCode.None).Select(static one => one.Resource).ToHashSet();
+        foreach (var edits in forController.Where(edits => stored.Contains(edits.Resource)))
+        {
+            foreach (var edit in edits.Edits.Where(static edit => edit.Operation != ConfigOperation.Delete))
+            {
+                broker.WarnIfInert(edits.Resource, edit.Name, edit.Value);
+            }
+        }
+
         if (hasStores && !validateOnly)
         {
             // Who names the same file again has changed it.

@@ -44,6 +44,14 @@ public sealed class CreateTopicsHandler(Broker broker) : AsyncApiHandler<CreateT
         var created = reply.Topics.Where(topic => topic.Verdict.IsOk).ToList();
         if (!request.ValidateOnly)
         {
+            foreach (var topic in created)
+            {
+                foreach (var config in LastOfEach(asked[topic.Name].Configs))
+                {
+                    broker.WarnIfInert(ConfigResource.Topic(topic.Name), config.Name, config.Value);
+                }
+            }
+
             await broker.WhenApplied(
                 image => created.TrueForAll(topic => image.FindTopic(topic.Id) is not null), created.Select(topic => topic.Name), request.TimeoutMs).ConfigureAwait(false);
         }

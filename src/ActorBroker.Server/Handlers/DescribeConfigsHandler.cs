@@ -1,8 +1,9 @@
+using System.Text;
 using ActorBroker.Metadata;
-using ActorBroker.Model.Configs;
 using ActorBroker.Model;
-using ActorBroker.Protocol.Messages;
+using ActorBroker.Model.Configs;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Network;
@@ -92,10 +93,14 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         }
     }
 
+    /// <summary>Before version 4, a string has at most 32,767 bytes. A file or an earlier release may have set a longer value.</summary>
+    private static string? Writable(string? value, short version) =>
+        version >= 4 || Encoding.UTF8.GetByteCount(value ?? "") <= short.MaxValue ? value : null;
+
     private static DescribeConfigsResponse.DescribeConfigsResourceResult ToResult(DescribedConfig setting, DescribeConfigsRequest request, short version) => new()
     {
         Name = setting.Name,
-        Value = setting.IsSensitive ? null : setting.Value,
+        Value = setting.IsSensitive ? null : Writable(setting.Value, version),
         ReadOnly = setting.IsReadOnly,
         // From version 1 on the source says it.
         IsDefault = version == 0 && setting.Source is ConfigSource.Default or ConfigSource.StaticBroker,
@@ -107,7 +112,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             ? [.. setting.Synonyms.Select(synonym => new DescribeConfigsResponse.DescribeConfigsSynonym
             {
                 Name = synonym.Name,
-                Value = setting.IsSensitive ? null : synonym.Value,
+                Value = setting.IsSensitive ? null : Writable(synonym.Value, version),
                 Source = (sbyte)synonym.Source,
             })]
             : [],

@@ -97,7 +97,11 @@ public sealed class BrokerConfigsTests
     [InlineData("max.connections", "0", "Value must be at least 1")]
     [InlineData("num.partitions", "5", "Cannot update these configs dynamically")]
     [InlineData("no.such", "5", "Unknown broker config name: no.such")]
-    [InlineData("log.preallocate", "true", "Cannot update these configs dynamically")]
+    [InlineData("log.preallocate", "true", null)]
+    [InlineData("num.io.threads", "0", "Value must be at least 1")]
+    [InlineData("sasl.kerberos.min.time.before.relogin", "58000", null)]
+    [InlineData("listener.name.external.num.network.threads", "4", null)]
+    [InlineData("principal.builder.class", "com.example.Builder", "String must be one of")]
     [InlineData("max.connections.per.ip.overrides", "127.0.0.1", "expected host:count")]
     [InlineData("ssl.keystore.location", "/a", "only per-listener using the listener prefix: [ssl.keystore.location]")]
     [InlineData("listener.name.external.ssl.keystore.location", "/a", null)]
@@ -134,6 +138,15 @@ public sealed class BrokerConfigsTests
             .Where(name => !name.StartsWith("remote.", StringComparison.Ordinal) && !name.StartsWith("sasl.", StringComparison.Ordinal) && !name.StartsWith("ssl.", StringComparison.Ordinal));
 
         Assert.Empty(dynamic.Where(name => !BrokerConfigs.IsDynamic(name)).Except(Fixed));
+    }
+
+    [KafkaFacts]
+    public void Every_name_that_kafka_changes_at_run_time_takes_effect_or_has_a_warning()
+    {
+        var names = KafkaFactsAttribute.Rows("broker-configs.tsv").Where(row => row[5] != "read-only")
+            .Select(row => row[0].StartsWith("ssl.", StringComparison.Ordinal) ? "listener.name.external." + row[0] : row[0]);
+
+        Assert.All(names, name => Assert.NotEqual(BrokerConfigs.IsDynamic(name), InertConfigs.BrokerWarning(name) is not null));
     }
 
     /// <summary>Each with a legal value that is not its default.</summary>

@@ -1,0 +1,24 @@
+using ActorBroker.Metadata;
+using ActorBroker.Model.Configs;
+using ActorBroker.Server.Access;
+using ActorBroker.Server.Configs;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Server;
+
+public sealed partial class Broker
+{
+    /// <summary>Gets the logger for settings that are accepted but have no effect.</summary>
+    public ILogger ConfigLog { get; init; } = NullLogger.Instance;
+
+    /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>
+    internal void WarnIfInert(ConfigResource resource, string name, string? value)
+    {
+        var isBroker = resource.Type == ConfigResourceType.Broker;
+        if ((isBroker ? InertConfigs.BrokerWarning(name) : InertConfigs.TopicWarning(name, value)) is { } warning)
+        {
+            ConfigTrace.InertSetting(ConfigLog, $"{resource.Type}", resource.Name is "" ? "default" : resource.Name, AclText.Visible(warning));
+        }
+    }
+}
