@@ -6,7 +6,7 @@ namespace ActorBroker.Configuration;
 /// <summary>Kafka's broker properties: which of our keys each one sets, and which have no meaning here.</summary>
 internal static class KafkaProperties
 {
-    private const string ControllerListenerNames = "controller.listener.names";
+    public const string ControllerListenerNames = "controller.listener.names";
     private const string CleanerRate = "log.cleaner.io.max.bytes.per.second";
 
     /// <summary>Limits that a listener can have, by the end of their names.</summary>
@@ -33,7 +33,8 @@ internal static class KafkaProperties
 
     /// <summary>Whether it needs no key of ours: what it says is known without it.</summary>
     public static bool IsUnderstood(string name) =>
-        Array.Exists(Understood, known => name == known || (ListenerKeys.IsKafkas(name) && name.EndsWith("." + known, StringComparison.Ordinal)));
+        ConfigProviders.IsDeclaration(name) || Array.Exists(Understood, known =>
+            name == known || (ListenerKeys.IsKafkas(name) && name.EndsWith("." + known, StringComparison.Ordinal)));
 
     /// <summary>Whether Kafka has it, ours or not.</summary>
     public static bool IsKafkas(string name) => (allOfKafka ??= LoadNames()).Contains(name) || ListenerKeys.IsKafkas(name);
@@ -65,7 +66,7 @@ internal static class KafkaProperties
             {
                 var elements = limits.Select(property => HoconPrinter.Quote($"{property.Name[ListenerKeys.KafkaPrefix.Length..^end.Length]}:{property.Value.Trim()}"));
                 // Beside those of other listeners that were set before.
-                yield return new(SettingKeys.ByName[key].FullName, $"${{?{SettingKey.Root}.{key}}} [{string.Join(", ", elements)}]", limits[0].Line);
+                yield return new(SettingKeys.ByName[key].FullName, $"${{?{SettingKey.Root}.{key}}} [{string.Join(", ", elements)}]", limits[0]);
             }
         }
 
@@ -81,14 +82,41 @@ internal static class KafkaProperties
                 continue;
             }
 
-            var preferred = target.Key.Kafka.Take(target.Priority).Any(kafka => last.ContainsKey(kafka.Name));
-            if (!preferred && !IsController(listener, last))
+            var prefix = listener is null ? "" : $"{ListenerKeys.KafkaPrefix}{listener}.";
+            var preferred = NamesOf(target.Key).Take(target.Priority).Any(kafka => last.ContainsKey(prefix + kafka.Name));
+            if (!preferred && !IsController(listener, last) && !(IsListenerList(property.Name) && HasNoClientListener(last)))
             {
                 var name = listener is null ? target.Key.FullName : $"{SettingKey.Root}.{ListenerKeys.Section}.{HoconPrinter.Quote(listener)}.{target.Key.Name}";
-                yield return new(name, Value(property, target.Key, target.Factor, last), property.Line);
+                yield return new(name, Value(property, target.Key, target.Factor, last), property);
             }
         }
     }
+
+    /// <summary>
+    /// Returns whether a whole-number property has a fraction. HOCON would read <c>log.retention.hours=1.5</c> as
+    /// milliseconds, and <c>60.000</c> as 60.
+    /// </summary>
+    public static bool HasFraction(Property property) =>
+        Find(property.Name, out _) is { } target && property.Name != CleanerRate
+        && (target.Key.Kind is SettingKind.Duration or SettingKind.Size || Path.GetExtension(target.Key.Name) is ".ms" or ".bytes")
+        && property.Value.AsSpan().ContainsAny(target.Factor == 1 ? "." : ".eE")
+        && double.TryParse(property.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
+
+    /// <summary>Returns the names of a key in order of precedence. A mechanism's setting may have the mechanism as a prefix.</summary>
+    private static KafkaName[] NamesOf(SettingKey key) => key.Kafka switch
+    {
+        [var name] when name.Name.StartsWith("sasl.oauthbearer.", StringComparison.Ordinal) =>
+            [name with { Name = "oauthbearer." + name.Name }, name],
+        [var name] when name.Name.StartsWith("sasl.kerberos.", StringComparison.Ordinal) =>
+            [name with { Name = "gssapi." + name.Name }, name],
+        var names => names,
+    };
+
+    private static bool IsListenerList(string name) => name is "listeners" or "advertised.listeners" or "listener.security.protocol.map";
+
+    private static bool HasNoClientListener(Dictionary<string, Property> all) =>
+        "controller".Equals(all.GetValueOrDefault("process.roles")?.Value, StringComparison.OrdinalIgnoreCase)
+        && all.TryGetValue("listeners", out var listeners) && !List(listeners, ',', all).Any();
 
     private static bool IsOfListener(string name, string end) =>
         name.Length > ListenerKeys.KafkaPrefix.Length + end.Length && name.StartsWith(ListenerKeys.KafkaPrefix, StringComparison.Ordinal) && name.EndsWith(end, StringComparison.Ordinal);
@@ -135,7 +163,7 @@ internal static class KafkaProperties
     private static IEnumerable<string> List(Property property, char separator, Dictionary<string, Property> all)
     {
         var elements = Elements(property, separator);
-        if (property.Name is not ("listeners" or "advertised.listeners" or "listener.security.protocol.map") || !all.TryGetValue(ControllerListenerNames, out var controllers))
+        if (!IsListenerList(property.Name) || !all.TryGetValue(ControllerListenerNames, out var controllers))
         {
             return elements;
         }
@@ -151,9 +179,10 @@ internal static class KafkaProperties
         var index = new Dictionary<string, Target>();
         foreach (var key in SettingKeys.All)
         {
-            for (var i = 0; i < key.Kafka.Length; i++)
+            var names = NamesOf(key);
+            for (var i = 0; i < names.Length; i++)
             {
-                index.Add(key.Kafka[i].Name, new Target(key, i, key.Kafka[i].Factor));
+                index.Add(names[i].Name, new Target(key, i, names[i].Factor));
             }
         }
 
@@ -174,6 +203,5 @@ internal static class KafkaProperties
     /// <summary>A property in our words.</summary>
     /// <param name="Name">The whole path of the key.</param>
     /// <param name="Hocon">The value as HOCON.</param>
-    /// <param name="Line">Of the property.</param>
-    internal sealed record Translated(string Name, string Hocon, int Line);
+    internal sealed record Translated(string Name, string Hocon, Property Property);
 }

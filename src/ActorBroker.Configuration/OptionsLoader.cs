@@ -1,6 +1,7 @@
 using System.Collections;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Configuration;
 
@@ -12,6 +13,9 @@ public sealed record SettingSources
 
     /// <summary><c>--properties</c>; null for none.</summary>
     public string? PropertiesFile { get; init; }
+
+    /// <summary>Gets each <c>--override name=value</c>, which acts as a last line of the properties file.</summary>
+    public IReadOnlyList<string> Overrides { get; init; } = [];
 
     /// <summary><c>--set key=value</c>, in order.</summary>
     public IReadOnlyList<string> Sets { get; init; } = [];
@@ -36,6 +40,9 @@ public sealed record LoadedOptions(BrokerOptions Options, IReadOnlyList<string> 
 /// <summary>Puts all sources of settings together. The later wins: reference.conf, file, properties, environment, --set, --data-dir and --listener.</summary>
 public static class OptionsLoader
 {
+    internal const int MaxMessages = 100;
+    private const int MaxMessageLength = 800;
+
     /// <exception cref="OptionsException">Something is wrong with the settings; it lists everything that is.</exception>
     public static LoadedOptions Load(SettingSources sources)
     {
@@ -45,11 +52,7 @@ public static class OptionsLoader
             document.AddFile(file);
         }
 
-        if (sources.PropertiesFile is { } properties)
-        {
-            document.AddProperties(properties);
-        }
-
+        document.AddProperties(sources);
         document.AddEnvironment(sources.Environment);
         foreach (var assignment in sources.Sets)
         {
@@ -62,17 +65,42 @@ public static class OptionsLoader
         }
 
         AddListeners(document, sources.Listeners);
+        var loaded = document.Parse() is { } parsed ? Bind(document, parsed) : null;
+        return document.Problems.Count == 0 ? loaded! : throw new OptionsException(Abridge(document.Problems));
+    }
 
-        var problems = document.Problems;
-        List<string> warnings = [];
-        var settings = document.Parse();
-        var read = settings is null ? null : new SettingsReader(settings, problems, warnings);
-        var options = read is null ? null : OptionsBinder.Bind(read, settings!, problems);
-        return problems.Count == 0 ? new LoadedOptions(options!, [.. document.Warnings, .. warnings]) { Given = [.. read!.Given] } : throw new OptionsException(problems);
+    private static LoadedOptions? Bind(SettingsDocument document, ParsedHocon parsed)
+    {
+        var (problems, warnings) = (document.Problems, document.Warnings);
+        new UnprefixedKeys(parsed, problems, warnings).Check();
+        var cluster = new KafkaClusterSettings(document);
+        if ((cluster.AddDefaults(parsed.Fields) ? document.Parse() : parsed) is not { Fields: var settings })
+        {
+            return null;
+        }
+
+        document.ReportUnused();
+        var read = new SettingsReader(settings, problems, warnings) { PropertyOf = document.PropertyOf };
+        if (problems.Count == 0)
+        {
+            read.RejectPlaceholders();
+        }
+
+        var options = OptionsBinder.Bind(read, settings, problems);
+        cluster.CheckSecurity(options);
+        options = options with { Node = options.Node with { UsesBootstrapServers = cluster.UsesBootstrapServers } };
+        return new LoadedOptions(options, Abridge(warnings)) { Given = [.. read.Given] };
+    }
+
+    /// <summary>Keeps the report on a wrong file readable.</summary>
+    private static List<string> Abridge(List<string> messages)
+    {
+        var shown = messages.Take(MaxMessages).Select(static message => TextInput.Excerpt(message, MaxMessageLength)).ToList();
+        return messages.Count > MaxMessages ? [.. shown, $"{messages.Count - MaxMessages} more messages are not shown."] : shown;
     }
 
     /// <summary>What reference.conf says.</summary>
-    internal static IEnumerable<GivenSetting> ReadDefaults() => new SettingsReader(new SettingsDocument().Parse()!, [], []).All;
+    internal static IEnumerable<GivenSetting> ReadDefaults() => new SettingsReader(new SettingsDocument().Parse()!.Fields, [], []).All;
 
     private static void AddListeners(SettingsDocument document, IReadOnlyList<string> listeners)
     {

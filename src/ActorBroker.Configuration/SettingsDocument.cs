@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Text;
 using ActorBroker.Hocon;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Configuration;
 
@@ -12,11 +13,16 @@ internal sealed class SettingsDocument
 {
     internal const string ReferenceName = "reference.conf";
     private const string EnvironmentPrefix = "ACTORBROKER__";
+    private const int MaxUnusedProperties = 1_000;
 
     private readonly StringBuilder includes = new();
     private readonly Dictionary<string, HoconSource> sources = [];
     private readonly List<string> problems = [];
     private readonly List<string> warnings = [];
+    private readonly List<Property> properties = [];
+    private readonly List<Property> unused = [];
+    private readonly Dictionary<string, Dictionary<int, Property>> translated = [];
+    private ConfigProviders? providers;
 
     public SettingsDocument()
     {
@@ -24,7 +30,7 @@ internal sealed class SettingsDocument
     }
 
     /// <summary>What the user should know, though the node can start.</summary>
-    public IReadOnlyList<string> Warnings => warnings;
+    public List<string> Warnings => warnings;
 
     /// <summary>What is wrong with the sources themselves.</summary>
     public List<string> Problems => problems;
@@ -33,7 +39,7 @@ internal sealed class SettingsDocument
     {
         try
         {
-            Add(file, File.ReadAllText(file), Path.GetDirectoryName(Path.GetFullPath(file)));
+            Add(file, TextInput.ReadText(file), Path.GetDirectoryName(Path.GetFullPath(file)));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -41,15 +47,61 @@ internal sealed class SettingsDocument
         }
     }
 
-    public void AddProperties(string file)
+    /// <summary>Adds the properties file with its overrides. Config providers may be declared there or with <c>--set</c>.</summary>
+    public void AddProperties(SettingSources given)
     {
+        List<Property> read = [];
         try
         {
-            AddProperties(file, PropertiesFile.Parse(File.ReadAllText(file)));
+            read = given.PropertiesFile is { } file ? PropertiesFile.Read(file) : [];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            problems.Add($"--properties {file}: {Reason(error)}");
+            problems.Add($"--properties {given.PropertiesFile}: {Reason(error)}");
+        }
+
+        read.AddRange(given.Overrides.Select(text => Assignment("--override", text, problems)).OfType<Property>());
+        var sets = given.Sets.Select(static text => Assignment("--set", text, [])).OfType<Property>();
+        providers = new ConfigProviders(read.Concat(sets), given.Environment);
+        if (read.Count > 0)
+        {
+            AddProperties([.. read.GroupBy(static property => property.Name).Select(static group => group.Last())]);
+        }
+    }
+
+    /// <summary>Returns the property of this name that takes precedence, from the file or the command line.</summary>
+    public Property? Find(string name) => properties.FindLast(property => property.Name == name);
+
+    /// <summary>Returns the property that a value was translated from, or null if the value is from another source.</summary>
+    public Property? PropertyOf(HoconValue value) =>
+        translated.GetValueOrDefault(value.Origin.Source ?? "")?.GetValueOrDefault(value.Origin.Line);
+
+    /// <summary>Sets a key that follows from a Kafka property.</summary>
+    public void AddImplied(Property cause, string key, string value)
+    {
+        unused.RemoveAll(property => property.Name == cause.Name);
+        AddTranslated(cause.Source, [new($"{SettingKey.Root}.{key}", HoconPrinter.Quote(value), cause)]);
+    }
+
+    /// <summary>Reports the properties that set nothing.</summary>
+    public void ReportUnused()
+    {
+        if (unused.Count > MaxUnusedProperties)
+        {
+            problems.Add($"{unused[0].Source}: more than {MaxUnusedProperties} properties are unknown. Check that it is the right file.");
+            return;
+        }
+
+        foreach (var property in unused.Where(property => ReferenceEquals(Find(property.Name), property)))
+        {
+            if (UnusedProperties.Error(property) is { } error)
+            {
+                problems.Add($"{property.Label}: {error}");
+            }
+            else if (UnusedProperties.Warning(property.Name) is { } warning)
+            {
+                warnings.Add($"{property.Label}: {warning}");
+            }
         }
     }
 
@@ -71,18 +123,16 @@ internal sealed class SettingsDocument
     /// <summary>Adds <c>key=value</c> of the command line; the key is ours or Kafka's.</summary>
     public void AddSet(string assignment)
     {
-        var equals = assignment.IndexOf('=');
-        if (equals <= 0)
+        if (Assignment("--set", assignment, problems) is not { } written)
         {
-            problems.Add($"--set {assignment}: expected key=value.");
             return;
         }
 
-        var name = assignment[..equals].Trim();
-        var value = assignment[(equals + 1)..];
+        var property = Resolve(written);
+        var (name, value) = (property.Name, property.Value);
         if (KafkaProperties.Find(name) is { } kafkas)
         {
-            AddKafka(SourceOf(kafkas, name, assignment), new Property(name, value.Trim(), 1));
+            AddKafka(SourceOf(kafkas, name, assignment), property);
         }
         else if (name.StartsWith("akka.", StringComparison.Ordinal))
         {
@@ -92,9 +142,9 @@ internal sealed class SettingsDocument
         {
             return;
         }
-        else if (!SettingKeys.ByName.ContainsKey(name) && KafkaProperties.IsKafkas(name))
+        else if (!SettingKeys.ByName.ContainsKey(name) && (KafkaProperties.IsKafkas(name) || UnusedProperties.Replacement(name) is not null))
         {
-            warnings.Add($"--set {name}: {Unused}");
+            unused.Add(property);
         }
         else if (!IsInOurSections(name) && KafkaProperties.Nearest(name) is { } nearest)
         {
@@ -102,52 +152,112 @@ internal sealed class SettingsDocument
         }
         else
         {
-            AddSetting(SourceOf(ListenerKeys.Find(WithoutRoot(name)), name, assignment), name, value);
+            AddSetting(SourceOf(ListenerKeys.Find(WithoutRoot(name)), name, assignment), name,
+                value == written.Value ? value : HoconPrinter.Quote(value));
         }
     }
 
     /// <summary>What problems with the value begin with: the assignment, unless it tells a secret.</summary>
     private static string SourceOf(SettingKey? key, string name, string assignment) => key is { IsSecret: true } ? $"--set {name}=…" : $"--set {assignment}";
 
-    private static string WithoutRoot(string name) => name.StartsWith(SettingKey.Root + ".", StringComparison.Ordinal) ? name[(SettingKey.Root.Length + 1)..] : name;
+    public static string WithoutRoot(string name) => name.StartsWith(SettingKey.Root + ".", StringComparison.Ordinal) ? name[(SettingKey.Root.Length + 1)..] : name;
 
     /// <summary>Sets one key, whose value is HOCON already.</summary>
     public void AddHocon(string source, string key, string hocon) => Add(source, $"{SettingKey.Root}.{key} = {hocon}");
 
     /// <summary>Parses everything; null when that is not possible, with the reason among the problems.</summary>
-    public HoconObject? Parse()
+    public ParsedHocon? Parse()
     {
         try
         {
-            return HoconDocument.Parse(new HoconSource(includes.ToString(), null, sources.GetValueOrDefault));
+            return HoconDocument.Read(new HoconSource(includes.ToString(), null, sources.GetValueOrDefault));
         }
         catch (HoconException error)
         {
-            problems.Add(error.Message);
+            var isProperties = error.Message.Contains(".properties:", StringComparison.Ordinal) && translated.Count == 0;
+            problems.Add(error.Message + (isProperties ? " --config reads HOCON; pass a properties file with --properties." : ""));
             return null;
         }
     }
 
-    private const string Unused = "this property of Kafka's has no effect here.";
-
-    private void AddProperties(string file, IReadOnlyList<Property> properties)
+    private static Property? Assignment(string option, string text, List<string> errors)
     {
-        var lines = new SortedDictionary<int, string>();
-        foreach (var setting in KafkaProperties.Translate(properties, property => WarnUnused(file, property)))
+        if (text.Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var value])
         {
-            lines[setting.Line] = $"{setting.Name} = {setting.Hocon}";
+            return new Property(name, value, 0) { Source = option };
         }
 
-        // Each setting keeps its line, so that errors name the place in the properties file.
+        errors.Add($"{option} {text}: expected key=value.");
+        return null;
+    }
+
+    /// <summary>Replaces the placeholders of a property, checks its syntax and records it.</summary>
+    private Property Resolve(Property property)
+    {
+        try
+        {
+            // A replacement inside a HOCON list or string would be parsed as HOCON. SettingsReader rejects such a placeholder.
+            var isHocon = property.Value is ['[' or '{' or '"', ..] && KafkaProperties.Find(property.Name) is null;
+            property = isHocon || providers is null ? property : property with { Value = providers.Resolve(property.Value) };
+        }
+        catch (FormatException error)
+        {
+            problems.Add($"{property.Label}: {error.Message}");
+        }
+
+        if (KafkaProperties.HasFraction(property))
+        {
+            problems.Add($"{property.Label}: expected a whole number without separators, found \"{property.Value}\".");
+        }
+
+        if (property.Pitfall is { } pitfall)
+        {
+            warnings.Add($"{property.Label}: {pitfall}");
+        }
+
+        properties.Add(property);
+        return property;
+    }
+
+    private void AddProperties(List<Property> written)
+    {
+        List<Property> others = [];
+        var settings = KafkaProperties.Translate(written.ConvertAll(Resolve), others.Add).ToList();
+        foreach (var property in others)
+        {
+            var name = WithoutRoot(property.Name);
+            if (!ListenerKeys.IsKafkas(name) && (name != property.Name || ListenerKeys.Find(name) is not null))
+            {
+                var isList = property.Value.StartsWith('[') && ListenerKeys.Find(name)?.Kind == SettingKind.List;
+                settings.Add(new($"{SettingKey.Root}.{name}", isList ? property.Value : HoconPrinter.Quote(property.Value), property));
+            }
+            else
+            {
+                unused.Add(property);
+            }
+        }
+
+        AddTranslated(written[0].Source, settings.Where(static setting => setting.Property.Line > 0));
+        foreach (var setting in settings.Where(static setting => setting.Property.Line == 0))
+        {
+            AddTranslated(setting.Property.Label, [setting]);
+        }
+    }
+
+    /// <summary>Each setting keeps its line, so that errors name the place in the properties file.</summary>
+    private void AddTranslated(string source, IEnumerable<KafkaProperties.Translated> settings)
+    {
         var text = new StringBuilder();
+        var lines = new Dictionary<int, Property>();
         var line = 1;
-        foreach (var (number, setting) in lines)
+        foreach (var (name, hocon, property) in settings.OrderBy(static setting => setting.Property.Line))
         {
-            text.Append('\n', number - line).Append(setting);
-            line = number;
+            var number = Math.Max(property.Line, 1);
+            text.Append('\n', number - line).Append(name).Append(" = ").Append(hocon);
+            lines[line = number] = property;
         }
 
-        Add(file, text.ToString());
+        translated[Add(source, text.ToString())] = lines;
     }
 
     private void AddKafka(string source, Property property)
@@ -171,16 +281,9 @@ internal sealed class SettingsDocument
         return section is SettingKey.Root or ListenerKeys.Section || SettingKeys.All.Any(key => key.Name.StartsWith(section + ".", StringComparison.Ordinal));
     }
 
-    private void WarnUnused(string file, Property property)
-    {
-        var hint = KafkaProperties.IsKafkas(property.Name) ? Unused
-            : KafkaProperties.Nearest(property.Name) is { } nearest ? $"unknown property, ignored; did you mean {nearest}?"
-            : "unknown property, ignored.";
-        warnings.Add($"{file}:{property.Line}: {property.Name}: {hint}");
-    }
-
     /// <param name="directory">Where the text looks for what it includes; null for the current directory.</param>
-    private void Add(string name, string text, string? directory = null)
+    /// <returns>The unique name of the source.</returns>
+    private string Add(string name, string text, string? directory = null)
     {
         var unique = name;
         for (var i = 2; sources.ContainsKey(unique); i++)
@@ -188,8 +291,10 @@ internal sealed class SettingsDocument
             unique = $"{name} ({i})";
         }
 
-        sources.Add(unique, HoconSource.In(directory ?? Environment.CurrentDirectory, text, unique));
+        directory ??= Environment.CurrentDirectory;
+        sources.Add(unique, HoconSource.In(directory, text, unique, static file => TextInput.ReadText(file)));
         includes.Append("include ").Append(HoconPrinter.Quote(unique)).Append('\n');
+        return unique;
     }
 
     private static string ReadReference()

@@ -16,16 +16,9 @@ internal sealed class SettingsReader
     {
         this.problems = problems;
         this.warnings = warnings;
-        foreach (var (name, value) in settings.Items)
+        if (settings.Items.TryGetValue(SettingKey.Root, out var root))
         {
-            if (name == SettingKey.Root)
-            {
-                Collect("", value);
-            }
-            else if (name != AkkaSection.Name && NearestName.Find(name, [SettingKey.Root]) is not null)
-            {
-                problems.Add($"{Place(value)}unknown key '{name}'; did you mean '{SettingKey.Root}'?");
-            }
+            Collect("", root);
         }
     }
 
@@ -33,7 +26,11 @@ internal sealed class SettingsReader
     {
         (values, problems, warnings) = (all.values, all.problems, all.warnings);
         this.listener = listener;
+        PropertyOf = all.PropertyOf;
     }
+
+    /// <summary>Gets the lookup of the property behind a value, so that messages name the key that the user wrote.</summary>
+    public Func<HoconValue, Property?>? PropertyOf { get; init; }
 
     /// <summary>The settings that do not only stand in reference.conf.</summary>
     public IEnumerable<GivenSetting> Given => All.Where(static setting => setting.Place is not null);
@@ -51,9 +48,39 @@ internal sealed class SettingsReader
     public void WarnOfUnknownListeners(IEnumerable<string> listeners)
     {
         var known = listeners.Select(ListenerKeys.SectionOf).ToList();
-        foreach (var name in values.Keys.Where(name => ListenerKeys.IsOfListener(name) && !known.Exists(section => name.StartsWith(section + ".", StringComparison.Ordinal))))
+        foreach (var name in values.Keys.Where(ListenerKeys.IsOfListener))
         {
-            Warn(name, "there is no such listener.");
+            var section = name[..^(ListenerKeys.Find(name)!.Name.Length + 1)];
+            if (known.Contains(section))
+            {
+                continue;
+            }
+
+            if (known.Find(one => section.StartsWith(one + ".", StringComparison.Ordinal)) is { } meant)
+            {
+                Add(name, $"this setting cannot have the prefix '{section[(meant.Length + 1)..]}' after the listener's name. Remove it.");
+            }
+            else
+            {
+                Warn(name, "there is no such listener.");
+            }
+        }
+    }
+
+    /// <summary>Rejects the placeholders of config providers in HOCON and environment variables, which are not resolved.</summary>
+    public void RejectPlaceholders()
+    {
+        string[] starts = ["${env:", "${file:", "${dir:", "${directory:"];
+        foreach (var (name, value) in values)
+        {
+            foreach (var item in value.List ?? [value])
+            {
+                if (Array.Find(starts, start => item.Text?.Contains(start, StringComparison.Ordinal) == true) is { } found)
+                {
+                    Add(name, $"{found}...}} is not resolved here. Set the key in the properties file or with --set, as a plain value, "
+                        + "or use HOCON's ${NAME} outside quotes.");
+                }
+            }
         }
     }
 
@@ -86,12 +113,12 @@ internal sealed class SettingsReader
             return Missing(name, false);
         }
 
-        if (value.Text is "true" or "on" or "yes")
+        if (value.Text?.ToLowerInvariant() is "true" or "on" or "yes")
         {
             return true;
         }
 
-        if (value.Text is not ("false" or "off" or "no"))
+        if (value.Text?.ToLowerInvariant() is not ("false" or "off" or "no"))
         {
             Add(name, value, $"expected true or false, found {Found(value)}.");
         }
@@ -151,13 +178,17 @@ internal sealed class SettingsReader
             }
 
             var text = TopicValue(definition, value);
-            if (definition.Problem(text) is { } problem)
+            if ((definition with { Name = PropertyOf?.Invoke(value)?.Name ?? definition.Name }).Problem(text) is { } problem)
             {
                 Add(name, value, problem + ".");
             }
             else if (text != definition.Default)
             {
                 defaults.Add(definition.Name, text!);
+                if (InertConfigs.TopicWarning(definition.Name, text) is { } warning)
+                {
+                    Warn(name, warning);
+                }
             }
         }
 
@@ -185,7 +216,7 @@ internal sealed class SettingsReader
     {
         if (values.TryGetValue(PathOf(name), out var value) && value.Origin.Source != SettingsDocument.ReferenceName)
         {
-            warnings.Add($"{Place(value)}{SettingKey.Root}.{PathOf(name)}: {warning}");
+            warnings.Add($"{Label(name, value)}: {warning}");
         }
     }
 
@@ -205,7 +236,7 @@ internal sealed class SettingsReader
             return Whole(value, kind)?.ToString(CultureInfo.InvariantCulture) ?? text;
         }
 
-        return definition.Type == ConfigType.Boolean ? text switch { "on" or "yes" => "true", "off" or "no" => "false", _ => text } : text;
+        return definition.Type == ConfigType.Boolean ? text?.ToLowerInvariant() switch { "on" or "yes" => "true", "off" or "no" => "false", _ => text } : text;
     }
 
     internal static long? Whole(HoconValue value, SettingKind kind)
@@ -261,7 +292,11 @@ internal sealed class SettingsReader
         return value;
     }
 
-    private void Add(string name, HoconValue value, string problem) => problems.Add($"{Place(value)}{SettingKey.Root}.{PathOf(name)}: {problem}");
+    private void Add(string name, HoconValue value, string problem) =>
+        problems.Add($"{Label(name, value)}: {problem} {PropertyOf?.Invoke(value)?.Pitfall}".TrimEnd());
+
+    private string Label(string name, HoconValue value) =>
+        PropertyOf?.Invoke(value)?.Label ?? $"{Place(value)}{SettingKey.Root}.{PathOf(name)}";
 
     private void Collect(string path, HoconValue value)
     {
@@ -297,7 +332,7 @@ internal sealed class SettingsReader
             return;
         }
 
-        var nearest = Nearest(path);
+        var nearest = problems.Count < OptionsLoader.MaxMessages ? Nearest(path) : null;
         problems.Add($"{Place(value)}unknown key '{SettingKey.Root}.{path}'" + (nearest is null ? "; see reference.conf for all keys." : $"; did you mean '{SettingKey.Root}.{nearest}'?"));
     }
 

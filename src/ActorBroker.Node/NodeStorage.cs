@@ -27,7 +27,7 @@ internal static class NodeStorage
                 Directories = options.Storage.DataDirs,
                 NodeId = options.Node.Id,
                 ClusterId = options.Node.ClusterId,
-                NewClusterId = ClusterHocon.NewClusterId(options.Cluster),
+                NewClusterId = FoundingClusterId.Of(options),
                 ConfigOf = partition => partition == MetadataJournal.Partition ? MetadataJournal.Config : defaults,
                 RecoveryThreads = options.Storage.RecoveryThreadsPerDataDir,
                 MinFreeBytes = options.Storage.MinFreeBytes,

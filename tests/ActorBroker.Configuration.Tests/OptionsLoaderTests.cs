@@ -236,7 +236,7 @@ public sealed class OptionsLoaderTests : IDisposable
         Assert.Equal(5, error.Problems.Count);
         Assert.Contains("--set nonsense: expected key=value.", error.Problems);
         Assert.Contains(error.Problems, problem => problem.StartsWith($"{file}:1:1: actorbroker.node.id"));
-        Assert.Contains(error.Problems, problem => problem.StartsWith($"{properties}:3:1: actorbroker.topics.num-partitions: expected a whole number, from 1"));
+        Assert.Contains(error.Problems, problem => problem.StartsWith($"{properties}:3: num.partitions: expected a whole number, from 1"));
         Assert.Contains("environment variable ACTORBROKER__GROUPS__MAX_SIZ: unknown key 'actorbroker.groups.max-siz'; did you mean 'actorbroker.groups.max-size'?", error.Problems);
         Assert.Contains("--set limits.max-connections=many: actorbroker.limits.max-connections: expected a whole number, from 1 to 2147483647, found \"many\".", error.Problems);
     }

@@ -113,6 +113,12 @@ public sealed record NodeOptions
     /// <summary>Kafka: process.roles.</summary>
     public NodeRoles Roles { get; init; } = NodeRoles.All;
 
+    /// <summary>
+    /// Gets whether the voters come from Kafka's controller.quorum.bootstrap.servers, which has no node ids. On a node
+    /// that is only a broker, the ids of the voters are then placeholders.
+    /// </summary>
+    internal bool UsesBootstrapServers { get; init; }
+
     /// <summary>Kafka: broker.rack; null for none.</summary>
     public string? Rack { get; init; }
 

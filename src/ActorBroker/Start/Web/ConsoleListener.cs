@@ -1,6 +1,7 @@
 using System.Net;
 using ActorBroker.Client;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Text;
 using ActorBroker.Server.Network;
 using ActorBroker.WebConsole;
 
@@ -44,6 +45,6 @@ internal static class ConsoleListener
     {
         var store = tls.TrustStore.IsGiven ? tls.TrustStore : tls.KeyStore;
         return store.Location is { } file ? CertificateStore.FromFile(file, store.Password, store.KeyPassword)
-            : CertificateStore.FromPem(File.Exists(store.Certificates) ? File.ReadAllText(store.Certificates) : store.Certificates ?? "");
+            : CertificateStore.FromPem(File.Exists(store.Certificates) ? TextInput.ReadText(store.Certificates) : store.Certificates ?? "");
     }
 }

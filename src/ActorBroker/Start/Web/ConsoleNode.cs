@@ -42,7 +42,11 @@ internal sealed class ConsoleNode(BrokerOptions options, Func<BrokerNode?> find)
 
     public string? AuditTopic => options.Audit.Topic;
 
-    public IReadOnlyList<KnownNode> Nodes => Started?.Image is { } image ? ConsoleNodes.Of(image, options.Cluster.Voters) : [];
+    public IReadOnlyList<KnownNode> Nodes => Started?.Image is { } image
+        ? [.. ConsoleNodes.Of(image, options.Cluster.Voters).Where(known => KnowsVoterIds || image.Brokers.ContainsKey(new(known.Id)))]
+        : [];
+
+    private bool KnowsVoterIds => options.Node is not { UsesBootstrapServers: true, Roles: NodeRoles.Broker };
 
     public Task<IReadOnlyList<NodeAnswer>> AskNodesAsync(NodeQuestion question, int? node = null) =>
         Started is { } self ? self.AskNodesAsync(question, node) : Task.FromResult<IReadOnlyList<NodeAnswer>>([]);
