@@ -16,4 +16,7 @@ internal static class ExitCode
 
     /// <summary>The same by SIGTERM.</summary>
     public const int Terminated = 143;
+
+    /// <summary>The command did not stop in time after SIGHUP.</summary>
+    public const int HungUp = 129;
 }

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Cli;
 
-/// <summary>Lets a command end in order on SIGINT and SIGTERM. One that is done before it ever waits, as most that only ask something, is spared the time that this takes: signals end it at once.</summary>
+/// <summary>Lets a command end in order on SIGINT, SIGTERM and SIGHUP. One that is done before it ever waits, as most that only ask something, is spared the time that this takes: signals end it at once.</summary>
 internal static class Termination
 {
     /// <summary>How long a command may take to end after it was told to.</summary>
@@ -21,6 +21,7 @@ internal static class Termination
         var ended = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, ExitCode.Interrupted));
         using var onTerminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, ExitCode.Terminated));
+        using var onHangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => Stop(signal, ExitCode.HungUp));
         return await await Task.WhenAny(running, ended.Task);
 
         void Stop(PosixSignalContext signal, int exitCode)

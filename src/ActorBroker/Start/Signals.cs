@@ -11,10 +11,12 @@ internal sealed class Signals : IDisposable
     private readonly ManualResetEventSlim over = new();
     private readonly List<PosixSignalRegistration> registrations;
 
-    /// <param name="stop">Has the program stop in order; called for SIGTERM and SIGINT, and for what Windows has in their place.</param>
+    /// <param name="stop">Has the program stop in order; called for SIGTERM, SIGINT and SIGHUP, and for what Windows has in their place.</param>
     public Signals(Action stop)
     {
-        PosixSignal[] stopping = OperatingSystem.IsWindows() ? [PosixSignal.SIGINT, PosixSignal.SIGQUIT, .. LastWords] : [PosixSignal.SIGTERM, PosixSignal.SIGINT];
+        PosixSignal[] stopping = OperatingSystem.IsWindows()
+            ? [PosixSignal.SIGINT, PosixSignal.SIGQUIT, .. LastWords]
+            : [PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGHUP];
         registrations = [.. stopping.Select(signal => On(signal, () =>
         {
             stop();
