@@ -32,6 +32,15 @@ internal sealed record CommandContext(Func<Stream> OpenInput, TextWriter Out, Te
 
     public void Line(string text = "") => Out.WriteLine(text);
 
+    /// <summary>Writes a warning to standard error, unless it is null.</summary>
+    public void Warn(string? warning)
+    {
+        if (warning is not null)
+        {
+            Error.WriteLine($"WARN: {warning}");
+        }
+    }
+
     /// <summary>Writes a value as JSON, readable.</summary>
     public void Json(object value) => Out.WriteLine(ToJson(value));
 

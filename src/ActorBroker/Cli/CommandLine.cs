@@ -44,6 +44,11 @@ internal static class CommandLine
                 Complain(context, error.Message);
             }
 
+            foreach (var hint in OptionHints.For(result.CommandResult.Command, args))
+            {
+                Complain(context, hint);
+            }
+
             context.Error.WriteLine($"See actorbroker{Path(result.CommandResult.Command)} --help.");
             return ExitCode.Usage;
         }
@@ -120,7 +125,7 @@ internal static class CommandLine
         _ => null,
     };
 
-    private static RootCommand Root(CommandContext context)
+    public static RootCommand Root(CommandContext context)
     {
         var root = new RootCommand("ActorBroker, a broker that Kafka's clients talk to. Without a command it starts a node.");
         foreach (var name in Names)
@@ -135,12 +140,14 @@ internal static class CommandLine
     /// <summary>An action may be given as a word, too, as some of Kafka's tools have it: <c>features describe</c> is <c>features --describe</c>.</summary>
     private static ParseResult Parse(Command root, string[] args)
     {
-        var result = root.Parse(args);
+        // Response files are off: the name of a group or a user may start with @.
+        var parser = new ParserConfiguration { ResponseFileTokenReplacer = null };
+        var result = root.Parse(args, parser);
         if (result.UnmatchedTokens is [var word] && result.CommandResult.Command.Options.Any(option => option.Name == $"--{word}"))
         {
             for (var i = 0; i < args.Length; i++)
             {
-                if (args[i] == word && root.Parse([.. args[..i], $"--{word}", .. args[(i + 1)..]]) is { Errors.Count: 0 } meant)
+                if (args[i] == word && root.Parse([.. args[..i], $"--{word}", .. args[(i + 1)..]], parser) is { Errors.Count: 0 } meant)
                 {
                     return meant;
                 }
@@ -159,13 +166,19 @@ internal static class CommandLine
             new Option<string>("--data-dir") { Description = "Directory for the logs (storage.data-dirs).", HelpName = "directory" },
             new Option<string[]>("--listener") { Description = "Where to listen (listeners), [NAME://]host:port. May be given several times.", HelpName = "address" },
             new Option<string[]>("--set") { Description = "One setting, by our key or by Kafka's property name. May be given several times.", HelpName = "key=value" },
-            new Option<string>("--properties") { Description = "A server.properties file of Kafka's.", HelpName = "file" },
+            new Option<string>("--properties") { Description = "A server.properties file of Kafka's. The file may also be given without this option.", HelpName = "file" },
+            new Option<string[]>("--override")
+            {
+                Description = "Replace a property of that file, as in kafka-server-start.sh. May be given several times.",
+                HelpName = "name=value",
+            },
         };
         command.SetAction((_, cancellation) => StartCommand.RunAsync([], cancellation));
         return command;
     }
 
-    private static string Path(Command command) => command is RootCommand ? "" : $" {command.Name}";
+    private static string Path(Command command) =>
+        command is RootCommand ? "" : $"{string.Concat(command.Parents.OfType<Command>().Select(Path))} {command.Name}";
 
     private static void Complain(CommandContext context, string message) => context.Error.WriteLine($"actorbroker: {message}");
 }

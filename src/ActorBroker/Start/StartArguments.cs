@@ -7,7 +7,7 @@ internal static class StartArguments
 {
     public const string Verb = "start";
 
-    private static readonly string[] Names = ["--config", "--data-dir", "--listener", "--set", "--properties"];
+    private static readonly string[] Names = ["--config", "--data-dir", "--listener", "--set", "--properties", "--override"];
 
     /// <summary>Whether the process is to run a node: no verb, or the verb start, and no question for help.</summary>
     public static bool IsStart(string[] args) =>
@@ -20,9 +20,16 @@ internal static class StartArguments
     {
         var sources = new SettingSources { Environment = Environment.GetEnvironmentVariables() };
         var sets = new List<string>();
+        var overrides = new List<string>();
         var listeners = new List<string>();
         for (var i = args.Count > 0 && args[0] == Verb ? 1 : 0; i < args.Count; i++)
         {
+            if (WithFile(sources, args[i]) is { } withFile)
+            {
+                sources = withFile;
+                continue;
+            }
+
             var equals = args[i].IndexOf('=');
             var name = equals < 0 ? args[i] : args[i][..equals];
             if (!Names.Contains(name))
@@ -50,17 +57,35 @@ internal static class StartArguments
                 case "--set":
                     sets.Add(value);
                     break;
+                case "--override":
+                    overrides.Add(value);
+                    break;
                 default:
                     listeners.AddRange(value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
                     break;
             }
         }
 
-        return sources with { Sets = sets, Listeners = listeners };
+        return sources with { Sets = sets, Overrides = overrides, Listeners = listeners };
+    }
+
+    /// <summary>Accepts a settings file without an option, as Kafka does. Returns null for any other argument.</summary>
+    private static SettingSources? WithFile(SettingSources sources, string argument)
+    {
+        var extension = Path.GetExtension(argument).ToLowerInvariant();
+        if (argument.StartsWith('-') || !(extension is ".properties" or ".conf" || File.Exists(argument)))
+        {
+            return null;
+        }
+
+        return extension == ".conf"
+            ? sources.ConfigFile is null ? sources with { ConfigFile = argument } : null
+            : sources.PropertiesFile is null ? sources with { PropertiesFile = argument } : null;
     }
 
     private static string Unknown(string argument, string name) =>
-        NearestName.Find(name, Names) is { } nearest
-            ? $"unknown option {name}; did you mean {nearest}?"
-            : $"unknown argument {argument}; see actorbroker start --help.";
+        name is "-daemon" or "--daemon" ? $"{name}: start --properties FILE runs in the foreground. Use kafka-server-start.sh -daemon FILE."
+        : NearestName.Find(name, Names) is { } nearest ? $"unknown option {name}; did you mean {nearest}?"
+        : name != argument ? $"unknown argument {name}; give each setting with --set key=value."
+        : $"unknown argument {argument}; see actorbroker start --help.";
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Cli.Certificates;
 
@@ -34,7 +35,7 @@ internal sealed class CertificateFiles(string directory, string password, bool o
     {
         try
         {
-            return X509Certificate2.CreateFromPemFile(PathOf(Authority + Pem), PathOf(Authority + Key));
+            return X509Certificate2.CreateFromPem(TextInput.ReadText(PathOf(Authority + Pem)), TextInput.ReadText(PathOf(Authority + Key)));
         }
         catch (CryptographicException problem)
         {

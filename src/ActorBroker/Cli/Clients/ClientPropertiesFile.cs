@@ -1,9 +1,11 @@
 using ActorBroker.Client;
 using ActorBroker.Configuration;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Cli.Clients;
 
-/// <summary>A properties file with the names of Kafka's client settings, as Kafka's tools take it with <c>--command-config</c>, and single properties beside it. What is unknown is refused with its line.</summary>
+/// <summary>A properties file with the names of Kafka's client settings, as Kafka's tools take it with <c>--command-config</c>, and single properties beside it.</summary>
+/// <remarks>An application's file works as it is. Only a misspelled name or an unknown security setting is rejected.</remarks>
 internal sealed class ClientPropertiesFile
 {
     /// <summary>Gives single properties, without a file.</summary>
@@ -15,23 +17,33 @@ internal sealed class ClientPropertiesFile
     /// <summary>Names that differ by more are none that somebody has mistyped.</summary>
     private const int MostTypingErrors = 2;
 
+    private const int MaxWarnings = 100;
+
     private readonly string? path;
     private readonly Dictionary<string, Property> properties = [];
 
     private ClientPropertiesFile(string? path, IEnumerable<Property> given, IReadOnlySet<string> others)
     {
         this.path = path;
-        IEnumerable<Property> read = path is null ? [] : PropertiesFile.Parse(File.ReadAllText(path));
-        foreach (var property in read.Concat(given))
+        List<Property> all = [.. path is null ? [] : PropertiesFile.Read(path), .. given];
+        var providers = new ConfigProviders(all, Environment.GetEnvironmentVariables());
+        foreach (var property in all.GroupBy(static one => one.Name).Select(static group => group.Last()))
         {
-            if (!ClientPropertyNames.Connecting.Contains(property.Name) && !ClientPropertyNames.WithoutEffect.Contains(property.Name) && !others.Contains(property.Name))
+            var name = property.Name;
+            if (ClientPropertyNames.Connecting.Contains(name) || others.Contains(name) || UnusedProperties.IsSecurity(name))
             {
-                throw Wrong(property, Hint(property.Name));
+                Add(property, providers);
             }
-
-            properties[property.Name] = property;
+            else if (!ClientPropertyNames.Records.Contains(name) && !ClientPropertyNames.WithoutEffect.Contains(name)
+                && !ConfigProviders.IsDeclaration(name))
+            {
+                Ignore(property, others);
+            }
         }
     }
+
+    /// <summary>Gets the warnings about properties that are ignored or probably misread.</summary>
+    public List<string> Warnings { get; } = [];
 
     /// <exception cref="CommandException">The file has an unknown name.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
@@ -60,12 +72,52 @@ internal sealed class ClientPropertiesFile
     public CommandException Wrong(ClientPropertyException problem) =>
         properties.TryGetValue(problem.Property, out var property) ? Wrong(property, problem.Problem) : CommandException.Usage(problem.Message);
 
-    private CommandException Wrong(Property property, string problem) => CommandException.Usage(
-        property.Line == NoLine ? $"{PropertyOption}: {property.Name} {problem}" : $"{path}, line {property.Line}: {property.Name} {problem}");
+    private CommandException Wrong(Property property, string problem) =>
+        CommandException.Usage($"{Label(property)} {TextInput.Excerpt(problem, 800)} {property.Pitfall}".TrimEnd());
 
-    private static string Hint(string name)
+    private string Label(Property property) =>
+        $"{(property.Line == NoLine ? PropertyOption : $"{path}, line {property.Line}")}: {TextInput.Excerpt(property.Name)}";
+
+    private void Add(Property property, ConfigProviders providers)
     {
-        var near = ClientPropertyNames.Nearest(name, ClientPropertyNames.Connecting);
-        return near.Distance <= MostTypingErrors ? $"is unknown; did you mean {near.Name}?" : "is unknown here: the file is for connecting and logging in, everything else is an option of the command.";
+        if (property.Pitfall is { } pitfall)
+        {
+            Warnings.Add($"{Label(property)}: {pitfall}");
+        }
+
+        try
+        {
+            properties[property.Name] = property with { Value = providers.Resolve(property.Value) };
+        }
+        catch (FormatException error)
+        {
+            throw Wrong(property, error.Message);
+        }
+    }
+
+    private void Ignore(Property property, IReadOnlySet<string> others)
+    {
+        var name = TextInput.Excerpt(property.Name).ToLowerInvariant().Replace('_', '.');
+        if (name == "metadata.broker.list")
+        {
+            properties.TryAdd("bootstrap.servers", property with { Name = "bootstrap.servers" });
+            return;
+        }
+
+        if (NearestName.Find(name, ClientPropertyNames.Connecting.Concat(others)) is { } near
+            && ClientPropertyNames.Nearest(name, [near]).Distance <= MostTypingErrors)
+        {
+            throw Wrong(property, $"is unknown; did you mean {near}?");
+        }
+
+        if (name is "username" or "password" && properties.TryGetValue("sasl.jaas.config", out var jaas) && !jaas.Value.EndsWith(';'))
+        {
+            throw Wrong(jaas, $"ends before line {property.Line}. A value continues only if its line ends with a backslash.");
+        }
+
+        if (Warnings.Count < MaxWarnings)
+        {
+            Warnings.Add($"{Label(property)} is not a known client setting, and is ignored.");
+        }
     }
 }

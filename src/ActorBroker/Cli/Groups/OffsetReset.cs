@@ -40,6 +40,7 @@ internal sealed class OffsetResetOptions
 internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, OffsetResetOptions options, ParseResult arguments)
 {
     private readonly OffsetMoves moves = new(admin);
+    private readonly OffsetsFile? file = arguments.GetValue(options.FromFile) is { } path ? new OffsetsFile(path) : null;
 
     public async Task<int> RunAsync(IReadOnlyList<string> groups, bool json, CancellationToken cancellation)
     {
@@ -54,6 +55,7 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
             context.Error.WriteLine("WARN: No action will be performed as the --execute option is missing.");
         }
 
+        context.Warn(file?.CheckGroups(groups));
         var planned = new List<(GroupDescription Group, TopicPartition Partition, long Offset)>();
         foreach (var group in groups)
         {
@@ -99,9 +101,9 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
 
     private async Task<IEnumerable<KeyValuePair<TopicPartition, long>>> PlanAsync(GroupDescription group, CancellationToken cancellation)
     {
-        if (arguments.GetValue(options.FromFile) is { } file)
+        if (file is not null)
         {
-            return FromFile(file, group.GroupId).OrderBy(static one => one.Key.Topic, StringComparer.Ordinal).ThenBy(static one => one.Key.Partition);
+            return file.Of(group.GroupId).OrderBy(static one => one.Key.Topic, StringComparer.Ordinal).ThenBy(static one => one.Key.Partition);
         }
 
         var topics = options.Topics(arguments);
@@ -148,28 +150,6 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         return DateTimeOffset.Parse(arguments.GetValue(options.ToDatetime)!, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal).ToUnixTimeMilliseconds();
     }
 
-    private static Dictionary<TopicPartition, long> FromFile(string file, string group)
-    {
-        var offsets = new Dictionary<TopicPartition, long>();
-        foreach (var line in File.ReadLines(file).Where(line => line.Trim().Length > 0))
-        {
-            var cells = line.Split(',', StringSplitOptions.TrimEntries);
-            if (cells.Length is not (3 or 4)
-                || !int.TryParse(cells[^2], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
-                || !long.TryParse(cells[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
-            {
-                throw new CommandException($"{file}: expected [group,]topic,partition,offset, found \"{line}\".");
-            }
-
-            if (cells.Length == 3 || cells[0].Trim('"') == group)
-            {
-                offsets[new TopicPartition(cells[^3].Trim('"'), partition)] = offset;
-            }
-        }
-
-        return offsets;
-    }
-
     private async Task CommitAsync(List<(GroupDescription Group, TopicPartition Partition, long Offset)> planned, CancellationToken cancellation)
     {
         foreach (var group in planned.GroupBy(one => one.Group))
@@ -189,7 +169,7 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         }
         else if (arguments.GetValue(options.Export))
         {
-            planned.ForEach(one => context.Line($"{(groups > 1 ? $"\"{one.Group.GroupId}\"," : "")}\"{one.Partition.Topic}\",{one.Partition.Partition},{one.Offset}"));
+            planned.ForEach(one => context.Line($"{(groups > 1 ? $"\"{one.Group.GroupId.Replace("\"", "\"\"")}\"," : "")}\"{one.Partition.Topic}\",{one.Partition.Partition},{one.Offset}"));
         }
         else
         {

@@ -14,6 +14,7 @@ internal sealed class ClusterAccess
     private readonly Option<string?> config;
     private readonly Option<string[]> properties;
     private readonly IReadOnlySet<string> others;
+    private readonly HashSet<string> shownWarnings = [];
 
     /// <param name="olderNames">Under which Kafka's tool takes the file as well.</param>
     public ClusterAccess(params string[] olderNames)
@@ -52,6 +53,11 @@ internal sealed class ClusterAccess
     public ClientSettings Settings(ParseResult arguments)
     {
         var read = ClientPropertiesFile.Read(arguments.GetValue(config), arguments.GetRequiredValue(properties).Select(Given), others);
+        foreach (var warning in read.Warnings.Where(shownWarnings.Add))
+        {
+            arguments.InvocationConfiguration.Error.WriteLine($"WARN: {warning}");
+        }
+
         return new ClientSettings(read, arguments.GetValue(bootstrap) ?? read.Text("bootstrap.servers") ?? DefaultServers);
     }
 

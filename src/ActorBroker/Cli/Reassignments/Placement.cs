@@ -1,4 +1,4 @@
-using System.Text.Json;
+using ActorBroker.Cli.Options;
 using ActorBroker.Model;
 
 namespace ActorBroker.Cli.Reassignments;
@@ -17,13 +17,15 @@ internal sealed record Placement(IReadOnlyList<int> Brokers, IReadOnlyList<strin
     }
 
     /// <summary>Reads what a file of kafka-reassign-partitions says of a partition.</summary>
-    public static Placement Read(JsonElement partition)
+    public static Placement Read(JsonInput partition)
     {
-        int[] brokers = [.. partition.GetProperty("replicas").EnumerateArray().Select(static broker => broker.GetInt32())];
-        string?[] directories = partition.TryGetProperty("log_dirs", out var given) ? [.. given.EnumerateArray().Select(static one => one.GetString() is var path && path == AnyDirectory ? null : path)] : new string?[brokers.Length];
+        int[] brokers = [.. partition["replicas"].Items().Select(static broker => broker.Int32())];
+        string?[] directories = partition.Optional("log_dirs") is { } given
+            ? [.. given.Items().Select(static one => one.TextOrNull() is var path && path == AnyDirectory ? null : path)]
+            : new string?[brokers.Length];
         return brokers.Length > 0 && brokers.Distinct().Count() == brokers.Length && directories.Length == brokers.Length
             ? new Placement(brokers, directories)
-            : throw new FormatException("a partition needs different brokers in \"replicas\", and as many \"log_dirs\", or none.");
+            : throw partition.Error("a partition needs different brokers in \"replicas\", and as many \"log_dirs\", or none.");
     }
 
     /// <summary>In the form that <see cref="Read"/> takes.</summary>

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Model;
@@ -51,7 +50,7 @@ internal sealed class ReassignCommand(CommandContext context)
             return ExitCode.Ok;
         }
 
-        var wanted = PartitionsFile.Read(CommonOptions.Required(arguments, file), Placement.Read);
+        var wanted = PartitionsFile.Read(CommonOptions.Required(arguments, file), Placement.Read, ExtractPlan);
         return action == execute ? await ExecuteAsync(admin, arguments, wanted, cancellation)
             : action == verify ? await VerifyAsync(admin, arguments, wanted, cancellation)
             : await CancelAsync(admin, arguments, wanted, cancellation);
@@ -101,17 +100,22 @@ internal sealed class ReassignCommand(CommandContext context)
         context.JsonLine(Placement.ToJson(proposed));
     }
 
-    private static string[] Topics(string path)
+    private static string[] Topics(string path) =>
+        [.. JsonInput.Read(path)["topics"].Items().Select(static topic => topic["topic"].Text().Trim()).Distinct()];
+
+    /// <summary>Returns the proposal in the saved output of --generate, or the rollback plan in that of --execute.</summary>
+    private static string ExtractPlan(string text)
     {
-        try
+        var lines = "\n" + text;
+        foreach (var heading in (string[])["\nProposed partition reassignment configuration", "\nCurrent partition replica assignment"])
         {
-            using var json = JsonDocument.Parse(File.ReadAllBytes(path));
-            return [.. json.RootElement.GetProperty("topics").EnumerateArray().Select(static topic => topic.GetProperty("topic").GetString()!).Distinct()];
+            if (lines.LastIndexOf(heading, StringComparison.Ordinal) is >= 0 and var start)
+            {
+                return new string('\n', lines.AsSpan(0, start).Count('\n')) + lines[(start + heading.Length)..].Split("\nSave this")[0];
+            }
         }
-        catch (Exception problem) when (problem is JsonException or KeyNotFoundException or InvalidOperationException)
-        {
-            throw CommandException.Usage($"{path} has to be {{\"topics\":[{{\"topic\":\"…\"}}]}}: {problem.Message}");
-        }
+
+        return text;
     }
 
     private async Task ListAsync(KafkaAdmin admin, CancellationToken cancellation)

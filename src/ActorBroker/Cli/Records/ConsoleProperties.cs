@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Options;
 using ActorBroker.Configuration;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Cli.Records;
 
@@ -10,28 +11,47 @@ internal sealed class ConsoleProperties
     private readonly Dictionary<string, string> values;
 
     /// <exception cref="CommandException">A property is none of those known.</exception>
-    public ConsoleProperties(IEnumerable<string> assignments, IReadOnlyCollection<string> known)
+    private ConsoleProperties(IEnumerable<Property> properties, IReadOnlyCollection<string> known)
     {
         values = [];
-        foreach (var (name, value) in assignments.Select(assignment => CommonOptions.Assignment(assignment, "--property")))
+        foreach (var property in properties)
         {
-            if (!known.Contains(name))
+            if (!known.Contains(property.Name))
             {
-                throw CommandException.Usage($"--property: unknown property {name}; expected one of {string.Join(", ", known)}.");
+                var place = property.Line == 0 ? "--property" : $"{property.Source}, line {property.Line}";
+                throw CommandException.Usage($"{place}: unknown property {TextInput.Excerpt(property.Name)}; expected one of "
+                    + $"{string.Join(", ", known)}. Pass client settings with --command-property.");
             }
 
-            values[name] = value;
+            values[property.Name] = property.Value;
         }
     }
 
     /// <param name="file">A file whose properties count less than <paramref name="single"/> ones.</param>
     public static ConsoleProperties Read(ParseResult arguments, Option<string?> file, Option<string[]> single, IReadOnlyCollection<string> known)
     {
-        var read = arguments.GetValue(file) is { } path ? PropertiesFile.Parse(File.ReadAllText(path)).Select(static one => $"{one.Name}={one.Value}") : [];
-        return new ConsoleProperties(read.Concat(arguments.GetRequiredValue(single)), known);
+        var read = arguments.GetValue(file) is { } path ? PropertiesFile.Read(path) : [];
+        foreach (var property in read.Where(static one => one.Pitfall is not null))
+        {
+            arguments.InvocationConfiguration.Error.WriteLine($"WARN: {property.Label}: {property.Pitfall}");
+        }
+
+        var given = arguments.GetRequiredValue(single).Select(static text => CommonOptions.Assignment(text, "--property"));
+        return new ConsoleProperties(read.Concat(given.Select(static pair => new Property(pair.Key, pair.Value, 0))), known);
     }
 
-    public bool Flag(string name, bool otherwise = false) => values.TryGetValue(name, out var value) ? value.Equals("true", StringComparison.OrdinalIgnoreCase) : otherwise;
+    /// <summary>Sets a property from an option, unless the option is missing or the property is already set.</summary>
+    public ConsoleProperties WithDefault(string name, string? value)
+    {
+        if (value is not null)
+        {
+            values.TryAdd(name, value);
+        }
+
+        return this;
+    }
+
+    public bool Flag(string name, bool otherwise = false) => values.TryGetValue(name, out var value) ? value.Trim().Equals("true", StringComparison.OrdinalIgnoreCase) : otherwise;
 
     /// <summary>A text in which \t and \n stand for the characters.</summary>
     public string Text(string name, string otherwise) => values.TryGetValue(name, out var value) ? value.Replace("\\t", "\t").Replace("\\n", "\n") : otherwise;

@@ -24,13 +24,16 @@ internal sealed class ConsumeCommand(CommandContext context)
     private readonly Option<string?> isolation = CommonOptions.Text("--isolation-level", "level", "read_committed or read_uncommitted, the default.");
     private readonly Option<string[]> properties = CommonOptions.Texts(["--formatter-property", "--property"], "key=value", $"What is printed of a record: {string.Join(", ", RecordFormat.Properties)}.");
     private readonly Option<string?> formatterConfig = CommonOptions.Text("--formatter-config", "file", "A file with such properties; --formatter-property counts more.");
+    private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
+    private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
 
     public static Command Build(CommandContext context)
     {
         var self = new ConsumeCommand(context);
         var command = new Command("consume", "Prints the records of topics as they come.")
         {
-            self.topic, self.include, self.group, self.fromBeginning, self.partition, self.offset, self.maxMessages, self.timeout, self.isolation, self.properties, self.formatterConfig, self.access, self.json,
+            self.topic, self.include, self.group, self.fromBeginning, self.partition, self.offset, self.maxMessages, self.timeout, self.isolation, self.properties, self.formatterConfig,
+            self.keyDeserializer, self.valueDeserializer, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -58,7 +61,9 @@ internal sealed class ConsumeCommand(CommandContext context)
             throw CommandException.Usage("--partition and --group exclude each other: a group shares out the partitions itself.");
         }
 
-        var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties));
+        var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
+            .WithDefault("key.deserializer", arguments.GetValue(keyDeserializer))
+            .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer)));
         await using var consumer = new KafkaConsumer(Options(arguments));
         await StartAsync(consumer, arguments, cancellation);
         await new RecordPrinter(context, arguments.GetValue(json) ? null : format) { MaxRecords = arguments.GetValue(maxMessages), PatienceMs = arguments.GetValue(timeout) }.RunAsync(consumer, cancellation);

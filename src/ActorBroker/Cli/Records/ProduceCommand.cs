@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Model.Text;
 using ActorBroker.Records;
 
 namespace ActorBroker.Cli.Records;
@@ -9,6 +10,8 @@ namespace ActorBroker.Cli.Records;
 /// <summary><c>produce</c>, with the options of kafka-console-producer: one record for each line of standard input.</summary>
 internal sealed class ProduceCommand(CommandContext context)
 {
+    private const int MinLineLimitBytes = 16 << 20;
+
     private static readonly string[] Properties =
         ["parse.key", "key.separator", "parse.headers", "headers.delimiter", "headers.separator", "headers.key.separator", "ignore.error", "null.marker"];
 
@@ -46,8 +49,11 @@ internal sealed class ProduceCommand(CommandContext context)
         var name = CommonOptions.Required(arguments, topic);
         var lines = new LineParser(ConsoleProperties.Read(arguments, readerConfig, properties, Properties));
         var failures = 0;
-        await using var producer = new KafkaProducer(Options(arguments));
-        using var input = new StreamReader(context.OpenInput(), new UTF8Encoding(false));
+        var options = Options(arguments);
+        await using var producer = new KafkaProducer(options);
+        await using var stream = context.OpenInput();
+        var input = new InputLineReader(
+            stream, Math.Max(MinLineLimitBytes, options.MaxRequestBytes), "Each line is one record; raise max.request.size for longer lines.");
         while (true)
         {
             if (context.InputIsTerminal)
@@ -107,21 +113,23 @@ internal sealed class ProduceCommand(CommandContext context)
         .Producer();
 
     /// <summary>Reads <c>[headers TAB][key TAB]value</c>.</summary>
+    /// <remarks>Its strings hold one byte in each character (Latin-1), so that bytes of any encoding are stored unchanged.</remarks>
     internal sealed class LineParser(ConsoleProperties properties)
     {
         private readonly bool parsesKey = properties.Flag("parse.key");
         private readonly bool parsesHeaders = properties.Flag("parse.headers");
         private readonly bool ignoresErrors = properties.Flag("ignore.error");
-        private readonly string keySeparator = properties.Text("key.separator", "\t");
-        private readonly string headersDelimiter = properties.Text("headers.delimiter", "\t");
-        private readonly string headersSeparator = properties.Text("headers.separator", ",");
-        private readonly string headersKeySeparator = properties.Text("headers.key.separator", ":");
-        private readonly string? nullMarker = properties.Optional("null.marker");
+        private readonly string keySeparator = AsBytes(properties.Text("key.separator", "\t"));
+        private readonly string headersDelimiter = AsBytes(properties.Text("headers.delimiter", "\t"));
+        private readonly string headersSeparator = AsBytes(properties.Text("headers.separator", ","));
+        private readonly string headersKeySeparator = AsBytes(properties.Text("headers.key.separator", ":"));
+        private readonly string? nullMarker = properties.Optional("null.marker") is { } marker ? AsBytes(marker) : null;
         private int number;
 
-        public ProducerRecord Parse(string line, string topic, int? partition)
+        public ProducerRecord Parse(byte[] bytes, string topic, int? partition)
         {
             number++;
+            var line = Encoding.Latin1.GetString(bytes);
             RecordHeader[]? headers = null;
             if (parsesHeaders && Cut(ref line, headersDelimiter, "headers.delimiter") is { } headerText && headerText != nullMarker)
             {
@@ -137,7 +145,8 @@ internal sealed class ProduceCommand(CommandContext context)
             var at = line.IndexOf(separator, StringComparison.Ordinal);
             if (at < 0)
             {
-                return ignoresErrors ? null : throw new CommandException($"line {number}: there is no {property} in \"{line}\".");
+                return ignoresErrors ? null
+                    : throw new CommandException($"line {number}: there is no {property} in \"{TextInput.Excerpt(AsText(line))}\".");
             }
 
             var head = line[..at];
@@ -150,13 +159,18 @@ internal sealed class ProduceCommand(CommandContext context)
             var at = text.IndexOf(headersKeySeparator, StringComparison.Ordinal);
             if (at < 0 && !ignoresErrors)
             {
-                throw new CommandException($"line {number}: there is no headers.key.separator in the header \"{text}\".");
+                throw new CommandException($"line {number}: there is no headers.key.separator in the header \"{AsText(text)}\".");
             }
 
-            return at < 0 ? new RecordHeader(text, null) : new RecordHeader(text[..at], Bytes(text[(at + headersKeySeparator.Length)..]));
+            return at < 0 ? new RecordHeader(AsText(text), null)
+                : new RecordHeader(AsText(text[..at]), Bytes(text[(at + headersKeySeparator.Length)..]));
         }
 
         // The cast keeps null from becoming an empty array, which a null byte[] would turn into.
-        private ReadOnlyMemory<byte>? Bytes(string? text) => text is null || text == nullMarker ? null : (ReadOnlyMemory<byte>?)Encoding.UTF8.GetBytes(text);
+        private ReadOnlyMemory<byte>? Bytes(string? text) => text is null || text == nullMarker ? null : (ReadOnlyMemory<byte>?)Encoding.Latin1.GetBytes(text);
+
+        private static string AsBytes(string text) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
+
+        private static string AsText(string bytes) => TextInput.Decode(Encoding.Latin1.GetBytes(bytes));
     }
 }

@@ -11,6 +11,7 @@ internal sealed class RecordFormat(ConsoleProperties properties)
     [
         "print.timestamp", "print.partition", "print.offset", "print.delivery", "print.epoch", "print.headers", "print.key", "print.value",
         "key.separator", "line.separator", "headers.separator", "null.literal",
+        "key.deserializer", "value.deserializer", "headers.deserializer",
     ];
 
     private readonly bool printsTimestamp = properties.Flag("print.timestamp");
@@ -25,6 +26,9 @@ internal sealed class RecordFormat(ConsoleProperties properties)
     private readonly string lineSeparator = properties.Text("line.separator", "\n");
     private readonly string headersSeparator = properties.Text("headers.separator", ",");
     private readonly string nullLiteral = properties.Text("null.literal", "null");
+    private readonly ConsoleDeserializer keys = new(properties, "key.deserializer");
+    private readonly ConsoleDeserializer values = new(properties, "value.deserializer");
+    private readonly ConsoleDeserializer headers = new(properties, "headers.deserializer");
 
     /// <summary>A record for JSON.</summary>
     public static object Describe(ConsumeResult record) => new
@@ -71,17 +75,17 @@ internal sealed class RecordFormat(ConsoleProperties properties)
         if (printsHeaders)
         {
             parts.Add(record.Headers.Count == 0 ? "NO_HEADERS"
-                : string.Join(headersSeparator, record.Headers.Select(header => $"{header.Key}:{(header.Value is { } value ? Encoding.UTF8.GetString(value.Span) : nullLiteral)}")));
+                : string.Join(headersSeparator, record.Headers.Select(header => $"{header.Key}:{headers.Format(header.Value) ?? nullLiteral}")));
         }
 
         if (printsKey)
         {
-            parts.Add(record.KeyText ?? nullLiteral);
+            parts.Add(keys.Format(record.Key) ?? nullLiteral);
         }
 
         if (printsValue)
         {
-            parts.Add(record.ValueText ?? nullLiteral);
+            parts.Add(values.Format(record.Value) ?? nullLiteral);
         }
 
         return string.Join(keySeparator, parts) + lineSeparator;

@@ -17,13 +17,16 @@ internal sealed class ShareConsumeCommand(CommandContext context)
     private readonly Option<bool> reject = CommonOptions.Flag("--reject", "Rejects each record, so that nobody gets it again.");
     private readonly Option<string[]> properties = CommonOptions.Texts(["--formatter-property", "--property"], "key=value", $"What is printed of a record: {string.Join(", ", RecordFormat.Properties)}.");
     private readonly Option<string?> formatterConfig = CommonOptions.Text("--formatter-config", "file", "A file with such properties; --formatter-property counts more.");
+    private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
+    private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
 
     public static Command Build(CommandContext context)
     {
         var self = new ShareConsumeCommand(context);
         var command = new Command("share-consume", "Prints the records that a share group gives to this member.")
         {
-            self.topic, self.group, self.maxMessages, self.timeout, self.release, self.reject, self.properties, self.formatterConfig, self.access, self.json,
+            self.topic, self.group, self.maxMessages, self.timeout, self.release, self.reject, self.properties, self.formatterConfig,
+            self.keyDeserializer, self.valueDeserializer, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -38,7 +41,9 @@ internal sealed class ShareConsumeCommand(CommandContext context)
             throw CommandException.Usage("--release and --reject exclude each other.");
         }
 
-        var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties));
+        var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
+            .WithDefault("key.deserializer", arguments.GetValue(keyDeserializer))
+            .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer)));
         var options = access.Settings(arguments).With("group.id", arguments.GetValue(group)).Otherwise("group.id", "console-share-consumer")
             .ShareConsumer(said is null ? ShareAcknowledgementMode.Implicit : ShareAcknowledgementMode.Explicit);
         await using var consumer = new KafkaShareConsumer(options);

@@ -1,4 +1,4 @@
-using System.Text;
+using ActorBroker.Model.Text;
 
 namespace ActorBroker.Cli.Security;
 
@@ -7,7 +7,7 @@ internal static class PasswordInput
 {
     public static async Task<string> ReadAsync(CommandContext context, string? file, string user, CancellationToken cancellation)
     {
-        var password = file is not null ? FirstLine(await File.ReadAllTextAsync(file, cancellation))
+        var password = file is not null ? FirstLine(TextInput.ReadText(file))
             : context.InputIsTerminal ? AskTwice(context, user)
             : await ReadInputAsync(context, cancellation);
         return password.Length > 0 ? password : throw CommandException.Usage($"the password of {user} is empty.");
@@ -15,8 +15,8 @@ internal static class PasswordInput
 
     private static async Task<string> ReadInputAsync(CommandContext context, CancellationToken cancellation)
     {
-        using var input = new StreamReader(context.OpenInput(), new UTF8Encoding(false), leaveOpen: true);
-        return await input.ReadLineAsync(cancellation) ?? "";
+        var input = new InputLineReader(context.OpenInput(), TextInput.MaxSettingsBytes, "Expected a password.");
+        return TextInput.Decode(await input.ReadLineAsync(cancellation) ?? []);
     }
 
     private static string AskTwice(CommandContext context, string user)
@@ -33,5 +33,5 @@ internal static class PasswordInput
         }
     }
 
-    private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd('\r');
+    private static string FirstLine(string text) => text.Split('\n', 2)[0];
 }

@@ -71,10 +71,22 @@ internal sealed class ConfigsCommand(CommandContext context)
     private IReadOnlyList<KeyValuePair<string, string>> Added(ParseResult arguments) =>
         (arguments.GetValue(addConfig), arguments.GetValue(addConfigFile)) switch
         {
-            (null, { } file) => [.. PropertiesFile.Parse(File.ReadAllText(file)).Select(static one => KeyValuePair.Create(one.Name, one.Value))],
+            (null, { } file) => ReadFile(file),
             (var text, null) => ParseAssignments(text ?? ""),
             _ => throw CommandException.Usage("--add-config and --add-config-file exclude each other."),
         };
+
+    private List<KeyValuePair<string, string>> ReadFile(string path)
+    {
+        var values = new Dictionary<string, string>();
+        foreach (var property in PropertiesFile.Read(path))
+        {
+            context.Warn(property.Pitfall is { } pitfall ? $"{property.Label}: {pitfall}" : null);
+            values[property.Name] = property.Value;
+        }
+
+        return [.. values];
+    }
 
     private string[] Deleted(ParseResult arguments) => (arguments.GetValue(deleteConfig) ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
@@ -129,6 +141,13 @@ internal sealed class ConfigsCommand(CommandContext context)
         var resource = new ConfigResource(type, name);
         var result = await admin.AlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> { [resource] = changes }, cancellation: cancellation);
         result.Single().ThrowIfFailed();
+        foreach (var change in changes.Where(static change => change.Operation == ConfigOperation.Set))
+        {
+            context.Warn(type == ConfigResourceType.Broker
+                ? Model.Configs.InertConfigs.BrokerWarning(change.Name)
+                : Model.Configs.InertConfigs.TopicWarning(change.Name, change.Value));
+        }
+
         if (!arguments.GetValue(json))
         {
             context.Line(name.Length == 0 ? $"Completed updating default config for {Word(type)}s in the cluster." : $"Completed updating config for {Word(type)} {name}.");

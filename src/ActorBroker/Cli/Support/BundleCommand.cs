@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Model.Text;
 using ActorBroker.Node.Status;
 
 namespace ActorBroker.Cli.Support;
@@ -60,7 +61,8 @@ internal sealed class BundleCommand(CommandContext context)
         await bundle.AddAsync("machine.txt", () => Task.FromResult(Machine.Describe(directories)), cancellation);
         foreach (var file in node.Files(arguments))
         {
-            await bundle.AddAsync($"settings/{Path.GetFileName(file)}", async () => Redaction.Apply(await File.ReadAllTextAsync(file, cancellation)), cancellation);
+            await bundle.AddAsync($"settings/{Path.GetFileName(file)}",
+                () => Task.Run(() => Redaction.Apply(TextInput.ReadText(file))), cancellation);
         }
 
         var report = directories.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);

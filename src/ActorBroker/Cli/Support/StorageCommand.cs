@@ -20,10 +20,13 @@ internal sealed class StorageCommand
 
     private StorageCommand(CommandContext context, Func<StorageTransfer, Func<TransferRequest, CancellationToken, TransferReport>> direction) => (this.context, this.direction) = (context, direction);
 
-    public static Command Build(CommandContext context) => new("storage", "Moves the data of a stopped node between Apache Kafka and ActorBroker.")
+    public static Command Build(CommandContext context) => new("storage", "Formats data directories, and moves them between Apache Kafka and ActorBroker.")
     {
         new StorageCommand(context, static transfer => transfer.Import).Verb(new Command("import", "Makes data directories of ActorBroker from those of an Apache Kafka 4 in KRaft mode. Kafka's stay as they are.")),
         new StorageCommand(context, static transfer => transfer.Export).Verb(new Command("export", "Makes log directories of Apache Kafka 4.3 from those of a node. The node's stay as they are.")),
+        new StorageFormatCommand(context).RandomUuid(),
+        new StorageFormatCommand(context).Format(),
+        new StorageFormatCommand(context).Info(),
     };
 
     private Command Verb(Command command)

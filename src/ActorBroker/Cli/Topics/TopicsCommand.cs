@@ -86,6 +86,11 @@ internal sealed class TopicsCommand(CommandContext context)
         }
 
         result.ThrowIfFailed();
+        foreach (var (key, value) in arguments.GetRequiredValue(configs).Select(static text => CommonOptions.Assignment(text, "--config")))
+        {
+            context.Warn(Model.Configs.InertConfigs.TopicWarning(key, value));
+        }
+
         if (arguments.GetValue(json))
         {
             context.Json(new { Topic = name, Id = new TopicId(result.Item.TopicId).ToString(), result.Item.Partitions, result.Item.ReplicationFactor });

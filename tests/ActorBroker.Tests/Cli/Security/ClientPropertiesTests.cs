@@ -80,7 +80,7 @@ public sealed class ClientPropertiesTests : IDisposable
 
     [Theory]
     [InlineData("security.protocl=SSL", "line 1: security.protocl is unknown; did you mean security.protocol?")]
-    [InlineData("# who\n\ngroup.id=g", "line 3: group.id is unknown here: the file is for connecting and logging in, everything else is an option of the command.")]
+    [InlineData("# who\n\nSASL_MECHANISM=PLAIN", "line 3: SASL_MECHANISM is unknown; did you mean sasl.mechanism?")]
     [InlineData("security.protocol=TLS", "line 1: security.protocol has to be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, found \"TLS\".")]
     [InlineData("ssl.truststore.location=/x", "line 1: ssl.truststore.location has no effect without security.protocol: SSL, SASL_SSL or SASL_PLAINTEXT.")]
     [InlineData("security.protocol=SSL\nssl.truststore.location=/no/such", "line 2: ssl.truststore.location cannot be used: Could not find a part of the path '/no/such'.")]
