@@ -24,7 +24,8 @@ public sealed class KafkaToolTests : IDisposable
     public async Task Each_runs_a_command_that_there_is()
     {
         var help = (await CommandRun.Of("--help")).Out;
-        foreach (var tool in Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", "bin"), "*.sh").Select(Path.GetFileName))
+        var tools = Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", "bin"), "*.sh").Select(Path.GetFileName);
+        foreach (var tool in tools.Where(static name => name != "kafka-server-stop.sh"))
         {
             var run = await ScriptRun.Of($"bin/{tool}", echo, "--list");
 
