@@ -10,6 +10,8 @@ internal sealed class GuardedHandle : AssociationHandle
     private const int MaxWaiting = 64;
 
     private readonly Lock gate = new();
+    private readonly Lock splitGate = new();
+    private readonly MessageFragments fragments = new();
     private readonly Queue<IHandleEvent> waiting = new();
     private readonly AssociationHandle below;
     private readonly ILoggingAdapter log;
@@ -25,7 +27,19 @@ internal sealed class GuardedHandle : AssociationHandle
         _ = Listen();
     }
 
-    public override bool Write(ByteString payload) => below.Write(payload);
+    public override bool Write(ByteString payload)
+    {
+        if (payload.Length <= MessageFragments.MaxUnsplitBytes)
+        {
+            return below.Write(payload);
+        }
+
+        // The transport rejects a write only when the connection is closed, so no partial message stays behind.
+        lock (splitGate)
+        {
+            return MessageFragments.Split(payload.Memory).All(below.Write);
+        }
+    }
 
     [Obsolete("As the base's: state a reason.")]
     public override void Disassociate() => below.Disassociate("Akka.NET ends it", log);
@@ -33,10 +47,36 @@ internal sealed class GuardedHandle : AssociationHandle
     /// <summary>Takes an event from the transport, on its thread.</summary>
     public void Receive(IHandleEvent ev)
     {
+        if (ev is not InboundPayload { Payload: var frame } || !MessageFragments.IsFragment(frame.Span))
+        {
+            Deliver(ev);
+            return;
+        }
+
+        try
+        {
+            if (fragments.Add(frame.Span) is { } message)
+            {
+                Deliver(new InboundPayload(message));
+            }
+        }
+        catch (InvalidDataException e)
+        {
+            CutOff(e.Message);
+        }
+    }
+
+    private void CutOff(string reason)
+    {
+        EngineTrace.PeerCutOff(new ActorLogger(log), RemoteAddress, reason);
+        below.Disassociate(reason, log);
+    }
+
+    private void Deliver(IHandleEvent ev)
+    {
         if (ev is InboundPayload { Payload: var payload } && guard.Refuse(payload.Span) is { } why)
         {
-            EngineTrace.PeerCutOff(new ActorLogger(log), RemoteAddress, why);
-            below.Disassociate(why, log);
+            CutOff(why);
             return;
         }
 

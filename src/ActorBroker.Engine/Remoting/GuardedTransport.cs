@@ -56,7 +56,7 @@ internal sealed class GuardedTransport : Transport
 
     public override string SchemeIdentifier => wrapped.SchemeIdentifier;
 
-    public override long MaximumPayloadBytes => wrapped.MaximumPayloadBytes;
+    public override long MaximumPayloadBytes => MessageFragments.MaxMessageBytes;
 
     public override bool IsResponsibleFor(Address remote) => wrapped.IsResponsibleFor(remote);
 
@@ -102,7 +102,7 @@ internal sealed class GuardedTransport : Transport
         return new HandshakeConnection(prepared.Handle, new Handshake(peer, isDialler, prepared.Objection), HandshakeLimit, orders, log);
     }
 
-    private Task<PreparedConnection> Encrypt(AssociationHandle below, bool isDialler) => new PeerEncryptor(peer.Tls!, MaximumPayloadBytes, HandshakeLimit, log).PrepareAsync(below, isDialler);
+    private Task<PreparedConnection> Encrypt(AssociationHandle below, bool isDialler) => new PeerEncryptor(peer.Tls!, wrapped.MaximumPayloadBytes, HandshakeLimit, log).PrepareAsync(below, isDialler);
 
     /// <summary>The transport below has one limit for connecting and for all that Akka.NET's protocol says first; connecting has a shorter one here.</summary>
     private async Task<AssociationHandle> Connect(Address remoteAddress, string name)

@@ -4,7 +4,7 @@ namespace ActorBroker.Engine.Remoting;
 public static class RemotingHocon
 {
     /// <summary>
-    /// The largest message between nodes, in bytes. Messages of control are below 128 KiB by their senders' rule; Akka.NET's own, such as gossip and the state of sharding, grow with the cluster.
+    /// The largest frame between nodes, in bytes. A larger message is sent in fragments.
     /// </summary>
     public const int MaxFrameBytes = 4 << 20;
 

@@ -13,7 +13,8 @@ namespace ActorBroker.Testing.Remoting;
 /// </summary>
 public sealed class MemoryTransport : Transport
 {
-    private const int MaxMessageBytes = 4 << 20;
+    /// <summary>The same limit as for fragmented messages over TCP.</summary>
+    private const int MaxMessageBytes = 512 << 20;
 
     private static readonly ConcurrentDictionary<Address, MemoryTransport> Listening = new();
 
