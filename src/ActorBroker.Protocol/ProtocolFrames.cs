@@ -17,6 +17,7 @@ public static class ProtocolFrames
     public static RequestPrelude ReadRequestHeader(ref ProtocolReader reader)
     {
         reader.EnterMessage("RequestHeader");
+        reader.RejectsLongStrings = true;
         var key = (ApiKey)reader.ReadInt16();
         var version = reader.ReadInt16();
         var correlationId = reader.ReadInt32();

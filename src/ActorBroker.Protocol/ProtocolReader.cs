@@ -34,6 +34,12 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
     /// <summary>Bytes that are left.</summary>
     public readonly int Remaining => span.Length - position;
 
+    /// <summary>
+    /// Gets or sets whether strings above <see cref="StringLimit.MaxBytes"/> are rejected. Set for client requests only,
+    /// because stored records may contain longer strings.
+    /// </summary>
+    internal bool RejectsLongStrings { get; set; }
+
     /// <summary>Names the message in the errors that follow.</summary>
     public void EnterMessage(string name) => message = name;
 
@@ -304,7 +310,20 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
     /// Clients send what applications give them, which may be in any encoding. Bytes that are not UTF-8 become replacement characters, as in Kafka; names with rules of
     /// their own are judged by these later.
     /// </summary>
-    private static string Decode(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);
+    private readonly string Decode(ReadOnlySpan<byte> bytes)
+    {
+        if (RejectsLongStrings && bytes.Length > StringLimit.MaxBytes)
+        {
+            throw StringTooLong(bytes.Length);
+        }
+
+        // A replacement character needs three bytes, so invalid UTF-8 grows when it is written again.
+        var text = Encoding.UTF8.GetString(bytes);
+        return !RejectsLongStrings || StringLimit.Fits(text) ? text : throw StringTooLong(Encoding.UTF8.GetByteCount(text));
+    }
+
+    private readonly ProtocolException StringTooLong(int length) =>
+        Error($"a string of {length} bytes exceeds the limit of {StringLimit.MaxBytes} bytes");
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private readonly void CheckAvailable(int length)

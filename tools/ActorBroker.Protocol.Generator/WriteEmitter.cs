@@ -105,13 +105,18 @@ internal sealed class WriteEmitter(Message message, VersionRange reach, CodeText
         }
         else if (field.Type is "string" or "bytes")
         {
-            code.Line($"writer.Write{(field.IsNullable ? "Nullable" : "")}{FieldTypes.Method(field)}({name}, {flexible});");
+            var value = IsDiagnostic(field) ? $"global::ActorBroker.Model.StringLimit.Truncate({name})" : name;
+            code.Line($"writer.Write{(field.IsNullable ? "Nullable" : "")}{FieldTypes.Method(field)}({value}, {flexible});");
         }
         else
         {
             code.Line($"writer.Write{FieldTypes.Method(field)}({name});");
         }
     }
+
+    /// <summary>Error messages quote the client's input, so they can exceed the string limit even if the input fits.</summary>
+    private static bool IsDiagnostic(Field field) =>
+        field.Name.EndsWith("ErrorMessage", StringComparison.Ordinal) || field.Name == "StatusDetail";
 
     private void Structure(Field field, VersionRange range, VersionRange nullable)
     {

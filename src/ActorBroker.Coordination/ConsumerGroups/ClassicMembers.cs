@@ -17,7 +17,7 @@ internal sealed class ClassicMembers(ITopicCatalog topics, MemberUpdates updates
     {
         var group = draft.State;
         var error = Check(group, request, settings, out var subscription);
-        var memberId = request.MemberId.Length > 0 ? request.MemberId : $"{request.GroupInstanceId ?? request.ClientId}-{request.NewMemberUuid}";
+        var memberId = request.MemberId.Length > 0 ? request.MemberId : ClassicMemberId.Create(request);
         if (error == CoordinatorError.None && request is { MemberId.Length: 0, GroupInstanceId: null, RequireKnownMemberId: true })
         {
             error = CoordinatorError.MemberIdRequired;

@@ -101,7 +101,9 @@ internal ref struct ConsumerProtocolReader(ReadOnlySpan<byte> bytes)
     public string? NullableString()
     {
         var length = Int16();
-        return length < 0 ? null : Encoding.UTF8.GetString(Take(length));
+        var text = length < 0 ? null : Encoding.UTF8.GetString(Take(length));
+        IsBroken |= text is not null && !StringLimit.Fits(text); // invalid UTF-8 grows when it is decoded
+        return text;
     }
 
     public List<string> Strings()

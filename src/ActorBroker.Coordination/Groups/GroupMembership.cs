@@ -257,7 +257,7 @@ internal sealed class GroupMembership
 
     private void JoinFirst(GroupRequest.Join request, long nowMs)
     {
-        var newMemberId = $"{request.GroupInstanceId ?? request.ClientId}-{request.NewMemberUuid}";
+        var newMemberId = ClassicMemberId.Create(request);
         if (request.GroupInstanceId is { } instance && group.StaticMemberId(instance) is { } oldMemberId)
         {
             replacements.Replace(request, group.Find(oldMemberId)!, newMemberId, nowMs);

@@ -38,7 +38,8 @@ public sealed class CreateDelegationTokenHandler(Broker broker)
             : owner != requester && context.Check(AclOperation.CreateTokens, Resource.User(owner)) is var refusal and not ErrorCode.None ? refusal
             : !broker.DelegationTokens.AreEnabled ? ErrorCode.DelegationTokenAuthDisabled
             : request.Renewers.Exists(static renewer => renewer.PrincipalType != Principal.UserType) ? ErrorCode.InvalidPrincipalType
-            : owner.Name.Length + requester.Name.Length + request.Renewers.Sum(static renewer => (long)renewer.PrincipalName.Length + 1) > MostNameChars ? ErrorCode.InvalidRequest
+            : owner.Type.Length + owner.Name.Length + requester.Name.Length
+                + request.Renewers.Sum(static renewer => (long)renewer.PrincipalName.Length + 1) > MostNameChars ? ErrorCode.InvalidRequest
             : ErrorCode.None;
         if (response.ErrorCode != ErrorCode.None)
         {

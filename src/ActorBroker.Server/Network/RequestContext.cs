@@ -88,7 +88,7 @@ public sealed partial class RequestContext
     internal bool IsReady { get; set; }
 
     /// <summary>A reader of the request's body, what follows the header.</summary>
-    public ProtocolReader OpenBody() => new(Body, frame.Buffer);
+    public ProtocolReader OpenBody() => new(Body, frame.Buffer) { RejectsLongStrings = true };
 
     /// <summary>
     /// Gives back the request's bytes before the request is completed: for a request that is parked and whose message has no slices of them.

@@ -234,7 +234,7 @@ public sealed class LoginTests
         var produce = new HeldHandler(ApiKey.Produce, allowsPipelining: true);
         await using var server = new TestServer(handlers: produce);
         using var client = await server.ConnectAsync();
-        await client.SendAsync(TestClient.Frame(new ApiVersionsRequest { ClientSoftwareName = new string('x', 100_000), ClientSoftwareVersion = "1" }, 3, 1), TestClient.Produce(2));
+        await client.SendAsync(TestClient.Frame(new ApiVersionsRequest { ClientSoftwareName = new string('x', short.MaxValue), ClientSoftwareVersion = "1" }, 3, 1), TestClient.Produce(2));
         await produce.ReachesAsync(1);
 
         Assert.InRange(produce[0].Connection.ClientSoftwareName!.Length, 1, 100);

@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Requests;
 /// <summary>Members that want too much or come in crowds, over real connections: they are answered as by Kafka and soon, and so is everybody else.</summary>
 public sealed class HostileMemberTests(RunningNode node) : IClassFixture<RunningNode>
 {
-    public static TheoryData<string> TooLargeExpressions => [new string('(', 100_000), new string('a', 100_000), "a{1000}{1000}", "(((a{100}){100}){100}){100}", "[[:alpha:]"];
+    public static TheoryData<string> TooLargeExpressions => [new string('(', 32_767), new string('a', 32_767), "a{1000}{1000}", "(((a{100}){100}){100}){100}", "[[:alpha:]"];
 
     [Theory]
     [MemberData(nameof(TooLargeExpressions))]

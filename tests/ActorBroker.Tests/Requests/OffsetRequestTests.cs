@@ -44,13 +44,14 @@ public sealed class OffsetRequestTests(RunningNode node) : IClassFixture<Running
         await client.CreateTopic("named");
 
         // As many as there are partitions of the offsets topic, and more.
-        var refused = await Task.WhenAll(Enumerable.Range(0, 4).Select(async i =>
+        var closed = await Task.WhenAll(Enumerable.Range(0, 4).Select(async i =>
         {
             using var other = await WireClient.Connect(node.Address);
-            return await Commit(other, new string((char)('a' + i), 40_000), "named", 8, [0], "");
+            await other.Send(new OffsetCommitRequest { GroupId = new string((char)('a' + i), 40_000) }, 8);
+            return await other.IsClosed();
         }));
 
-        Assert.All(refused, answer => Assert.Equal(ErrorCode.UnknownServerError, answer.Topics[0].Partitions[0].ErrorCode));
+        Assert.DoesNotContain(false, closed);
         Assert.Equal(ErrorCode.None, (await Commit(client, "short", "named", 8, [0], "")).Topics[0].Partitions[0].ErrorCode);
     }
 
