@@ -36,7 +36,7 @@ public sealed class GroupCoordinators(ClusterState cluster, LocalPartitions part
                 }
             },
             WriteTimeout = TimeSpan.FromMilliseconds(options.Groups.OffsetsCommitTimeoutMs),
-            SweepInterval = TimeSpan.FromMilliseconds(options.Groups.OffsetsRetentionCheckIntervalMs),
+            SweepInterval = DurationLimit.ToTimeSpan(options.Groups.OffsetsRetentionCheckIntervalMs),
             LoadBufferBytes = options.Groups.OffsetsLoadBufferBytes,
             LoadRetryMaxPause = TimeSpan.FromMilliseconds(options.Groups.OffsetsLoadRetryMaxPauseMs),
         };

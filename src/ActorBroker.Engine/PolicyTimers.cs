@@ -8,6 +8,9 @@ namespace ActorBroker.Engine;
 /// </summary>
 public static class PolicyTimers
 {
+    /// <summary>The longest delay that <see cref="TimeProvider.CreateTimer"/> accepts, about 49 days.</summary>
+    private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromMilliseconds(uint.MaxValue - 1L);
+
     /// <summary>Tells the actor something once.</summary>
     public static ICancelable TellAfter(this TimeProvider time, IActorContext context, TimeSpan delay, object message)
     {
@@ -29,8 +32,10 @@ public static class PolicyTimers
     private static Cancelable Start(TimeProvider time, IScheduler scheduler, IActorRef self, object message, TimeSpan delay, TimeSpan period)
     {
         var cancelable = new Cancelable(scheduler);
-        var timer = time.CreateTimer(_ => self.Tell(message, self), null, delay, period);
+        var timer = time.CreateTimer(_ => self.Tell(message, self), null, Limit(delay), Limit(period));
         cancelable.Token.Register(timer.Dispose);
         return cancelable;
     }
+
+    private static TimeSpan Limit(TimeSpan delay) => delay < MaxTimerDelay ? delay : MaxTimerDelay;
 }

@@ -20,7 +20,9 @@ public readonly record struct MonotonicTime : IComparable<MonotonicTime>
 
     public static MonotonicTime Max(MonotonicTime left, MonotonicTime right) => left > right ? left : right;
 
-    public static MonotonicTime operator +(MonotonicTime time, long ms) => new(time.ms + ms);
+    /// <summary>Adds milliseconds. A sum that would overflow yields the latest representable time.</summary>
+    public static MonotonicTime operator +(MonotonicTime time, long ms) =>
+        new(ms > 0 && time.ms > long.MaxValue - ms ? long.MaxValue : time.ms + ms);
 
     /// <summary>The milliseconds from <paramref name="from"/> to <paramref name="to"/>.</summary>
     public static long operator -(MonotonicTime to, MonotonicTime from) => to.ms - from.ms;

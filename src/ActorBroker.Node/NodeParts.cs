@@ -84,7 +84,7 @@ internal sealed class NodeParts
 
         var partitions = new LocalPartitions();
         var settings = new ReplicaSettings(
-            options.Node.Id, (image, topic) => ConfigView.TypedTopic(live, image, topic), TimeSpan.FromMilliseconds(options.Storage.RetentionCheckIntervalMs), clocks)
+            options.Node.Id, (image, topic) => ConfigView.TypedTopic(live, image, topic), DurationLimit.ToTimeSpan(options.Storage.RetentionCheckIntervalMs), clocks)
         {
             Incarnation = identity.IncarnationId,
             Ledger = ledger,

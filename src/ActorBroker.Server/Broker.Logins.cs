@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ActorBroker.Metadata;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Sasl;
@@ -25,9 +26,10 @@ public sealed partial class Broker
     public async ValueTask<(ErrorCode Error, DelegationToken Token)> MakeTokenAsync(Principal owner, Principal requester, ImmutableArray<string> renewers, long maxLifetimeMs)
     {
         var (limits, now) = (DelegationTokens.Options, DelegationTokens.NowMs);
-        var max = now + (maxLifetimeMs > 0 ? Math.Min(maxLifetimeMs, limits.MaxLifetimeMs) : limits.MaxLifetimeMs);
+        var max = now + DurationLimit.Clamp(maxLifetimeMs > 0 ? Math.Min(maxLifetimeMs, limits.MaxLifetimeMs) : limits.MaxLifetimeMs);
+        var expires = Math.Min(max, now + DurationLimit.Clamp(limits.ExpiryTimeMs));
         var token = new DelegationToken(
-            Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(TokenIdBytes)), owner.ToString(), requester.ToString(), renewers, now, max, Math.Min(max, now + limits.ExpiryTimeMs));
+            Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(TokenIdBytes)), owner.ToString(), requester.ToString(), renewers, now, max, expires);
         var (error, _) = await AskVerdict(new CreateToken(token)).ConfigureAwait(false);
         return (error, token);
     }

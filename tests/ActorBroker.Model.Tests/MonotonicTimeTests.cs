@@ -43,6 +43,9 @@ public sealed class MonotonicTimeTests
     }
 
     [Fact]
+    public void Adding_the_longest_duration_does_not_wrap() => Assert.True(MonotonicTime.Zero + 5 + long.MaxValue > MonotonicTime.Zero + 5);
+
+    [Fact]
     public void Setting_the_wall_clock_changes_nothing()
     {
         var before = MonotonicTime.Of(clock);

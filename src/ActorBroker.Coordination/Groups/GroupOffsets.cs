@@ -30,7 +30,7 @@ internal sealed class GroupOffsets(
             }
 
             var committedAtMs = offset.CommitTimestampMs ?? nowMs;
-            long? expiresAtMs = request.RetentionMs is { } retentionMs ? committedAtMs + retentionMs : null;
+            long? expiresAtMs = request.RetentionMs is { } retentionMs ? committedAtMs + DurationLimit.Clamp(retentionMs) : null;
             records.Add(new GroupRecord.OffsetCommit(groupId, offset.Partition,
                 new CommittedOffset(offset.Offset, offset.LeaderEpoch, offset.Metadata ?? "", committedAtMs, expiresAtMs) { TopicId = offset.TopicId }));
         }

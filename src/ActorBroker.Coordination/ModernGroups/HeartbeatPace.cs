@@ -48,6 +48,6 @@ internal readonly record struct HeartbeatPace(int ShortestMs, int UsualMs)
     private static int UntilItsMoment(uint momentMs, int intervalMs, long nowMs)
     {
         var leftMs = intervalMs - (int)((nowMs + momentMs) % intervalMs);
-        return leftMs < intervalMs / PartThatIsEarly ? leftMs + intervalMs : leftMs;
+        return leftMs < intervalMs / PartThatIsEarly ? int.CreateSaturating((long)leftMs + intervalMs) : leftMs;
     }
 }

@@ -34,7 +34,8 @@ internal sealed class SharePartitionReader(Partition partition, ShareGroupConfig
 
         try
         {
-            var found = offsets.ForTimestamp((time.GetUtcNow() - config.StartAge).ToUnixTimeMilliseconds(), ReadIsolation.HighWatermark).Offset;
+            var startMs = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - (long)config.StartAge.TotalMilliseconds);
+            var found = offsets.ForTimestamp(startMs, ReadIsolation.HighWatermark).Offset;
             return found == Offset.Unknown ? latest : found;
         }
         catch (IOException)

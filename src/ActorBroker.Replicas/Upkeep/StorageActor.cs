@@ -1,4 +1,5 @@
 using ActorBroker.Engine;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Storage;
 using Akka.Actor;
@@ -43,7 +44,7 @@ public sealed class StorageActor : HandlerActor, IWithTimers
     protected override void PostStop() => ticks?.Cancel();
 
     private void Repeat(Checkpoint checkpoint, string name, long intervalMs) =>
-        Timers.StartPeriodicTimer(name, checkpoint, TimeSpan.FromMilliseconds(intervalMs));
+        Timers.StartPeriodicTimer(name, checkpoint, DurationLimit.ToTimeSpan(intervalMs));
 
     private static void OnSettled(Settled settled)
     {

@@ -114,7 +114,7 @@ public sealed class StreamsGroupHeartbeatHandler(Broker broker, GroupCoordinator
         }
 
         var problem = topics.ProblemOf(reply.MissingTopics);
-        topics.Begin(reply.MissingTopics, 2 * reply.HeartbeatIntervalMs);
+        topics.Begin(reply.MissingTopics, int.CreateSaturating(2L * reply.HeartbeatIntervalMs));
         return problem is null ? null : $"Creation failed: {problem}.";
     }
 

@@ -177,7 +177,7 @@ internal sealed class SaslConversation(SaslServers servers, TimeProvider time)
             return Refuse(message, message);
         }
 
-        var lifetime = LifetimeOf(identity);
+        long? lifetime = LifetimeOf(identity) is { } lifetimeMs ? DurationLimit.Clamp(lifetimeMs) : null;
         sessionEnd = lifetime is { } ms ? MonotonicTime.Of(time) + ms : null;
         principal = proved;
         server = null;

@@ -306,6 +306,17 @@ public sealed class OffsetTests
     }
 
     [Fact]
+    public void The_longest_retention_time_does_not_expire_the_offset()
+    {
+        var harness = new GroupHarness();
+        harness.Send(GroupHarness.Commit(7, retentionMs: long.MaxValue));
+
+        harness.Step(new CoordinatorEvent.Sweep());
+
+        Assert.Equal(7, harness.Committed());
+    }
+
+    [Fact]
     public void A_group_that_does_not_exist_answers_like_Kafka()
     {
         static GroupReply? Ask(Func<RequestToken, GroupRequest> request) => AbsentGroup.ReplyTo(request(new RequestToken(1)));

@@ -115,6 +115,20 @@ public sealed class SaslConversationTests
         Assert.True(other.HasExpired);
     }
 
+    [Fact]
+    public async Task The_longest_session_neither_expires_nor_overflows_a_nanosecond_clock()
+    {
+        time.Advance(TimeSpan.FromSeconds(1));
+        var endless = Converse(long.MaxValue);
+        endless.Begin(SaslMechanisms.Plain, isRaw: false);
+
+        var answer = await endless.TakeAsync(LoginServer.PlainOf("alice"), CancellationToken.None);
+        time.Advance(TimeSpan.FromDays(3_650));
+
+        Assert.True(endless.Admits(ApiKey.Metadata));
+        Assert.InRange(answer.SessionLifetimeMs, 1, long.MaxValue / 2_000_000);
+    }
+
     [Theory]
     [InlineData(60_000, 1_000, 1_000)]
     [InlineData(60_000, 0, 0)]
