@@ -84,8 +84,16 @@ public sealed class TxnOffsetCommitHandler(Broker broker, GroupCoordinators grou
 
         var reply = await groups.AskAsync<GroupReply.CommitOffsets>(request.GroupId, new GroupRequest.CommitOffsets(
             CoordinatorCall.NextToken(), request.GenerationId, request.MemberId, request.GroupInstanceId, RetentionMs: null, offsets, producer)).ConfigureAwait(false);
-        return [.. reply.Errors.Select(static error => error == CoordinatorError.ProducerFenced ? ErrorCode.InvalidProducerEpoch : error.ToErrorCode())];
+        return [.. reply.Errors.Select(ToErrorCode)];
     }
+
+    /// <summary>Producers treat error codes that this API does not define as fatal.</summary>
+    private static ErrorCode ToErrorCode(CoordinatorError error) => error switch
+    {
+        CoordinatorError.ProducerFenced => ErrorCode.InvalidProducerEpoch,
+        CoordinatorError.StaleMemberEpoch => ErrorCode.IllegalGeneration,
+        _ => error.ToErrorCode(),
+    };
 
     /// <summary>Has the transaction reach the partition that keeps the group's offsets.</summary>
     private async Task<ErrorCode> Enter(string groupId, TransactionalWriter writer)

@@ -61,6 +61,25 @@ public sealed class TransactionalOffsetTests : TransactionTests
         Assert.Equal(ErrorCode.InvalidProducerEpoch, await Commit(43, epoch: 2));
     }
 
+    [Theory]
+    [InlineData(-1, 3)]
+    [InlineData(1, 5)]
+    public async Task A_wrong_member_epoch_is_an_illegal_generation(int difference, short version)
+    {
+        var join = new ConsumerGroupHeartbeatRequest
+        {
+            GroupId = "g",
+            MemberId = "m",
+            RebalanceTimeoutMs = 60_000,
+            SubscribedTopicNames = [Topic],
+            TopicPartitions = [],
+        };
+        var joined = await Client.Call<ConsumerGroupHeartbeatResponse>(join, 1);
+        Assert.Equal(ErrorCode.None, joined.ErrorCode);
+
+        Assert.Equal(ErrorCode.IllegalGeneration, await Commit(42, version, generation: joined.MemberEpoch + difference, member: "m"));
+    }
+
     [Fact]
     public async Task An_unknown_partition_is_told_by_itself()
     {
