@@ -20,7 +20,9 @@ internal enum GroupConversion
 /// Changes the type of a group. One without members becomes whatever its next member wants, and keeps its offsets; a classic one with members is upgraded where the new type takes them (KIP-848).
 /// While the records are on their way to the log, what members ask waits.
 /// </summary>
-internal sealed class GroupConversions(string groupId, StoredGroup stored, IReadOnlyList<ModernGroupKind> kinds, CoordinatorEffects<GroupRecord, GroupReply> effects)
+internal sealed class GroupConversions(
+    string groupId, StoredGroup stored, IReadOnlyList<ModernGroupKind> kinds, CoordinatorEffects<GroupRecord, GroupReply> effects,
+    UndecidedRecords<GroupRecord> transactional)
 {
     private readonly List<GroupRequest> waiting = [];
     private IReadOnlyList<GroupRecord>? written;
@@ -32,6 +34,9 @@ internal sealed class GroupConversions(string groupId, StoredGroup stored, IRead
 
     /// <summary>Other records than offsets are on their way to the log: what the group will be is not known yet.</summary>
     private bool IsUndecided => effects.InFlight.Any(static record => record is not (GroupRecord.OffsetCommit or GroupRecord.OffsetTombstone));
+
+    /// <summary>Gets whether consumers use the group id. A share group would lock them out of their offsets.</summary>
+    private bool HasConsumerState => !stored.IsEmpty || !transactional.IsEmpty || effects.HasWritesInFlight;
 
     public ModernGroupKind? Find(GroupType type) => kinds.FirstOrDefault(kind => kind.Type == type);
 
@@ -100,7 +105,7 @@ internal sealed class GroupConversions(string groupId, StoredGroup stored, IRead
             return Wait(request);
         }
 
-        if (!request.CreatesGroup || modern is { IsStored: true })
+        if (!request.CreatesGroup || modern is { IsStored: true } || (request.Type == GroupType.Share && HasConsumerState))
         {
             return Answer(request, request.Refuse(CoordinatorError.GroupIdNotFound));
         }

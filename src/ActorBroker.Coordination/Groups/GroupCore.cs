@@ -50,7 +50,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     {
         this.settings = settings;
         offsets = new GroupOffsets(groupId, stored, settings, Effects, Undecided);
-        conversions = new GroupConversions(groupId, stored, kinds ?? [], Effects);
+        conversions = new GroupConversions(groupId, stored, kinds ?? [], Effects, Undecided);
         (group, membership, classicRules) = NewClassic();
     }
 
@@ -297,10 +297,12 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
                 Tick(nowMs);
                 break;
             case CoordinatorEvent.Sweep:
+                modern?.DropDeletedTopics(nowMs); // covers deletions while the group had no coordinator
                 DropExpired(nowMs);
                 break;
             case CoordinatorEvent.TopicsDeleted deleted:
                 offsets.DropTopics(deleted.Topics);
+                modern?.DropDeletedTopics(nowMs);
                 break;
             case CoordinatorEvent.Loaded:
                 Begin(nowMs);

@@ -49,6 +49,11 @@ internal abstract class ModernGroup : IOffsetRules
     {
     }
 
+    /// <summary>Removes the state, other than committed offsets, of topics that no longer exist.</summary>
+    public virtual void DropDeletedTopics(long nowMs)
+    {
+    }
+
     /// <summary>Ends what has lasted too long, and asks for the next wake-up.</summary>
     public abstract void Tick(long nowMs);
 

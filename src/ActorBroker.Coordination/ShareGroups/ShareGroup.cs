@@ -14,6 +14,8 @@ namespace ActorBroker.Coordination.ShareGroups;
 internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, ITopicCatalog topics, CoordinatorEffects<GroupRecord, GroupReply> effects)
     : HeartbeatGroup<ShareGroupLog>(groupId, ShareGroupLog.Empty, effects)
 {
+    private readonly AddedPartitions added = new(topics);
+
     /// <summary>The partitions whose states are being made, and when that is tried again.</summary>
     private PartitionSet beginning = PartitionSet.Empty;
     private long retryAtMs;
@@ -66,9 +68,12 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
 
     public override bool IsSubscribed(string topic) => Log.Members.Values.Any(member => member.Topics.Contains(topic));
 
+    public override void DropDeletedTopics(long nowMs) => On(new CheckDeletedTopics(), nowMs);
+
     protected override void OnApplied()
     {
         progress = null;
+        added.Observe(Log.States, isLoading: lastMs is null);
         if (lastMs is { } nowMs)
         {
             BeginStates(nowMs);
@@ -91,7 +96,7 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
         State, Log.EpochOrFirst, Log.TargetEpoch?.Value ?? 0,
         [.. Log.Members.Select(member => new DescribedShareMember(
             member.Key, Log.Assignments.GetValueOrDefault(member.Key)?.Epoch ?? 0, member.Value, Log.Assignments.GetValueOrDefault(member.Key)?.Partitions ?? PartitionSet.Empty))],
-        Log.States));
+        ShareGroupChanges.WithoutDeletedTopics(Log.States, topics)));
 
     protected override GroupReply Decide(GroupDraft<ShareGroupLog> draft, GroupRequest request, long nowMs)
     {
@@ -128,6 +133,10 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
         if (told is ShareStatesBegun begun)
         {
             new ShareGroupChanges(GroupId, draft, topics).Begun(begun.Partitions, null);
+        }
+        else if (told is CheckDeletedTopics)
+        {
+            new ShareGroupChanges(GroupId, draft, topics).DropDeletedTopics();
         }
     }
 
@@ -210,9 +219,11 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
         if (fresh.Count > 0)
         {
             retryAtMs = nowMs + settings.InitializeRetryMs;
-            Effects.Start(new BeginShareStates(GroupId, Log.EpochOrFirst, fresh));
+            Effects.Start(new BeginShareStates(GroupId, Log.EpochOrFirst, fresh) { Added = fresh.Where(added.Contains) });
         }
     }
 
     private void HeardOf(string memberId, long nowMs) => Deadlines.Set(memberId, MemberDuty.Heartbeat, nowMs + Config.SessionTimeoutMs);
+
+    private sealed record CheckDeletedTopics : ModernGroupEvent;
 }

@@ -137,6 +137,25 @@ internal sealed class ShareGroupChanges(string groupId, GroupDraft<ShareGroupLog
         }
     }
 
+    public void DropDeletedTopics()
+    {
+        if (WithoutDeletedTopics(Group.States, topics) is var remaining && !ReferenceEquals(remaining, Group.States))
+        {
+            draft.Add(new ShareGroupRecord.States(groupId, remaining));
+        }
+    }
+
+    /// <summary>Returns the states of the topics that still exist, or the same instance if all of them do.</summary>
+    public static SharePartitionStates WithoutDeletedTopics(SharePartitionStates states, ITopicCatalog topics)
+    {
+        var deleted = states.Names.Keys.Where(id => topics.Find(id) is null).ToHashSet();
+        bool Exists(TopicIdPartition partition) => !deleted.Contains(partition.TopicId);
+
+        return deleted.Count == 0
+            ? states
+            : Named(states.Begun.Where(Exists), states.Beginning.Where(Exists), states.Ending.Except(deleted), states.Names);
+    }
+
     private static SharePartitionStates Named(PartitionSet begun, PartitionSet beginning, ImmutableHashSet<TopicId> ending, ImmutableDictionary<TopicId, string> names)
     {
         var known = begun.Topics.Concat(beginning.Topics).Concat(ending).ToHashSet();

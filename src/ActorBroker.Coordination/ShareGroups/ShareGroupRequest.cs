@@ -73,7 +73,16 @@ public sealed record ShareGroupDescription(GroupState State, int Epoch, int Assi
 public sealed record DescribedShareMember(string MemberId, int Epoch, ShareMember Member, PartitionSet Assigned);
 
 /// <summary>Has the states of partitions begun. Answered with <see cref="ShareStatesBegun"/>.</summary>
-public sealed record BeginShareStates(string GroupId, int StateEpoch, PartitionSet Partitions) : CoordinatorTask;
+public sealed record BeginShareStates(string GroupId, int StateEpoch, PartitionSet Partitions) : CoordinatorTask
+{
+    internal PartitionSet Added { get; init; } = PartitionSet.Empty;
+
+    /// <summary>
+    /// Returns 0 for a partition that was added to a topic that the group already reads. Otherwise, returns
+    /// <see cref="Offset.Unknown"/>, and the partition's leader applies <c>share.auto.offset.reset</c>.
+    /// </summary>
+    public Offset StartOffsetOf(TopicIdPartition partition) => Added.Contains(partition) ? new Offset(0) : Offset.Unknown;
+}
 
 /// <param name="Partitions">Those that members can read now. The others are tried again later.</param>
 public sealed record ShareStatesBegun(PartitionSet Partitions) : ModernGroupEvent;

@@ -96,7 +96,12 @@ public sealed class ShareStateCore(SharePartitionKey key, ShareStateSettings set
                 Effects.Reply(request.Token, new ShareStateReply(CoordinatorError.None)); // asked again: members may have read on since
                 break;
             case ShareStateRequest.Initialize initialize when stored is null || stored.StateEpoch < initialize.StateEpoch:
-                var begun = new ShareState { StateEpoch = initialize.StateEpoch, StartOffset = initialize.StartOffset };
+                var begun = new ShareState
+                {
+                    StateEpoch = initialize.StateEpoch,
+                    StartOffset = initialize.StartOffset,
+                    DeliveryCompleteCount = initialize.StartOffset == Offset.Unknown ? -1 : 0,
+                };
                 Write(Renewed(begun, nowMs) with { CreatedMs = nowMs }, request);
                 break;
             case ShareStateRequest.Initialize:

@@ -12,13 +12,14 @@ namespace ActorBroker.Coordinators.Sharing;
 /// <summary>What administrators do with share groups: it takes the group and the states of its partitions, which other nodes may keep.</summary>
 public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
 {
-    /// <summary>Has the states of partitions made; where the group begins, each partition's leader decides. What fails is tried again by the group.</summary>
+    /// <summary>Initializes the states of partitions. The group retries those that fail.</summary>
     /// <param name="group">Who hears of it.</param>
     public static async Task BeginAsync(ShareStates states, BeginShareStates task, IActorRef group)
     {
         var begun = await Task.WhenAll(task.Partitions.Select(async partition =>
         {
-            var reply = await states.AskAsync(new SharePartitionKey(task.GroupId, partition), new ShareStateRequest.Initialize(default, task.StateEpoch, Offset.Unknown)).ConfigureAwait(false);
+            var initialize = new ShareStateRequest.Initialize(default, task.StateEpoch, task.StartOffsetOf(partition));
+            var reply = await states.AskAsync(new SharePartitionKey(task.GroupId, partition), initialize).ConfigureAwait(false);
             return (Partition: partition, IsBegun: reply.Error == CoordinatorError.None);
         })).ConfigureAwait(false);
         group.Tell(new ShareStatesBegun(PartitionSet.Of(begun.Where(static result => result.IsBegun).Select(static result => result.Partition))), ActorRefs.NoSender);

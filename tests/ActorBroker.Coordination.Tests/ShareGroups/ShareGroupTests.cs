@@ -162,6 +162,74 @@ public class ShareGroupTests
         Assert.Equal("t:0,1", Text(Describe().States.Begun));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_group_id_with_offsets_does_not_become_a_share_group(bool isInFlight, bool isTransactional)
+    {
+        ProducerIdentity? producer = isTransactional ? new ProducerIdentity(new ProducerId(1), new ProducerEpoch(0)) : null;
+        group.HoldWrites = isInFlight;
+        group.Send(token => (GroupRequest.CommitOffsets)GroupHarness.Commit(40)(token) with { Transaction = producer });
+
+        Assert.Equal(CoordinatorError.GroupIdNotFound, Join("a").Error);
+        Assert.Equal(CoordinatorError.GroupIdNotFound, Call<ShareGroupReply.States>(token => new ShareGroupRequest.Reset(token)).Error);
+
+        group.CompleteHeld();
+        Assert.Equal(CoordinatorError.None, group.CommitError(GroupHarness.Commit(41)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_added_partitions_start_at_offset_zero(bool reloads)
+    {
+        Join("a");
+        Assert.Equal([(0, -1), (1, -1)], TakeStartOffsets());
+        group.Step(new ShareStatesBegun(PartitionSet.Of([new TopicIdPartition(topics.Find("t")!.Id, 0)])));
+        group.Advance(30_000);
+        if (reloads)
+        {
+            group.Reload();
+        }
+
+        topics.Set("t", 3);
+        Join("a");
+
+        Assert.Equal([(1, -1), (2, 0)], TakeStartOffsets());
+    }
+
+    [Fact]
+    public void Partitions_that_a_reset_omits_follow_the_reset_policy()
+    {
+        var id = topics.Find("t")!.Id;
+        group.Send(token => new ShareGroupRequest.Reset(token));
+        group.Send(token => new ShareGroupRequest.Begun(
+            token, PartitionSet.Of([new TopicIdPartition(id, 0)]), ImmutableDictionary<TopicId, string>.Empty.Add(id, "t")));
+
+        Join("a");
+
+        Assert.Equal([(1, -1)], TakeStartOffsets());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_empty_group_forgets_a_deleted_topic_even_if_its_name_is_reused(bool isNotified)
+    {
+        topics.Set("u", 1);
+        Join("a", "t", "u");
+        Begin();
+        Beat("a", -1);
+        topics.Delete("t");
+        topics.Set("t", 1);
+        Assert.Equal("u:0", Text(Describe().States.Begun));
+
+        group.Step(isNotified ? new CoordinatorEvent.TopicsDeleted(new HashSet<string> { "t" }) : new CoordinatorEvent.Sweep());
+
+        Assert.Equal(["u"], group.Log.OfType<ShareGroupRecord.States>().Last().Value!.Names.Values);
+    }
+
     [Fact]
     public void It_is_explained_who_was_not_told_yet_and_what_cannot_be_read()
     {
@@ -183,6 +251,16 @@ public class ShareGroupTests
         group.Advance(1_000);
         Beat("a", 2);
         Assert.Equal((GroupState.Stable, (long?)group.NowMs), (Explain().State, Explain().Rebalances[0].EndedMs));
+    }
+
+    private List<(int Partition, long Offset)> TakeStartOffsets()
+    {
+        var starts = group.Tasks.Cast<BeginShareStates>()
+            .SelectMany(static task => task.Partitions.Select(partition => (partition.Partition, task.StartOffsetOf(partition).Value)))
+            .Order()
+            .ToList();
+        group.Tasks.Clear();
+        return starts;
     }
 
     private GroupExplanation Explain() => Call<GroupReply.Explain>(static token => new GroupRequest.Explain(token)).Explanation!;
