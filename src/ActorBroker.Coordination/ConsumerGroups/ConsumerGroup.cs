@@ -12,6 +12,7 @@ namespace ActorBroker.Coordination.ConsumerGroups;
 internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
 {
     private readonly Func<ConsumerGroupSettings> settings;
+    private readonly AssignorFailures assignorFailures;
     private readonly TargetAssignments targets;
     private readonly MemberUpdates updates;
     private readonly Departures departures;
@@ -24,7 +25,8 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
         : base(groupId, ConsumerGroupLog.Empty, effects)
     {
         this.settings = settings;
-        targets = new TargetAssignments(groupId, topics, assignors, Deadlines);
+        assignorFailures = new AssignorFailures(effects);
+        targets = new TargetAssignments(groupId, topics, assignors, Deadlines, assignorFailures);
         updates = new MemberUpdates(groupId, topics, targets, Deadlines);
         departures = new Departures(groupId, topics, updates);
         classicMembers = new ClassicMembers(topics, updates, departures, Deadlines);
@@ -129,7 +131,7 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
         if (updates.Take(draft, member, Updated(member.Details, request), request.Owned, now, nowMs) is not { } updated)
         {
             draft.TakeBack();
-            return Refuse(CoordinatorError.UnknownServerError, "The assignor failed.");
+            return Refuse(CoordinatorError.UnknownServerError, assignorFailures.LastMessage);
         }
 
         member = updated;
@@ -156,7 +158,8 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
                 : $"Instance id {request.InstanceId} is unknown.");
         }
 
-        if (request.InstanceId is not null && isJoining && known.Details.Classic is null && known.Current.Epoch != MemberEpochs.LeaveForAWhile)
+        // A member may repeat its own join, for example after a lost response or after it was fenced.
+        if (isJoining && known.Id != request.MemberId && known.Details.Classic is null && known.Current.Epoch != MemberEpochs.LeaveForAWhile)
         {
             return Refuse(CoordinatorError.UnreleasedInstanceId, $"Static member {request.MemberId} with instance id {request.InstanceId} cannot join the group because the instance id is owned by {known.Id} member.");
         }

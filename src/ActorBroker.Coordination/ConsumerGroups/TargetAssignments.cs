@@ -8,7 +8,8 @@ namespace ActorBroker.Coordination.ConsumerGroups;
 /// <summary>Has an assignor decide what each member of a group is to have in the end.</summary>
 /// <param name="assignors">The first one is taken where members do not mind.</param>
 /// <param name="deadlines">They tell whose next heartbeat comes first.</param>
-internal sealed class TargetAssignments(string groupId, ITopicCatalog topics, IReadOnlyList<IGroupAssignor> assignors, MemberDeadlines deadlines)
+internal sealed class TargetAssignments(
+    string groupId, ITopicCatalog topics, IReadOnlyList<IGroupAssignor> assignors, MemberDeadlines deadlines, AssignorFailures failures)
 {
     /// <summary>The assignor that most members want of those who want one.</summary>
     public IGroupAssignor AssignorOf(ConsumerGroupLog group)
@@ -29,9 +30,10 @@ internal sealed class TargetAssignments(string groupId, ITopicCatalog topics, IR
         {
             assigned = AssignorOf(group).Assign(new AssignorInput(MembersOf(group), counts));
         }
-        catch (Exception)
+        catch (Exception error)
         {
-            return false; // who asked hears of it; the members keep what they have
+            failures.Report(AssignorOf(group).Name, group.Epoch, error);
+            return false; // the members keep what they have
         }
 
         foreach (var memberId in group.Members.Keys)

@@ -13,6 +13,7 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
     /// <summary>Stands for the group where a deadline is nobody's.</summary>
     private const string Everybody = "";
 
+    private readonly AssignorFailures assignorFailures = new(effects);
     private readonly TopologyView topologies = new(topics);
 
     /// <summary>Grows when the tasks of a member with an endpoint change.</summary>
@@ -104,7 +105,7 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
 
     private static StreamsHeartbeatReply Refuse(CoordinatorError error, string message) => StreamsHeartbeatReply.Failed(error, message);
 
-    private StreamsGroupChanges ChangesOf(GroupDraft<StreamsGroupLog> draft) => new(GroupId, draft, topologies);
+    private StreamsGroupChanges ChangesOf(GroupDraft<StreamsGroupLog> draft) => new(GroupId, draft, topologies, assignorFailures);
 
     private StreamsHeartbeatReply Leave(GroupDraft<StreamsGroupLog> draft, StreamsHeartbeat request)
     {

@@ -5,7 +5,8 @@ using ActorBroker.Coordination.ModernGroups;
 namespace ActorBroker.Coordination.StreamsGroups;
 
 /// <summary>The changes of a streams group, as records on a draft.</summary>
-internal sealed class StreamsGroupChanges(string groupId, GroupDraft<StreamsGroupLog> draft, TopologyView topologies)
+internal sealed class StreamsGroupChanges(
+    string groupId, GroupDraft<StreamsGroupLog> draft, TopologyView topologies, AssignorFailures failures)
 {
     private StreamsGroupLog Group => draft.State;
 
@@ -72,7 +73,8 @@ internal sealed class StreamsGroupChanges(string groupId, GroupDraft<StreamsGrou
         }
         catch (Exception e)
         {
-            return $"Failed to compute a new target assignment for epoch {Group.Epoch}: {e.Message}"; // the members keep what they have
+            failures.Report("sticky", Group.Epoch, e);
+            return failures.LastMessage; // the members keep what they have
         }
 
         foreach (var memberId in Group.Members.Keys)

@@ -193,6 +193,15 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    public void A_static_member_may_repeat_its_own_join()
+    {
+        var first = fixture.Join("a", instance: "pod");
+
+        Assert.Equal(first, fixture.Join("a", instance: "pod"));
+        Assert.Equal(CoordinatorError.UnreleasedInstanceId, fixture.Join("b", instance: "pod").Error);
+    }
+
+    [Fact]
     public void A_group_without_members_can_be_deleted_and_leaves_nothing_behind()
     {
         fixture.Join("a");

@@ -139,6 +139,17 @@ public sealed class ReconcilingTests
     }
 
     [Fact]
+    public void An_assignors_exception_is_returned_to_each_member_and_logged_once()
+    {
+        fixture.Assignor.Fails = true;
+
+        Assert.Contains("The assignor has a bug.", fixture.Join("a").Message);
+        Assert.Contains("The assignor has a bug.", fixture.Join("b").Message);
+
+        Assert.Contains("InvalidOperationException: The assignor has a bug.", Assert.Single(fixture.Group.Tasks).ToString());
+    }
+
+    [Fact]
     public void A_failing_assignor_leaves_the_group_as_it_was()
     {
         fixture.Join("a");
