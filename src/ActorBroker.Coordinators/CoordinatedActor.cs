@@ -1,4 +1,5 @@
 using ActorBroker.Coordination;
+using ActorBroker.Coordination.ModernGroups;
 using ActorBroker.Engine;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
@@ -21,6 +22,10 @@ internal sealed record RestWhenIdle
 
 /// <summary>To the coordinator: a write failed, and its records may be in the log all the same.</summary>
 internal sealed record CoreInDoubt(IActorRef Owner);
+
+/// <summary>Follows <see cref="CoordinatorEvent.Loaded"/>. The actor returns it, which proves that its core is listed.</summary>
+/// <param name="Load">Identifies the load.</param>
+internal sealed record ListingBarrier(object Load);
 
 /// <summary>
 /// The shell of one core. Messages: calls, and every <see cref="CoordinatorEvent"/> that is not a request. Effects: replies go to
@@ -77,6 +82,9 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
                 waiting.Add(call.Request.Token, call);
                 Step(call.Request);
                 BoundWrite(call);
+                break;
+            case ListingBarrier:
+                Context.Parent.Tell(message, Self);
                 break;
             case CheckWrites:
                 OnCheckWrites();
@@ -175,6 +183,9 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
             case CoordinatorEffect<TRecord, TReply>.WakeAt wake:
                 wakeUp?.Cancel();
                 wakeUp = clocks.Policy.TellAfter(Context, TimeSpan.FromMilliseconds(Math.Max(0, wake.AtMs - nowMs)), new CoordinatorEvent.Tick());
+                break;
+            case CoordinatorEffect<TRecord, TReply>.Start { Task: LogAssignorFailure failure }:
+                CoordinatorTrace.AssignorFailed(ActorLogger.Of(Context), failure.Error, failure.Assignor, core.Id, failure.Epoch);
                 break;
             case CoordinatorEffect<TRecord, TReply>.Start start:
                 setup.Tasks!(start.Task, log.LeaderEpoch, Self);

@@ -52,6 +52,9 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     private long incarnations;
     private bool isCountedAsLoading;
 
+    /// <summary>The number of loaded cores that are not in the directory yet.</summary>
+    private int unlisted;
+
     private enum Mode
     {
         Resigned,
@@ -87,6 +90,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
     protected override void PostStop()
     {
+        directory.MarkUnloaded(partition);
         load?.Cancel();
         Refuse(leadership.Abandon(), CoordinatorError.CoordinatorNotAvailable);
         resting.Clear();
@@ -139,7 +143,11 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
             case LoadFailed failed when failed.Load == load:
                 OnLoadFailed(failed);
                 break;
-            case TryLoad or Prune or LoadCompleted or LoadFailed or LeadershipChecked:
+            case ListingBarrier barrier when ReferenceEquals(barrier.Load, load):
+                unlisted--;
+                ActivateIfListed();
+                break;
+            case TryLoad or Prune or LoadCompleted or LoadFailed or ListingBarrier or LeadershipChecked:
                 break; // of an earlier load
             default:
                 Unhandled(message);
@@ -306,6 +314,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
     private void OnResign()
     {
+        directory.MarkUnloaded(partition);
         load?.Cancel();
         load = null;
         Timers.Cancel(nameof(TryLoad));
@@ -361,15 +370,14 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
             Timers.StartPeriodicTimer(nameof(Prune), new Prune(), interval);
         }
 
-        mode = Mode.Active;
+        unlisted = completed.Found.Cores.Count;
+        var barrier = new ListingBarrier(completed.Load);
         foreach (var core in completed.Found.Cores)
         {
-            GoOn(core);
+            GoOn(core).Tell(barrier, Self);
         }
 
-        missed.ForEach(TellAll);
-        missed.Clear();
-        CountAsLoading(false);
+        ActivateIfListed();
         if (completed.Found.PassedOver > 0)
         {
             CoordinatorTrace.PassedOver(logger, setup.Topic, partition, completed.Found.PassedOver, completed.Found.FirstPassedOver);
@@ -380,6 +388,20 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
             CoordinatorTrace.Loaded(
                 logger, setup.Topic, partition, completed.Found.Cores.Count, completed.Found.Records, completed.Found.Bytes, (long)completed.Took.TotalMilliseconds);
         }
+    }
+
+    private void ActivateIfListed()
+    {
+        if (unlisted > 0)
+        {
+            return;
+        }
+
+        mode = Mode.Active;
+        missed.ForEach(TellAll);
+        missed.Clear();
+        directory.MarkLoaded(partition, epoch);
+        CountAsLoading(false);
     }
 
     private void OnPrune(ICoordinatorLog log)

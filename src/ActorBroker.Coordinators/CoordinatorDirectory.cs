@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Coordination;
+using ActorBroker.Model;
 using Akka.Actor;
 
 namespace ActorBroker.Coordinators;
@@ -8,10 +9,15 @@ namespace ActorBroker.Coordinators;
 public sealed class CoordinatorDirectory
 {
     private readonly ConcurrentDictionary<string, Entry> entries = new();
+    private readonly ConcurrentDictionary<int, LeaderEpoch> loaded = new();
     private int loading;
 
     /// <summary>Whether partitions are still being loaded, so that something may be missing.</summary>
-    public bool IsLoading => Volatile.Read(ref loading) > 0;
+    public bool IsLoading => Volatile.Read(ref loading) > 0
+        || LedPartitions().Any(led => !loaded.TryGetValue(led.Partition, out var epoch) || epoch != led.Epoch);
+
+    /// <summary>Gets the partitions that this node leads in the latest image, which is ahead of the coordinators.</summary>
+    internal Func<IEnumerable<(int Partition, LeaderEpoch Epoch)>> LedPartitions { get; init; } = static () => [];
 
     public IEnumerable<TOverview> All<TOverview>()
         where TOverview : CoordinatorOverview => entries.Select(entry => entry.Value.Overview).OfType<TOverview>();
@@ -22,6 +28,10 @@ public sealed class CoordinatorDirectory
     internal void LoadStarted() => Interlocked.Increment(ref loading);
 
     internal void LoadEnded() => Interlocked.Decrement(ref loading);
+
+    internal void MarkLoaded(int partition, LeaderEpoch epoch) => loaded[partition] = epoch;
+
+    internal void MarkUnloaded(int partition) => loaded.TryRemove(partition, out _);
 
     internal void Show(string id, CoordinatorOverview overview, IActorRef owner) => entries[id] = new Entry(overview, owner);
 

@@ -16,6 +16,9 @@ internal static partial class CoordinatorTrace
     [LoggerMessage(6002, LogLevel.Error, "{Topic}-{Partition} cannot be loaded; trying again")]
     public static partial void LoadFailed(ILogger logger, Exception? exception, string topic, int partition);
 
+    [LoggerMessage(6093, LogLevel.Error, "Assignor {Assignor} failed for group {GroupId} in epoch {Epoch}; the members keep their assignments, and the next heartbeat retries")]
+    public static partial void AssignorFailed(ILogger logger, Exception exception, string assignor, string groupId, int epoch);
+
     [LoggerMessage(6100, LogLevel.Warning, "{TransactionalId}: the end of the transaction of producer {Producer}, decided in coordinator epoch {Epoch}, is out of date at {Partition}: a newer producer or coordinator finishes it")]
     public static partial void EndFenced(ILogger logger, string transactionalId, ProducerIdentity producer, LeaderEpoch epoch, TopicPartition partition);
 

@@ -17,7 +17,12 @@ public class PartitionCoordinators<TRecord, TReply>(
     private readonly ConcurrentDictionary<int, IActorRef> byPartition = new();
 
     /// <summary>What this node coordinates.</summary>
-    public CoordinatorDirectory Directory { get; } = new();
+    public CoordinatorDirectory Directory { get; } = new()
+    {
+        LedPartitions = () => cluster.Image.FindTopic(setup.Topic)?.Partitions
+            .Where(partition => partition.Leader == self)
+            .Select(static partition => (partition.Index, partition.LeaderEpoch)) ?? [],
+    };
 
     /// <summary>The actor that starts and ends the coordinators of this node.</summary>
     public Props Manager => ActorProps.Of(() => new CoordinatorManagerActor<TRecord, TReply>(this));

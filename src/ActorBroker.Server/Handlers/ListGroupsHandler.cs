@@ -23,11 +23,7 @@ public sealed class ListGroupsHandler(GroupCoordinators groups)
     protected override void Handle(RequestContext context, ListGroupsRequest request)
     {
         var response = new ListGroupsResponse();
-        if (groups.Directory.IsLoading)
-        {
-            response.ErrorCode = ErrorCode.CoordinatorLoadInProgress;
-        }
-
+        var wasLoading = groups.Directory.IsLoading;
         var showsAll = context.Allows(AclOperation.Describe, Resource.Cluster);
         response.Groups = [.. groups.Directory.All<GroupOverview>()
             .Where(group => Passes(request.TypesFilter, group.Type.ToString()) && Passes(request.StatesFilter, group.State.ToString()))
@@ -40,6 +36,11 @@ public sealed class ListGroupsHandler(GroupCoordinators groups)
                 GroupState = group.State.ToString(),
                 GroupType = group.Type.ToString().ToLowerInvariant(),
             })];
+        if (wasLoading || groups.Directory.IsLoading)
+        {
+            response.ErrorCode = ErrorCode.CoordinatorLoadInProgress;
+        }
+
         context.Complete(response);
     }
 

@@ -79,6 +79,35 @@ public sealed class CoordinatorTests : ClusterNodeTests
     }
 
     [Fact]
+    public async Task A_list_without_an_error_is_complete_after_each_leader_change()
+    {
+        const int Groups = 300;
+        var id = await Node.CreateTopic(TopicName.ConsumerOffsets, ClusterNode.Self);
+        await Node.CreateTopic("read", ClusterNode.Self);
+        for (var i = 0; i < Groups; i++)
+        {
+            var commit = new OffsetCommitRequest { GroupId = $"g{i}", Topics = [new() { Name = "read", Partitions = [new()] }] };
+            await Eventually.Holds(async () =>
+                (await Client.Call<OffsetCommitResponse>(commit, 8)).Topics[0].Partitions[0].ErrorCode == ErrorCode.None);
+        }
+
+        using var deadline = new CancellationTokenSource(Eventually.Deadline);
+        for (var change = 0; change < 5; change++)
+        {
+            Node.Apply(new PartitionChanged(id, 0, Leader: ClusterNode.Self));
+            ListGroupsResponse listed;
+            do
+            {
+                deadline.Token.ThrowIfCancellationRequested();
+                listed = await Client.Call<ListGroupsResponse>(new ListGroupsRequest(), 2);
+            }
+            while (listed.ErrorCode == ErrorCode.CoordinatorLoadInProgress);
+
+            Assert.Equal(Groups, listed.Groups.Count);
+        }
+    }
+
+    [Fact]
     public async Task A_member_that_waits_is_sent_away_when_another_node_is_elected()
     {
         var id = await Node.CreateTopic(TopicName.ConsumerOffsets, ClusterNode.Self, ClusterNode.Other);
