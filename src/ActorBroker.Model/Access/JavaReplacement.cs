@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Model.Access;
 
-/// <summary>What stands for a match, as Java writes it: <c>$1</c> for a group, a backslash before what is meant as it stands.</summary>
+/// <summary>What stands for a match, as Java writes it: <c>$1</c> or <c>${name}</c> for a group, a backslash before what is meant as it stands.</summary>
 internal static class JavaReplacement
 {
     /// <summary>The longest number that is a group counts. A group that is not there is text.</summary>
@@ -32,12 +32,18 @@ internal static class JavaReplacement
 
     private static Group? ReadGroup(string replacement, Match match, int start, out int length)
     {
+        if (replacement.AsSpan(start).StartsWith('{') && replacement.IndexOf('}', start) is > 0 and var end)
+        {
+            length = end - start + 1;
+            return match.Groups.TryGetValue(replacement[(start + 1)..end], out var named) ? named : null;
+        }
+
         var (number, found) = (0, -1);
         length = 0;
         for (var i = start; i < replacement.Length && char.IsAsciiDigit(replacement[i]); i++)
         {
             number = (10 * number) + (replacement[i] - '0');
-            if (number >= match.Groups.Count)
+            if (number >= match.Groups.Count || !char.IsAsciiDigit(match.Groups[number].Name[0]))
             {
                 break;
             }

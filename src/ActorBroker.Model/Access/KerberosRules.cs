@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using ActorBroker.Model.Patterns;
 
 namespace ActorBroker.Model.Access;
 
@@ -70,8 +71,12 @@ public sealed partial class KerberosRules
             {
                 Parts = parts,
                 Format = format,
-                Pattern = rule.Groups["pattern"] is { Success: true } pattern ? new Regex($@"\A(?:{pattern.Value})\z", RegexOptions.CultureInvariant, LongestMatch) : null,
-                From = rule.Groups["from"] is { Success: true } from ? new Regex(from.Value, RegexOptions.CultureInvariant, LongestMatch) : null,
+                Pattern = rule.Groups["pattern"] is { Success: true } pattern
+                    ? new Regex($@"\A(?:{RegexDialect.FromJava(pattern.Value)})\z", RegexOptions.CultureInvariant, LongestMatch)
+                    : null,
+                From = rule.Groups["from"] is { Success: true } from
+                    ? new Regex(RegexDialect.FromJava(from.Value), RegexOptions.CultureInvariant, LongestMatch)
+                    : null,
                 To = rule.Groups["to"].Value,
                 Times = rule.Groups["all"].Success ? -1 : 1,
                 Case = rule.Groups["case"].Value,

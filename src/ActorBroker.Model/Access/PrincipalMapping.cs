@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Model.Patterns;
 
 namespace ActorBroker.Model.Access;
 
@@ -74,7 +75,8 @@ public sealed class PrincipalMapping
         var change = position < rules.Length && rules[position] is 'L' or 'U' ? rules[position++] : 'N';
         try
         {
-            return new Rule(new Regex($@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, LongestMatch), replacement, change);
+            var regex = new Regex($@"\A(?:{RegexDialect.FromJava(pattern)})\z", RegexOptions.CultureInvariant, LongestMatch);
+            return new Rule(regex, replacement, change);
         }
         catch (ArgumentException error)
         {

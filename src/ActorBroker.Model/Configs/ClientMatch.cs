@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Model.Patterns;
 
 namespace ActorBroker.Model.Configs;
 
@@ -56,7 +57,8 @@ public sealed class ClientMatch
     {
         try
         {
-            patterns[selector] = new Regex($@"\A(?:{pattern})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            patterns[selector] = new Regex(
+                $@"\A(?:{RegexDialect.FromJava(pattern)})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
             return true;
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Coordination.Transactions;
 using ActorBroker.Coordinators.Transactions;
+using ActorBroker.Model.Patterns;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -46,6 +47,8 @@ public sealed class ListTransactionsHandler(Broker broker, TransactionCoordinato
                         ProducerId = transaction.ProducerId.Value,
                         TransactionState = transaction.State.Name(),
                     })],
+                // A reload may have started while the list was built.
+                ErrorCode = transactions.Directory.IsLoading ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.None,
             });
         }
     }
@@ -66,7 +69,7 @@ public sealed class ListTransactionsHandler(Broker broker, TransactionCoordinato
 
         try
         {
-            pattern = new Regex($@"\A(?:{text})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            pattern = new Regex($@"\A(?:{RegexDialect.FromRe2(text)})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
             return true;
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
