@@ -50,21 +50,25 @@ public static class DistinguishedName
         var value = attribute.PeekEncodedValue();
         return Keywords.TryGetValue(type, out var keyword) && TryReadText(attribute) is { } text
             ? $"{keyword}={Escape(text)}"
-            : $"{type}=#{Convert.ToHexStringLower(value.Span)}";
+            : $"{keyword ?? type}=#{Convert.ToHexStringLower(value.Span)}";
     }
 
     private static string? TryReadText(AsnReader attribute)
     {
         var tag = attribute.PeekTag();
-        if (tag.TagClass != TagClass.Universal)
+        if (tag.TagClass != TagClass.Universal || tag.IsConstructed)
         {
             return null;
         }
 
+        // Like Java, ignore the alphabet of the string type: some authorities put '_', '*' or '@' in a PrintableString.
+        var content = attribute.PeekContentBytes().Span;
         return (UniversalTagNumber)tag.TagValue switch
         {
-            UniversalTagNumber.T61String or UniversalTagNumber.PrintableString or UniversalTagNumber.UTF8String or UniversalTagNumber.IA5String or UniversalTagNumber.BMPString =>
-                attribute.ReadCharacterString((UniversalTagNumber)tag.TagValue),
+            UniversalTagNumber.BMPString => Encoding.BigEndianUnicode.GetString(content),
+            UniversalTagNumber.T61String when !System.Text.Unicode.Utf8.IsValid(content) => Encoding.Latin1.GetString(content),
+            UniversalTagNumber.T61String or UniversalTagNumber.PrintableString or UniversalTagNumber.UTF8String
+                or UniversalTagNumber.IA5String or UniversalTagNumber.GeneralString => Encoding.UTF8.GetString(content),
             _ => null,
         };
     }

@@ -13,7 +13,11 @@ public sealed class ServerCredentials
     private const string ForClients = "1.3.6.1.5.5.7.3.2";
     private const string ForServers = "1.3.6.1.5.5.7.3.1";
 
+    /// <summary>Java clients reject handshake messages above 32 KiB, so a longer list of issuers is not sent.</summary>
+    private const int MaxIssuerListBytes = 30 * 1024;
+
     private readonly SslStreamCertificateContext context;
+    private readonly SslStreamCertificateContext listenerContext;
     private readonly SslProtocols protocols;
     private readonly CipherSuitesPolicy? cipherSuites;
     private readonly TlsOptions options;
@@ -29,6 +33,9 @@ public sealed class ServerCredentials
         protocols = options.Protocols.Aggregate(SslProtocols.None, static (all, name) => all | (name == "TLSv1.3" ? SslProtocols.Tls13 : SslProtocols.Tls12));
         cipherSuites = options.CipherSuites.Count == 0 ? null : Policy(options.CipherSuites);
         context = SslStreamCertificateContext.Create(Certificate, Issuers, offline: true);
+        listenerContext = AcceptedIssuers() is { } trust
+            ? SslStreamCertificateContext.Create(Certificate, Issuers, offline: true, trust)
+            : context;
     }
 
     /// <summary>The node's own, with its private key.</summary>
@@ -68,7 +75,7 @@ public sealed class ServerCredentials
         var asksForCertificate = ClientAuthentication != ClientAuthentication.None;
         return new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = context,
+            ServerCertificateContext = listenerContext,
             EnabledSslProtocols = protocols,
             CipherSuitesPolicy = cipherSuites,
             AllowRenegotiation = false,
@@ -107,6 +114,18 @@ public sealed class ServerCredentials
         using var chain = new X509Chain { ChainPolicy = PolicyOfNodes() };
         chain.ChainPolicy.ExtraStore.AddRange(Issuers);
         return chain.Build(Certificate) ? null : ClientCheck.Problem(this, Certificate, chain, SslPolicyErrors.RemoteCertificateChainErrors);
+    }
+
+    /// <summary>
+    /// Returns the issuers to list in the handshake, which clients use to choose a certificate. Windows can only send
+    /// the contents of a system store.
+    /// </summary>
+    private SslCertificateTrust? AcceptedIssuers()
+    {
+        var listBytes = Trusted.Sum(static issuer => sizeof(ushort) + issuer.SubjectName.RawData.Length);
+        return ClientAuthentication == ClientAuthentication.None || listBytes is 0 or > MaxIssuerListBytes || OperatingSystem.IsWindows()
+            ? null
+            : SslCertificateTrust.CreateForX509Collection(Trusted, sendTrustInHandshake: true);
     }
 
     /// <summary>Nodes are servers and clients to each other. The certificate of a client, whoever issued it, makes no node of it.</summary>

@@ -222,6 +222,23 @@ public sealed class TlsListenerTests : IDisposable
     }
 
     [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public async Task A_client_can_choose_its_certificate_by_the_listed_issuers(SslProtocols version)
+    {
+        await using var server = new TestServer(listener: TlsListeners.Create(certificates, ClientAuthentication.Required));
+        using var alice = certificates.Issue("CN=alice");
+        var options = certificates.ClientOptions();
+        options.EnabledSslProtocols = version;
+        options.LocalCertificateSelectionCallback = (_, _, _, _, issuers) => issuers.Contains(alice.Issuer) ? alice : null!;
+
+        using var client = await TestClient.ConnectAsync(server.Address, tls: options);
+        await client.SendAsync(TestClient.Echo("hello", 1));
+
+        Assert.Equal("hello", await client.ReceiveEchoAsync());
+    }
+
+    [Theory]
     [InlineData(SecurityProtocol.SaslPlaintext)]
     [InlineData(SecurityProtocol.SaslSsl)]
     public void Where_clients_are_to_log_in_and_nobody_asks_them_to_nothing_starts(SecurityProtocol protocol)
