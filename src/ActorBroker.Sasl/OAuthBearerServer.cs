@@ -8,6 +8,9 @@ public sealed partial class OAuthBearerServer(ITokenValidator validator) : ISasl
 {
     private const string InvalidToken = """{"status":"invalid_token"}""";
 
+    private const string OtherPairs = "((?!auth=)[A-Za-z]+=[^\u0001]*\u0001)*";
+    private const string AuthPair = "auth=[Bb][Ee][Aa][Rr][Ee][Rr] +(?<token>[-_.~+/=a-zA-Z0-9]+)\u0001";
+
     private bool isOver;
     private string? refusal;
 
@@ -24,8 +27,7 @@ public sealed partial class OAuthBearerServer(ITokenValidator validator) : ISasl
         }
 
         isOver = true;
-        if (!ScramText.TryDecode(token.Span, out var message) || FirstMessage().Match(message) is not { Success: true } first
-            || first.Groups["key"].Captures.Any(static key => key.Value == "auth"))
+        if (!ScramText.TryDecode(token.Span, out var message) || FirstMessage().Match(message) is not { Success: true } first)
         {
             return SaslStep.Refuse("the message is malformed");
         }
@@ -47,7 +49,7 @@ public sealed partial class OAuthBearerServer(ITokenValidator validator) : ISasl
         return SaslStep.Accept(identity, []);
     }
 
-    /// <summary><c>n,[a=authorisation id],</c> and then pairs of which <c>auth</c> is the first, each ended by a one, as is the whole.</summary>
-    [GeneratedRegex("^n,(a=(?<id>[^,\u0001]+))?,\u0001auth=[Bb][Ee][Aa][Rr][Ee][Rr] +(?<token>[-_.~+/=a-zA-Z0-9]+)\u0001((?<key>[A-Za-z]+)=[^\u0001]*\u0001)*\u0001\\z", RegexOptions.ExplicitCapture)]
+    /// <summary>The GS2 header, then key-value pairs in any order, exactly one of them <c>auth</c> (RFC 7628, 3.1).</summary>
+    [GeneratedRegex("^n,(a=(?<id>[^,\u0001]+))?,\u0001" + OtherPairs + AuthPair + OtherPairs + "\u0001\\z", RegexOptions.ExplicitCapture)]
     private static partial Regex FirstMessage();
 }

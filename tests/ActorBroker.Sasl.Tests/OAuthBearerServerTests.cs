@@ -8,6 +8,7 @@ public sealed class OAuthBearerServerTests
     [InlineData("n,,\u0001auth=Bearer a.b.c\u0001\u0001")]
     [InlineData("n,a=alice,\u0001auth=bearer  a.b.c\u0001\u0001")]
     [InlineData("n,,\u0001auth=Bearer a.b.c\u0001traceId=1=2\u0001logicalCluster=x\u0001\u0001")]
+    [InlineData("n,,\u0001host=localhost\u0001authority=x\u0001auth=Bearer a.b.c\u0001port=9092\u0001\u0001")]
     public async Task A_good_token_gets_in(string message) => Assert.Equal("alice", (await server.Step(message)).Identity?.Name);
 
     [Theory]
@@ -17,6 +18,8 @@ public sealed class OAuthBearerServerTests
     [InlineData("n,,\u0001auth=Bearer a.b.c\u0001auth=Bearer d\u0001\u0001")]
     [InlineData("n,,\u0001auth=Bearer a.b.c\u0001k3y=1\u0001\u0001")]
     [InlineData("\u0001")]
+    [InlineData("n,,\u0001auth=Basic d\u0001auth=Bearer a.b.c\u0001\u0001")]
+    [InlineData("n,,\u0001host=auth=Bearer a.b.c\u0001\u0001")]
     public async Task What_is_not_in_order_is_refused(string message) => Assert.NotNull((await server.Step(message)).Refusal);
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed record OAuthBearerOptions
     /// <summary>Kafka: sasl.oauthbearer.expected.issuer; null for any.</summary>
     public string? ExpectedIssuer { get; init; }
 
-    /// <summary>Kafka: sasl.oauthbearer.expected.audience. One of them must be named by the token; empty for any.</summary>
+    /// <summary>Kafka: sasl.oauthbearer.expected.audience. One of them must be named by the token; if empty, the token must name none.</summary>
     public IReadOnlyList<string> ExpectedAudience { get; init; } = [];
 
     /// <summary>Kafka: sasl.oauthbearer.clock.skew.seconds. How far the issuer's clock may be off.</summary>

@@ -7,7 +7,7 @@ using Microsoft.IdentityModel.Tokens;
 namespace ActorBroker.Server.Logins;
 
 /// <summary>Decides about JSON Web Tokens (RFC 7519): signature, issuer, audience and times.</summary>
-internal sealed class JwtValidator : ITokenValidator
+internal sealed class JwtValidator : ITokenValidator, IDisposable
 {
     /// <summary>Longer ones are no tokens but work.</summary>
     private const int LongestToken = 64 * 1024;
@@ -53,6 +53,8 @@ internal sealed class JwtValidator : ITokenValidator
         return result.IsValid ? Judge(read) : Refuse(result.Exception?.GetType().Name ?? "it is invalid");
     }
 
+    public void Dispose() => keys?.Dispose();
+
     private static bool IsUnsigned(JsonWebToken token) => token.Alg.Length == 0 || token.Alg.Equals(SecurityAlgorithms.None, StringComparison.OrdinalIgnoreCase);
 
     private static TokenVerdict Refuse(string reason) => new(null, $"the token is refused: {reason}");
@@ -96,6 +98,12 @@ internal sealed class JwtValidator : ITokenValidator
         if (options.ExpectedAudience.Count > 0 && !options.ExpectedAudience.Intersect(token.Audiences).Any())
         {
             return Refuse("it is for another audience than expected");
+        }
+
+        // RFC 7519, 4.1.3: the issuer may have signed this token for another service.
+        if (options.ExpectedAudience.Count == 0 && !IsUnsigned(token) && token.Audiences.Any())
+        {
+            return Refuse("it has an audience, but the listener expects none; set sasl.oauthbearer.expected.audience");
         }
 
         // Kafka cuts off spaces. Where users choose their names, one could become another so.

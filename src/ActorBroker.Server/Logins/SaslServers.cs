@@ -40,6 +40,15 @@ public sealed class SaslServers
         _ => null,
     };
 
+    /// <summary>Stops reloading the token issuer's keys.</summary>
+    internal void Stop()
+    {
+        if (tokens.IsValueCreated)
+        {
+            (tokens.Value as IDisposable)?.Dispose();
+        }
+    }
+
     /// <summary>By itself, so that libraries are only loaded for who uses them.</summary>
     private static ITokenValidator CreateValidator(OAuthBearerOptions options, ILogger log, TimeProvider time) => new JwtValidator(options, log, time);
 }

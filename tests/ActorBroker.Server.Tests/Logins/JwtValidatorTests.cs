@@ -1,4 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Text;
 using ActorBroker.Harness;
 using ActorBroker.Model.Options;
 using ActorBroker.Sasl;
@@ -116,6 +119,55 @@ public sealed class JwtValidatorTests : IDisposable
         time.Advance(TimeSpan.FromMinutes(1));
 
         Assert.NotNull((await validator.ValidateAsync(Sign("""{"sub":"alice","iat":900,"exp":9000,"iss":"us","aud":"kafka"}""", next, "k2"), CancellationToken.None)).Identity);
+    }
+
+    [Fact]
+    public async Task Without_an_expected_audience_only_tokens_without_one_are_accepted()
+    {
+        var options = Strict() with { ExpectedAudience = [] };
+
+        Assert.Contains("sasl.oauthbearer.expected.audience", (await Validate(Sign(Good), options)).Refusal);
+        Assert.NotNull((await Validate(Sign("""{"sub":"alice","iat":900,"exp":1100,"iss":"us"}"""), options)).Identity);
+    }
+
+    [Fact]
+    public async Task Keys_are_withdrawn_without_any_authentication_even_after_a_failed_reload()
+    {
+        using var validator = new JwtValidator(Strict() with { JwksRefreshMs = 1_000 }, log, time);
+        Assert.NotNull((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
+        await File.WriteAllTextAsync(file, """{"error":"busy"}""");
+        time.Advance(TimeSpan.FromSeconds(1));
+        await log.SaysAsync("1 keys are known from before");
+
+        Publish();
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        await log.SaysAsync("no signing keys");
+        Assert.Null((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
+    }
+
+    [Theory]
+    [InlineData(302)]
+    [InlineData(308)]
+    public async Task A_redirect_to_the_keys_is_followed(int status)
+    {
+        using var issuer = new TcpListener(IPAddress.Loopback, 0);
+        issuer.Start();
+        var verdict = Validate(Sign(Good), Strict() with { JwksUrl = $"http://{issuer.LocalEndpoint}/old", JwksRefreshMs = long.MaxValue });
+        foreach (var (head, body) in new[] { ($"{status} Moved\r\nLocation: /keys", ""), ("200 OK", await File.ReadAllTextAsync(file)) })
+        {
+            using var connection = await issuer.AcceptTcpClientAsync().WaitAsync(Eventually.Deadline);
+            using var request = new StreamReader(connection.GetStream());
+            while (await request.ReadLineAsync() is { Length: > 0 })
+            {
+                // Skip the request head.
+            }
+
+            await connection.GetStream().WriteAsync(
+                Encoding.ASCII.GetBytes($"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
+        }
+
+        Assert.NotNull((await verdict).Identity);
     }
 
     [Fact]
