@@ -13,7 +13,9 @@ internal static class GzipCodec
     /// <summary>What the runtime does not write for no input at all: header, one empty block, checksum 0, length 0.</summary>
     private static ReadOnlySpan<byte> EmptyStream => [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 0xFF, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
-    internal static unsafe RecordsProblem Decompress(ReadOnlySpan<byte> source, int maxBytes, PooledBytes destination)
+    /// <param name="isStrict">Whether every member must be complete. Otherwise, a matching size at the end suffices.</param>
+    internal static unsafe RecordsProblem Decompress(
+        ReadOnlySpan<byte> source, int maxBytes, PooledBytes destination, bool isStrict = false)
     {
         if (source.Length < SmallestStream)
         {
@@ -22,7 +24,7 @@ internal static class GzipCodec
 
         fixed (byte* start = source)
         {
-            using var input = new UnmanagedMemoryStream(start, source.Length);
+            using var input = new GzipInput(start, source.Length);
             using var gzip = new GZipStream(input, CompressionMode.Decompress);
             long room = maxBytes;
             var guess = (int)Math.Clamp(source.Length * 4L, FirstGuess, Math.Max(FirstGuess, maxBytes));
@@ -50,8 +52,8 @@ internal static class GzipCodec
             {
                 return RecordsProblem.CorruptCompression;
             }
-            // The runtime's stream takes a cut for an end. The length that the trailer gives tells them apart.
-            return BinaryPrimitives.ReadUInt32LittleEndian(source[^4..]) == (uint)(maxBytes - room)
+
+            return !input.IsTruncated || (!isStrict && BinaryPrimitives.ReadUInt32LittleEndian(source[^4..]) == (uint)(maxBytes - room))
                 ? RecordsProblem.None
                 : RecordsProblem.CorruptCompression;
         }

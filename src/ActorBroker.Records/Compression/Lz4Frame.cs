@@ -15,7 +15,9 @@ internal static class Lz4Frame
     private const byte BlockDescriptorWritten = 0x40;
     private const uint StoredBit = 0x80000000;
 
-    internal static RecordsProblem Decompress(Lz4Engine engine, ReadOnlySpan<byte> source, bool verifyHeader, int maxBytes, PooledBytes destination)
+    /// <param name="isStrict">Whether to reject data after an empty block, which Java consumers treat as the end mark.</param>
+    internal static RecordsProblem Decompress(
+        Lz4Engine engine, ReadOnlySpan<byte> source, bool verifyHeader, int maxBytes, PooledBytes destination, bool isStrict = false)
     {
         if (source.Length < 7 || BinaryPrimitives.ReadUInt32LittleEndian(source) != FrameMagic)
         {
@@ -45,6 +47,7 @@ internal static class Lz4Frame
         at++;
 
         var room = maxBytes;
+        var mustEnd = false;
         while (true)
         {
             if (source.Length - at < 4)
@@ -60,7 +63,7 @@ internal static class Lz4Frame
             }
 
             var size = (int)(header & ~StoredBit);
-            if (size > blockSize || size > source.Length - at)
+            if (mustEnd || size > blockSize || size > source.Length - at)
             {
                 return RecordsProblem.CorruptCompression;
             }
@@ -84,6 +87,7 @@ internal static class Lz4Frame
                 return problem;
             }
 
+            mustEnd = isStrict && written == 0;
             room -= written;
         }
     }

@@ -13,23 +13,26 @@ internal static class SnappyStream
 
     private static ReadOnlySpan<byte> StreamMagic => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
 
-    internal static RecordsProblem Decompress(ReadOnlySpan<byte> source, int maxBytes, PooledBytes destination)
+    /// <param name="isStrict">Whether to check versions like snappy-java: each header after the first needs at least 1.</param>
+    internal static RecordsProblem Decompress(ReadOnlySpan<byte> source, int maxBytes, PooledBytes destination, bool isStrict = false)
     {
         if (!source.StartsWith(StreamMagic))
         {
             return AppendBlock(source, ref maxBytes, destination);
         }
 
+        var checksVersion = false;
         while (!source.IsEmpty)
         {
             // Concatenated streams are one stream; the magic's first four bytes are no valid chunk length.
             if (source.StartsWith(StreamMagic))
             {
-                if (source.Length < HeaderSize || BinaryPrimitives.ReadInt32BigEndian(source[12..]) != Version)
+                if (source.Length < HeaderSize || (checksVersion && BinaryPrimitives.ReadInt32BigEndian(source[8..]) < Version))
                 {
                     return RecordsProblem.CorruptCompression;
                 }
 
+                checksVersion = isStrict;
                 source = source[HeaderSize..];
                 continue;
             }

@@ -7,11 +7,17 @@ internal static class ZstdFrame
 {
     private const uint FrameMagic = 0xFD2FB528;
     private const uint SkippableMagic = 0x184D2A50;
+    private const byte SingleSegment = 0x20;
     private const int MaximumBlock = 128 << 10;
 
     /// <summary>Upper bound on the decompressed bytes of consecutive frames; -1 when they are malformed.</summary>
-    internal static long MaximumDecompressed(ReadOnlySpan<byte> source)
+    internal static long MaximumDecompressed(ReadOnlySpan<byte> source) => MaximumDecompressed(source, out _);
+
+    /// <inheritdoc cref="MaximumDecompressed(ReadOnlySpan{byte})"/>
+    /// <param name="windows">The range of the window sizes that the frames declare, in bytes.</param>
+    internal static long MaximumDecompressed(ReadOnlySpan<byte> source, out (long Min, long Max) windows)
     {
+        windows = (long.MaxValue, 0);
         long total = 0;
         if (source.IsEmpty)
         {
@@ -42,16 +48,21 @@ internal static class ZstdFrame
                 return -1;
             }
 
+            var window = (source[4] & SingleSegment) != 0 ? decompressed : WindowSize(source[5]);
+            windows = (Math.Min(windows.Min, window), Math.Max(windows.Max, window));
             total += decompressed;
             source = source[length..];
         }
         return total;
     }
 
+    /// <summary>Decodes a window descriptor (RFC 8878, 3.1.1.1.2).</summary>
+    private static long WindowSize(byte descriptor) => (8L + (descriptor & 7)) << (7 + (descriptor >> 3));
+
     private static bool TryMeasureFrame(ReadOnlySpan<byte> source, out int length, out long decompressed)
     {
         var descriptor = source[4];
-        var isSingleSegment = (descriptor & 0x20) != 0;
+        var isSingleSegment = (descriptor & SingleSegment) != 0;
         var hasChecksum = (descriptor & 0x04) != 0;
         var dictionaryIdSize = (descriptor & 3) switch { 0 => 0, 1 => 1, 2 => 2, _ => 4 };
         var contentSizeSize = (descriptor >> 6) switch { 0 => isSingleSegment ? 1 : 0, 1 => 2, 2 => 4, _ => 8 };

@@ -58,7 +58,13 @@ public static class BatchValidator
         }
 
         using var decompressed = new PooledBytes();
-        var problem = Compression.Decompress(batch.Codec, batch.Magic, batch.Payload, options.MaxDecompressedBytes, decompressed);
+        var problem = StrictDecompression.Decompress(batch.Codec, batch.Payload, options.MaxDecompressedBytes, decompressed);
+        if (problem == RecordsProblem.CorruptCompression && batch.Codec == CompressionCodec.Zstd
+            && StrictDecompression.HasOversizedZstdWindow(batch.Payload))
+        {
+            return Invalid("The zstd window exceeds 128 MiB, which consumers cannot decode. Use a window log of at most 27.");
+        }
+
         return problem == RecordsProblem.None
             ? ValidateRecords(memory, batch, decompressed.Span, options)
             : Fail(problem);
