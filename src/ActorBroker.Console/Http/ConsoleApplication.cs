@@ -38,7 +38,7 @@ internal sealed class ConsoleApplication : IHttpApplication<HttpContext>, IAsync
         var path = context.Request.Path;
         return path.StartsWithSegments("/health", out var health) ? AnswerHealth(context, health)
             : !hosts.Allows(context.Request) ? HostCheck.Refuse(context)
-            : path.StartsWithSegments("/api/v1", out var route) ? routes.AnswerAsync(context, route.Value ?? "", services)
+            : ApiSegments(context) is { } route ? routes.AnswerAsync(context, route, services)
             : PageFiles.AnswerAsync(context);
     }
 
@@ -49,6 +49,18 @@ internal sealed class ConsoleApplication : IHttpApplication<HttpContext>, IAsync
     {
         await services.Sessions.DisposeAsync().ConfigureAwait(false);
         stopping.Dispose();
+    }
+
+    /// <summary>Returns the decoded path segments below <c>/api/v1</c>, or null for any other path.</summary>
+    /// <remarks>Uses the raw target, because Kestrel's decoded path cannot distinguish <c>%2F</c> from <c>%252F</c>.</remarks>
+    private static string[]? ApiSegments(HttpContext context)
+    {
+        var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+        var segments = target.Split('/', StringSplitOptions.RemoveEmptyEntries)
+            .Skip(target.StartsWith('/') ? 0 : 2) // an absolute target starts with the scheme and the host
+            .Select(static segment => Uri.UnescapeDataString(segment))
+            .ToArray();
+        return segments.Take(2).SequenceEqual(["api", "v1"], StringComparer.OrdinalIgnoreCase) ? segments[2..] : null;
     }
 
     /// <summary>For probes, which name any host.</summary>

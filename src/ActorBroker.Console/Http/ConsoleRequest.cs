@@ -22,7 +22,7 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
     public ConsoleUser User => user ?? throw new InvalidOperationException("this endpoint is open to who has not logged in");
 
     /// <summary>A value in the path, decoded.</summary>
-    public string Route(string name) => Uri.UnescapeDataString(values.First(value => value.StartsWith(name + "=", StringComparison.Ordinal))[(name.Length + 1)..]);
+    public string Route(string name) => values.First(value => value.StartsWith(name + "=", StringComparison.Ordinal))[(name.Length + 1)..];
 
     /// <summary>A number in the path.</summary>
     /// <exception cref="ProblemException">It is none.</exception>

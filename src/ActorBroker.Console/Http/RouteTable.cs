@@ -42,8 +42,8 @@ internal sealed class RouteTable
     /// <summary>Adds what needs no login.</summary>
     public void Open(Route route) => routes.Add(route);
 
-    /// <param name="path">Below <c>/api/v1</c>.</param>
-    public async Task AnswerAsync(HttpContext context, string path, ConsoleServices services)
+    /// <param name="path">The decoded segments below <c>/api/v1</c>.</param>
+    public async Task AnswerAsync(HttpContext context, string[] path, ConsoleServices services)
     {
         try
         {
@@ -97,9 +97,8 @@ internal sealed class RouteTable
         }
     }
 
-    private (Route Route, string[] Values) Find(string method, string path)
+    private (Route Route, string[] Values) Find(string method, string[] segments)
     {
-        var segments = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         var others = new List<string>();
         foreach (var route in routes)
         {

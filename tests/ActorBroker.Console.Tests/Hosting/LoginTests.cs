@@ -50,6 +50,28 @@ public sealed class LoginTests(NodeWithLogins node) : IClassFixture<NodeWithLogi
         Assert.Empty((await admin.GetAsync("/acls")).EnumerateArray());
     }
 
+    [Theory]
+    [InlineData("my%20app", "my app")]
+    [InlineData("a%2Fb", "a/b")]
+    [InlineData("100%25?", "100%?")]
+    public async Task A_name_in_a_path_is_decoded_once(string name, string decodedTwice)
+    {
+        using var admin = node.Open();
+        await LogInAsync(admin, "admin", "first");
+        async Task<bool> Exists(string user) => (await admin.GetAsync("/users")).EnumerateArray()
+            .Any(row => row.GetProperty("name").GetString() == user);
+        foreach (var user in new[] { name, decodedTwice })
+        {
+            await admin.SendAsync("PUT", $"/users/{Uri.EscapeDataString(user)}", new { password = "secret" });
+            await Eventually.Holds(() => Exists(user));
+        }
+
+        await admin.SendAsync("DELETE", $"/users/{Uri.EscapeDataString(name)}");
+
+        await Eventually.Holds(async () => !await Exists(name));
+        Assert.True(await Exists(decodedTwice));
+    }
+
     [Fact]
     public async Task A_session_ends_with_its_logout()
     {
