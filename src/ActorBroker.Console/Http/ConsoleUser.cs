@@ -8,6 +8,7 @@ namespace ActorBroker.WebConsole.Http;
 internal sealed class ConsoleUser : IAsyncDisposable
 {
     private readonly Lazy<KafkaAdmin> admin;
+    private readonly CancellationTokenSource ended = new();
 
     /// <param name="principal">Null where nobody logs in.</param>
     public ConsoleUser(string? principal, string bootstrapServers, ClientSecurity? security)
@@ -38,8 +39,12 @@ internal sealed class ConsoleUser : IAsyncDisposable
     /// <summary>Shared by all requests of the user; safe for several at once.</summary>
     public KafkaAdmin Admin => admin.Value;
 
+    /// <summary>Gets a token that is canceled on logout or expiry, so that no stream keeps using the credentials.</summary>
+    public CancellationToken Ended => ended.Token;
+
     public async ValueTask DisposeAsync()
     {
+        await ended.CancelAsync().ConfigureAwait(false);
         if (admin.IsValueCreated)
         {
             await admin.Value.DisposeAsync().ConfigureAwait(false);

@@ -7,7 +7,7 @@ namespace ActorBroker.WebConsole.Http;
 /// <summary>Server-sent events to one page. One writer at a time.</summary>
 internal sealed class EventStream(ConsoleRequest request, CancellationToken ended)
 {
-    /// <summary>Cancelled when the page is gone or the console ends.</summary>
+    /// <summary>Cancelled when the page disconnects, the session ends or the console stops.</summary>
     public CancellationToken Ended => ended;
 
     /// <summary>Returns when the page has room for more, so that a slow one slows down who sends.</summary>
@@ -21,7 +21,7 @@ internal sealed class EventStream(ConsoleRequest request, CancellationToken ende
 
     internal static async Task ServeAsync(ConsoleRequest request, Func<ConsoleRequest, EventStream, Task> handle)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, request.Services.Stopping);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, request.Services.Stopping, request.User.Ended);
         var response = request.Http.Response;
         response.ContentType = "text/event-stream";
         response.Headers.CacheControl = "no-store";

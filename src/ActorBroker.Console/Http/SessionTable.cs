@@ -13,9 +13,14 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
 {
     public const string CsrfHeader = "X-CSRF-Token";
 
+    private const long MaxSweepIntervalMs = 5_000;
+
     private readonly ConcurrentDictionary<string, Session> sessions = [];
     private readonly LoginLimit limit = new(TimeProvider.System);
     private readonly string openCsrf = NewSecret();
+    private readonly CancellationTokenSource stopping = new();
+    private readonly Lock gate = new();
+    private Task? sweeping;
     private ConsoleUser? anybody;
 
     /// <summary>Whether somebody is logged in.</summary>
@@ -70,7 +75,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
 
         var from = http.Connection.RemoteIpAddress?.ToString() ?? "";
         limit.Enter(from);
-        CheckCount();
+        await CheckCountAsync().ConfigureAwait(false);
         var (user, ends) = await Credentials.LogInAsync(access, login, http.RequestAborted).ConfigureAwait(false);
         limit.Succeeded(from);
         return await BeginAsync(http, user, ends).ConfigureAwait(false);
@@ -90,13 +95,14 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
             return null;
         }
 
-        CheckCount();
+        await CheckCountAsync().ConfigureAwait(false);
         return await BeginAsync(http, await Credentials.LogInAsync(node, access, principal, options.SessionMaxMs, http.RequestAborted).ConfigureAwait(false), null).ConfigureAwait(false);
     }
 
     /// <exception cref="ProblemException">There are as many users as may be.</exception>
-    private void CheckCount()
+    private async Task CheckCountAsync()
     {
+        await EndOldAsync().ConfigureAwait(false);
         if (sessions.Count >= options.MaxSessions)
         {
             throw new ProblemException(429, "TOO_MANY_SESSIONS", $"{options.MaxSessions} users have logged in already", "console.max-sessions allows more");
@@ -111,6 +117,11 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         await EndAsync(http).ConfigureAwait(false);
         var session = new Session(user, NewSecret(), ends < longest ? ends.Value : longest);
         sessions[Key(id)] = session;
+        lock (gate)
+        {
+            sweeping ??= SweepAsync();
+        }
+
         SetCookie(http.Response, id, (int)(options.SessionMaxMs / 1000));
         return session;
     }
@@ -136,6 +147,8 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
 
     public async ValueTask DisposeAsync()
     {
+        await stopping.CancelAsync().ConfigureAwait(false);
+        await (sweeping ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var session in sessions.Values)
         {
             await session.User.DisposeAsync().ConfigureAwait(false);
@@ -181,6 +194,16 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
     }
 
     private TimeSpan Idle => TimeSpan.FromMilliseconds(options.SessionIdleMs);
+
+    /// <summary>Releases the credentials and connections of expired sessions even if no further request arrives.</summary>
+    private async Task SweepAsync()
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(Math.Clamp(options.SessionIdleMs, 1, MaxSweepIntervalMs)));
+        while (await timer.WaitForNextTickAsync(stopping.Token).ConfigureAwait(false))
+        {
+            await EndOldAsync().ConfigureAwait(false);
+        }
+    }
 
     private async ValueTask EndOldAsync()
     {
