@@ -22,22 +22,11 @@ public sealed class OtlpExport : IDisposable
     private readonly TracerProvider? traces;
 
     /// <param name="node">The node's id.</param>
-    /// <param name="maxSeries">Most series of one metric.</param>
+    /// <param name="maxSeries">The number of series to allocate for each metric of topics or partitions.</param>
     public OtlpExport(OtlpOptions options, string node, string version, int maxSeries)
     {
         var resource = ResourceBuilder.CreateDefault().AddService("actorbroker", serviceVersion: version, serviceInstanceId: node);
-        metrics = options.MetricsIntervalMs == 0 ? null : Sdk.CreateMeterProviderBuilder()
-            .SetResourceBuilder(resource)
-            .AddMeter($"{MetricsCollector.Ours}*", "System.Runtime")
-            .AddView(instrument => new MetricStreamConfiguration { CardinalityLimit = IsOfTopics(instrument.Name) ? Math.Max(maxSeries, UsualSeries) : UsualSeries })
-            .AddOtlpExporter((exporter, reader) =>
-            {
-                Configure(exporter, options, "metrics");
-                reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = options.MetricsIntervalMs;
-                reader.PeriodicExportingMetricReaderOptions.ExportTimeoutMilliseconds = options.TimeoutMs;
-                reader.TemporalityPreference = MetricReaderTemporalityPreference.Cumulative;
-            })
-            .Build();
+        metrics = options.MetricsIntervalMs == 0 ? null : ExportMetrics(options, resource, Math.Max(maxSeries, UsualSeries));
         traces = options.TraceOneOf == 0 ? null : Sdk.CreateTracerProviderBuilder()
             .SetResourceBuilder(resource)
             // Chosen already.
@@ -54,6 +43,22 @@ public sealed class OtlpExport : IDisposable
         metrics?.Dispose();
         traces?.Shutdown(EndTimeoutMs);
         traces?.Dispose();
+    }
+
+    private static MeterProvider ExportMetrics(OtlpOptions options, ResourceBuilder resource, int topicSeries)
+    {
+        var exporterOptions = new OtlpExporterOptions();
+        Configure(exporterOptions, options, "metrics");
+        var exporter = new LiveSeriesExporter(exporterOptions);
+        return Sdk.CreateMeterProviderBuilder()
+            .SetResourceBuilder(resource)
+            .AddMeter($"{MetricsCollector.Ours}*", "System.Runtime")
+            .AddView(instrument => exporter.Register(instrument, IsOfTopics(instrument.Name) ? topicSeries : UsualSeries))
+            .AddReader(new PeriodicExportingMetricReader(exporter, options.MetricsIntervalMs, options.TimeoutMs)
+            {
+                TemporalityPreference = MetricReaderTemporalityPreference.Cumulative,
+            })
+            .Build();
     }
 
     private static bool IsOfTopics(string name) => name.StartsWith("kafka.cluster.partition.", StringComparison.Ordinal)

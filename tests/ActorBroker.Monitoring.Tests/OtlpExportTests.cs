@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -38,6 +39,35 @@ public sealed class OtlpExportTests : IDisposable
         }
 
         Assert.Contains(received, static request => request.StartsWith("POST /v1/metrics ", StringComparison.Ordinal));
+        collector.Stop();
+        await answering;
+    }
+
+    [Theory]
+    [InlineData("kafka.log.log.test", 300)]
+    [InlineData("actorbroker.test.churn", 700)]
+    public async Task Series_that_have_ended_do_not_count_against_the_limit(string name, int liveSeries)
+    {
+        var topic = "";
+        IEnumerable<Measurement<long>> Observe(string current) => Enumerable.Range(0, liveSeries)
+            .Select(partition => new Measurement<long>(1, new("topic", current), new("partition", partition)));
+        var meter = meters.Create("ActorBroker.Test");
+        meter.CreateObservableGauge($"{name}.size", () => Observe(Volatile.Read(ref topic)));
+        meter.CreateObservableCounter($"{name}.bytes", () => Observe(Volatile.Read(ref topic)));
+        var answering = Task.Run(AnswerAsync);
+        using (Start())
+        {
+            for (var round = 0; round < 4; round++)
+            {
+                Volatile.Write(ref topic, $"short-lived-{round}");
+                await Eventually.Holds(() => received.LastOrDefault() is { } export
+                    && export.AsSpan().Count(topic) == 2 * liveSeries
+                    && export.AsSpan().Count("short-lived") == 2 * liveSeries);
+            }
+        }
+
+        Assert.DoesNotContain(received, static export => export.Contains("otel.metric.overflow", StringComparison.Ordinal));
+        Assert.All(received, static export => Assert.Contains("service.instance.id", export));
         collector.Stop();
         await answering;
     }
