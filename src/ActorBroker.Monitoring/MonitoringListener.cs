@@ -12,7 +12,7 @@ namespace ActorBroker.Monitoring;
 public readonly record struct NodeHealth(bool IsReady, string Text);
 
 /// <summary>
-/// Answers HTTP GET for <c>/metrics</c>, <c>/health/live</c> and <c>/health/ready</c>. It knows of HTTP what scrapers and probes use: a request without a body after the other on a connection.
+/// Serves GET and HEAD for <c>/metrics</c>, <c>/health/live</c> and <c>/health/ready</c> over HTTP/1.0 and HTTP/1.1.
 /// Everything is bounded: connections, the size of a request, and the time that either side may take.
 /// </summary>
 public sealed class MonitoringListener : IDisposable
@@ -20,7 +20,6 @@ public sealed class MonitoringListener : IDisposable
     /// <summary>Further connections are closed at once.</summary>
     internal const int MostConnections = 256;
 
-    private const int MostRequestBytes = 8 * 1024;
     private const int Backlog = 128;
     private const string Plain = "text/plain; charset=utf-8";
     private const string Prometheus = "text/plain; version=0.0.4; charset=utf-8";
@@ -30,6 +29,7 @@ public sealed class MonitoringListener : IDisposable
     /// <summary>Scrapers keep their connection from one scrape to the next.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Socket listener;
     private readonly SharedScrape scrape;
@@ -98,13 +98,13 @@ public sealed class MonitoringListener : IDisposable
             try
             {
                 socket.NoDelay = true;
-                var request = new byte[MostRequestBytes];
-                while (await ReadAsync(socket, request).ConfigureAwait(false) is { } head)
+                var reader = new MonitoringRequestReader(socket);
+                while (await ReadAsync(reader).ConfigureAwait(false) is { } request)
                 {
-                    var close = head.Contains("\nConnection: close", StringComparison.OrdinalIgnoreCase);
-                    await SendAsync(socket, await AnswerAsync(head).ConfigureAwait(false), close).ConfigureAwait(false);
-                    if (close)
+                    await SendAsync(socket, await AnswerAsync(request).ConfigureAwait(false), request).ConfigureAwait(false);
+                    if (!request.KeepsAlive)
                     {
+                        await CloseAsync(socket, reader).ConfigureAwait(false);
                         break;
                     }
                 }
@@ -120,38 +120,34 @@ public sealed class MonitoringListener : IDisposable
         }
     }
 
-    /// <returns>The request up to the end of its headers; null when there is none, or it is too long.</returns>
-    private async Task<string?> ReadAsync(Socket socket, byte[] request)
+    private async Task<MonitoringRequest?> ReadAsync(MonitoringRequestReader reader)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         timeout.CancelAfter(IdleTimeout);
-        for (var length = 0; length < request.Length;)
-        {
-            var received = await socket.ReceiveAsync(request.AsMemory(length), timeout.Token).ConfigureAwait(false);
-            if (received == 0)
-            {
-                return null;
-            }
-
-            length += received;
-            if (request.AsSpan(0, length).EndsWith("\r\n\r\n"u8))
-            {
-                return Encoding.Latin1.GetString(request, 0, length);
-            }
-        }
-
-        return null;
+        return await reader.ReadAsync(timeout.Token).ConfigureAwait(false);
     }
 
-    private async Task<Answer> AnswerAsync(string head)
+    /// <summary>Closing a socket with unread input resets the connection, which can discard the response (RFC 9112, 9.6).</summary>
+    private static async Task CloseAsync(Socket socket, MonitoringRequestReader reader)
     {
-        var line = head.AsSpan(0, head.IndexOf('\r', StringComparison.Ordinal)).ToString().Split(' ');
-        if (line is not [var method, var target, ..] || method != "GET")
+        using var timeout = new CancellationTokenSource(CloseTimeout);
+        socket.Shutdown(SocketShutdown.Send);
+        await reader.DrainAsync(timeout.Token).ConfigureAwait(false);
+    }
+
+    private async Task<Answer> AnswerAsync(MonitoringRequest request)
+    {
+        if (request == MonitoringRequest.Malformed)
         {
-            return new Answer("405 Method Not Allowed", Plain, "only GET is answered\n"u8.ToArray());
+            return new Answer("400 Bad Request", Plain, "The request is not valid HTTP/1.x.\n"u8.ToArray());
         }
 
-        switch (target.Split('?')[0])
+        if (request.Method is not ("GET" or "HEAD"))
+        {
+            return new Answer("405 Method Not Allowed", Plain, "Only GET and HEAD are supported.\n"u8.ToArray());
+        }
+
+        switch (request.Path)
         {
             case "/metrics":
                 return new Answer("200 OK", Prometheus, await scrape.GetAsync().ConfigureAwait(false));
@@ -165,13 +161,19 @@ public sealed class MonitoringListener : IDisposable
         }
     }
 
-    private async Task SendAsync(Socket socket, Answer answer, bool close)
+    private async Task SendAsync(Socket socket, Answer answer, MonitoringRequest request)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         timeout.CancelAfter(SendTimeout);
-        var head = string.Create(CultureInfo.InvariantCulture, $"HTTP/1.1 {answer.Status}\r\nContent-Type: {answer.Type}\r\nContent-Length: {answer.Body.Length}\r\n{(close ? "Connection: close\r\n" : "")}\r\n");
+        var head = string.Create(
+            CultureInfo.InvariantCulture,
+            $"HTTP/1.1 {answer.Status}\r\nDate: {DateTimeOffset.UtcNow:R}\r\nAllow: GET, HEAD\r\nContent-Type: {answer.Type}\r\n"
+            + $"Content-Length: {answer.Body.Length}\r\n{(request.KeepsAlive ? "" : "Connection: close\r\n")}\r\n");
         await SendAllAsync(socket, Encoding.Latin1.GetBytes(head), timeout.Token).ConfigureAwait(false);
-        await SendAllAsync(socket, answer.Body, timeout.Token).ConfigureAwait(false);
+        if (request.Method != "HEAD")
+        {
+            await SendAllAsync(socket, answer.Body, timeout.Token).ConfigureAwait(false);
+        }
     }
 
     private static async Task SendAllAsync(Socket socket, ReadOnlyMemory<byte> bytes, CancellationToken timeout)

@@ -71,6 +71,30 @@ public sealed class MonitoringListenerTests : IDisposable
         Assert.Equal(0, await ReceiveEndAsync(socket));
     }
 
+    [Theory]
+    [InlineData("GET /metrics HTTP/1.0\r\n\r\n", "200 up")]
+    [InlineData("\r\nGET /metrics HTTP/1.0\n\n", "200 up")]
+    [InlineData("HEAD /metrics HTTP/1.0\r\n\r\n", "200")]
+    [InlineData("HEAD /health/ready HTTP/1.0\r\n\r\n", "503")]
+    [InlineData("GET http://localhost/metrics?a=b HTTP/1.1\r\nconnection:TE, Close\r\n\r\n", "200 up")]
+    [InlineData("HEAD /metrics HTTP/1.1\r\n\r\nGET /metrics HTTP/1.0\r\n\r\n", "200 200 up")]
+    [InlineData("POST /metrics HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}GET /metrics HTTP/1.0\r\n\r\n", "405 Only 200 up")]
+    [InlineData("GET /metrics HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", "200 up")]
+    [InlineData("GET /metrics HTTP/1.1\r\nContent-Length: -1\r\n\r\n", "400 The")]
+    [InlineData("hello\r\n\r\n", "400 The")]
+    public async Task Each_request_gets_one_response_before_the_connection_closes(string requests, string statusesAndFirstWords)
+    {
+        using var connection = new TcpClient();
+        await connection.ConnectAsync(IPAddress.Loopback, listener.Port);
+        await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(requests));
+
+        var text = await new StreamReader(connection.GetStream()).ReadToEndAsync().WaitAsync(Eventually.Deadline);
+
+        var responses = text.Split("HTTP/1.1 ", StringSplitOptions.RemoveEmptyEntries)
+            .Select(static response => $"{response[..3]} {response.Split("\r\n\r\n")[1].Split(' ')[0]}".Trim());
+        Assert.Equal(statusesAndFirstWords, string.Join(' ', responses));
+    }
+
     [Fact]
     public async Task Requests_follow_each_other_on_a_connection()
     {
