@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
@@ -63,13 +64,20 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
         }
     }
 
+    /// <summary>Returns <c>expires_in</c>, which some issuers send as a string, or 0 if it is missing or unusable.</summary>
+    private static double ReadLifetimeSeconds(JsonElement response) =>
+        response.TryGetProperty("expires_in", out var value)
+        && double.TryParse(value.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds)
+        && double.IsFinite(seconds) ? seconds : 0;
+
     private (string Token, long UseUntil) Read(byte[] answer)
     {
         try
         {
-            using var json = JsonDocument.Parse(answer);
-            var lifetimeMs = json.RootElement.TryGetProperty("expires_in", out var seconds) && seconds.TryGetDouble(out var given) ? given * 1000 : 0;
-            return json.RootElement.GetProperty("access_token").GetString() is { Length: > 0 } token
+            using var body = new MemoryStream(answer); // Only the stream overload skips a byte order mark.
+            using var json = JsonDocument.Parse(body);
+            var lifetimeMs = 1000 * ReadLifetimeSeconds(json.RootElement);
+            return json.RootElement.GetProperty("access_token").GetString()?.Trim() is { Length: > 0 } token
                 ? (token, Environment.TickCount64 + (long)(0.75 * Math.Clamp(lifetimeMs, 0, int.MaxValue)))
                 : throw new JsonException();
         }

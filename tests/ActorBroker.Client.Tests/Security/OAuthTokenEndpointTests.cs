@@ -42,6 +42,23 @@ public sealed class OAuthTokenEndpointTests : IDisposable
     }
 
     [Theory]
+    [InlineData("", "\"3600\"", true)]
+    [InlineData("\uFEFF", "3600.5", true)]
+    [InlineData("", "1e30", true)]
+    [InlineData("", "null", false)]
+    [InlineData("", "\"soon\"", false)]
+    [InlineData("", "{}", false)]
+    public async Task A_token_is_accepted_with_any_lifetime_and_cached_if_the_lifetime_is_numeric(string prefix, string lifetime, bool isCached)
+    {
+        var endpoint = new OAuthTokenEndpoint(url, "reporting", "hush");
+        _ = AnswerAsync(200, $$"""{{prefix}}{ "access_token": "first", "expires_in": {{lifetime}} }""");
+        Assert.Equal("first", await endpoint.GetTokenAsync());
+
+        _ = AnswerAsync(200, """{ "access_token": "second" }""");
+        Assert.Equal(isCached ? "first" : "second", await endpoint.GetTokenAsync());
+    }
+
+    [Theory]
     [InlineData(401, "{\"error\":\"invalid_client\"}", false)]
     [InlineData(200, "{\"token\":\"none\"}", false)]
     [InlineData(200, "no JSON", false)]
