@@ -12,6 +12,9 @@ public class KafkaException(ErrorCode error, string? message = null, Exception? 
     /// <summary>Whether the same operation may succeed later.</summary>
     public bool IsRetriable => Error.IsRetriable();
 
+    /// <summary>Gets the broker that did not respond in time, or null for all other errors.</summary>
+    internal BrokerAddress? UnresponsiveBroker { get; init; }
+
     internal static void ThrowIf(ErrorCode error, string? message = null)
     {
         if (error != ErrorCode.None)

@@ -14,11 +14,6 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
     /// <summary>Runs until cancelled, then gives up the partitions and leaves.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        foreach (var topic in topics)
-        {
-            cluster.UseTopic(topic);
-        }
-
         var failures = 0;
         while (!stopping.IsCancellationRequested)
         {
@@ -51,6 +46,12 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
 
     private async Task JoinAsync(CancellationToken stopping)
     {
+        if (!topics.All(cluster.Snapshot.Topics.ContainsKey))
+        {
+            // This also discovers the other brokers, in case the bootstrap server names an outdated coordinator.
+            await cluster.RefreshAsync(stopping).ConfigureAwait(false);
+        }
+
         if (!isCooperative)
         {
             await owner.RevokeAsync(owner.Assigned, stopping).ConfigureAwait(false);

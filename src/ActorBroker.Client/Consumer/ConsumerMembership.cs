@@ -27,11 +27,6 @@ internal sealed class ConsumerMembership(ClusterClient cluster, ReadingOptions o
     /// <summary>Runs until cancelled, then gives up the partitions and leaves.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        foreach (var topic in subscription.Topics)
-        {
-            cluster.UseTopic(topic);
-        }
-
         var failures = 0;
         while (!stopping.IsCancellationRequested)
         {
@@ -72,7 +67,7 @@ internal sealed class ConsumerMembership(ClusterClient cluster, ReadingOptions o
             }
         }
 
-        if (!subscription.Topics.All(cluster.Snapshot.Topics.ContainsKey))
+        if (cluster.Snapshot.Brokers.Count == 0 || !subscription.Topics.All(cluster.Snapshot.Topics.ContainsKey))
         {
             // Asking for a topic may bring it into existence.
             await cluster.RefreshAsync(stopping).ConfigureAwait(false);

@@ -27,8 +27,8 @@ internal abstract class GroupSession(ClusterClient cluster, string? groupId, str
     /// <param name="purpose">Joins hold up what comes behind them, so that commits go over another connection.</param>
     public async Task<BrokerConnection> ConnectAsync(ConnectionPurpose purpose, CancellationToken cancellation)
     {
-        coordinator ??= await Cluster.FindCoordinatorAsync(GroupId, CoordinatorKind.Group, cancellation).ConfigureAwait(false);
-        return await Cluster.ConnectAsync(coordinator, purpose, cancellation).ConfigureAwait(false);
+        var node = coordinator ??= await Cluster.FindCoordinatorAsync(GroupId, CoordinatorKind.Group, cancellation).ConfigureAwait(false);
+        return await Cluster.ConnectAsync(node, purpose, cancellation).ConfigureAwait(false);
     }
 
     protected void Become(string memberId, int generation) => member = new Member(memberId, generation);

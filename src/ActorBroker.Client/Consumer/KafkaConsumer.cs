@@ -50,6 +50,11 @@ public sealed partial class KafkaConsumer : RecordConsumer
 
     private protected override int PartitionCount => states.Assigned.Count;
 
+    private protected override IEnumerable<string> AssignedTopics => states.Assigned.Select(static partition => partition.Topic);
+
+    private protected override IEnumerable<string> GroupTopics =>
+        IsMember && session is ClassicSession classic ? classic.SharedCounts.Keys : [];
+
     private GroupSession Session => session ?? throw new InvalidOperationException("this needs a GroupId");
 
     /// <summary>Joins the group and reads the partitions that it gets. Replaces an earlier subscription or assignment.</summary>
@@ -120,6 +125,7 @@ public sealed partial class KafkaConsumer : RecordConsumer
         var session = Session;
         await UnsubscribeAsync(cancellation).ConfigureAwait(false);
         this.listener = listener;
+        SubscribedTopics = subscription.Topics;
         var member = new Member(this);
         Join(async leaving =>
         {
@@ -146,11 +152,6 @@ public sealed partial class KafkaConsumer : RecordConsumer
 
         var wanted = partitions.ToList();
         states.Remove(states.Assigned);
-        foreach (var (partition, _) in wanted)
-        {
-            Cluster.UseTopic(partition.Topic);
-        }
-
         states.Add(wanted);
         Wake();
     }
@@ -159,13 +160,10 @@ public sealed partial class KafkaConsumer : RecordConsumer
     /// <returns>How long it has nothing to do, in milliseconds.</returns>
     private async Task<int> ReadAsync(Fetcher fetcher, CancellationToken cancellation)
     {
-        var waitMs = LookMs;
         await ResolvePositionsAsync(cancellation).ConfigureAwait(false);
         if (fetcher.Start() || (Cluster.IsStale && states.Assigned.Count > 0))
         {
-            await Cluster.RefreshAsync(cancellation).ConfigureAwait(false);
-            waitMs = Math.Max(1, options.RetryBackoffMs);
-            fetcher.Start();
+            Cluster.RequestRefresh();
         }
 
         if (options.EnableAutoCommit && session is not null && Environment.TickCount64 >= nextCommit)
@@ -174,6 +172,6 @@ public sealed partial class KafkaConsumer : RecordConsumer
             nextCommit = Environment.TickCount64 + options.AutoCommitIntervalMs;
         }
 
-        return waitMs;
+        return LookMs;
     }
 }

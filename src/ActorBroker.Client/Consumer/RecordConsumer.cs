@@ -22,6 +22,7 @@ public abstract class RecordConsumer : IAsyncDisposable
         options.ValidateReading();
         Figures = new OwnFigures("consumer", [("group_id", groupId), ("client_rack", options.ClientRack)]) { CountPartitions = () => PartitionCount };
         Cluster = new ClusterClient(options, options.AllowAutoCreateTopics, figures: Figures);
+        Cluster.Listener = new MetadataListener(this);
     }
 
     /// <summary>By which the cluster knows this client; null unless an operator's subscription asked for its metrics.</summary>
@@ -33,6 +34,14 @@ public abstract class RecordConsumer : IAsyncDisposable
 
     /// <summary>How many partitions are read at the moment.</summary>
     private protected abstract int PartitionCount { get; }
+
+    /// <summary>Gets or sets the topics that are subscribed to by name.</summary>
+    private protected IReadOnlyList<string> SubscribedTopics { get; set; } = [];
+
+    private protected abstract IEnumerable<string> AssignedTopics { get; }
+
+    /// <summary>Gets the topics of all members while this consumer leads a classic group.</summary>
+    private protected virtual IEnumerable<string> GroupTopics => [];
 
     /// <summary>Cancelled when this consumer is closed and has left its group.</summary>
     private protected CancellationToken Stopping => stopping.Token;
@@ -134,6 +143,7 @@ public abstract class RecordConsumer : IAsyncDisposable
         }
 
         this.leaving = null;
+        SubscribedTopics = [];
         await leaving.CancelAsync().ConfigureAwait(false);
         await membership.ConfigureAwait(false);
         leaving.Dispose();
@@ -158,7 +168,7 @@ public abstract class RecordConsumer : IAsyncDisposable
                     Fail(problem);
                 }
 
-                await Task.Delay(Cluster.Options.RetryPause(++failures), CancellationToken.None).ConfigureAwait(false);
+                await Task.Delay(Cluster.Options.RetryPause(++failures), cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
@@ -212,6 +222,31 @@ public abstract class RecordConsumer : IAsyncDisposable
         {
             Volatile.Write(ref lastPoll, Environment.TickCount64);
             Volatile.Write(ref polling, 0);
+        }
+    }
+
+    private sealed class MetadataListener(RecordConsumer consumer) : IMetadataListener
+    {
+        public IEnumerable<string> RequiredTopics => OwnTopics.Union(consumer.GroupTopics);
+
+        private IEnumerable<string> OwnTopics => consumer.SubscribedTopics.Union(consumer.AssignedTopics);
+
+        public void OnRefreshed(ClusterSnapshot snapshot)
+        {
+            if (OwnTopics.Select(snapshot.FatalErrorOf).FirstOrDefault(static error => error is not null) is { } fatal)
+            {
+                consumer.Fail(fatal);
+            }
+
+            consumer.Wake();
+        }
+
+        public void OnRefreshFailed(KafkaException error)
+        {
+            if (!error.IsRetriable)
+            {
+                consumer.Fail(error);
+            }
         }
     }
 }

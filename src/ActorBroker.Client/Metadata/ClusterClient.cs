@@ -6,16 +6,21 @@ namespace ActorBroker.Client;
 /// <summary>What producer, consumer and admin share: connections by node, the known nodes and topics, and retries.</summary>
 internal sealed class ClusterClient : IDisposable, IAsyncDisposable
 {
+    /// <summary>The maximum age of the metadata while a leader returns no records.</summary>
+    private const int IdleLeaderMaxAgeMs = 10_000;
+
     private readonly ConnectionPool pool;
     private readonly MetricsPusher? pusher;
     private readonly bool inTurn;
-    private readonly IReadOnlyList<BrokerAddress> bootstrap;
     private readonly Dictionary<string, TopicUse> topicsInUse = [];
     private readonly Lock gate = new();
     private volatile bool wasConnected;
     private volatile ClusterSnapshot snapshot = ClusterSnapshot.Empty;
     private Task<ClusterSnapshot>? refreshing;
     private long loadedAt = long.MinValue;
+    private BrokerAddress? lastSource;
+    private bool isRefreshRequested;
+    private bool isRefreshLoopRunning;
 
     /// <param name="inTurn">Whether the thread that asks does all the work (<see cref="TurnSocket"/>).</param>
     /// <param name="figures">What the client tells the cluster about itself when it is asked; null for nothing.</param>
@@ -24,7 +29,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         options.Validate();
         Options = options;
         AutoCreateTopics = autoCreateTopics;
-        bootstrap = options.Bootstrap;
+        Selector = new BrokerSelector(options.Bootstrap, options.Random);
         pool = new ConnectionPool(options, inTurn, figures);
         pusher = figures is not null && options.PushMetrics ? new MetricsPusher(this, figures) : null;
         this.inTurn = inTurn;
@@ -36,7 +41,11 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
 
     public ClusterSnapshot Snapshot => snapshot;
 
-    public bool IsStale => Environment.TickCount64 - Volatile.Read(ref loadedAt) > Options.MetadataMaxAgeMs || loadedAt == long.MinValue;
+    public BrokerSelector Selector { get; }
+
+    public IMetadataListener? Listener { get; set; }
+
+    public bool IsStale => IsOlderThan(Options.MetadataMaxAgeMs);
 
     /// <summary>By which the cluster knows the client whose metrics it gets; null when it has asked for none.</summary>
     public Guid? InstanceId => pusher is { InstanceId: var id } && id != Guid.Empty ? id : null;
@@ -73,12 +82,10 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     /// <summary>A connection to some node that can be reached.</summary>
     /// <exception cref="KafkaException">None can be reached.</exception>
     /// <exception cref="KafkaAuthenticationException">One refused the client: the others are not bothered with the same login.</exception>
-    public async Task<BrokerConnection> ConnectAnyAsync(CancellationToken cancellation)
+    public async Task<BrokerConnection> ConnectAnyAsync(CancellationToken cancellation, BrokerAddress? previous = null)
     {
-        var known = snapshot.Brokers.Values.ToArray();
-        Options.Random.Shuffle(known);
         KafkaException? last = null;
-        foreach (var node in known.Concat(bootstrap))
+        foreach (var node in Selector.Order(snapshot, previous))
         {
             try
             {
@@ -89,6 +96,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             }
             catch (KafkaException problem) when (problem is not KafkaAuthenticationException)
             {
+                Selector.Avoid(node, isUnresponsive: true);
                 last = problem;
             }
         }
@@ -104,9 +112,57 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             await RefreshAsync(cancellation).ConfigureAwait(false);
         }
 
-        return snapshot.Brokers.TryGetValue(snapshot.ControllerId, out var controller)
-            ? await pool.GetAsync(controller, ConnectionPurpose.General, cancellation).ConfigureAwait(false)
-            : await ConnectAnyAsync(cancellation).ConfigureAwait(false);
+        if (snapshot.Brokers.TryGetValue(snapshot.ControllerId, out var controller) && !Selector.IsAvoided(controller))
+        {
+            try
+            {
+                return await pool.GetAsync(controller, ConnectionPurpose.General, cancellation).ConfigureAwait(false);
+            }
+            catch (KafkaException error) when (error.IsRetriable)
+            {
+                Selector.Avoid(controller, isUnresponsive: true);
+            }
+        }
+
+        return await ConnectAnyAsync(cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Refreshes the metadata in the background, at most once per retry backoff, and notifies the <see cref="Listener"/>.
+    /// A slow refresh does not delay partitions whose leaders are known.
+    /// </summary>
+    /// <param name="suspect">A broker whose error caused the refresh. Other brokers are asked first.</param>
+    public void RequestRefresh(BrokerAddress? suspect = null)
+    {
+        if (suspect is not null && !Selector.IsAvoided(suspect))
+        {
+            Selector.Avoid(suspect);
+        }
+
+        lock (gate)
+        {
+            isRefreshRequested = true;
+            if (isRefreshLoopRunning)
+            {
+                return;
+            }
+
+            isRefreshLoopRunning = true;
+        }
+
+        _ = RefreshWhileRequestedAsync();
+    }
+
+    /// <summary>
+    /// Reports a fetch without records. A replaced leader that is cut off from the controller returns such responses
+    /// without an error, and only another broker's metadata reveals the new leader.
+    /// </summary>
+    public void OnLeaderIdle()
+    {
+        if (snapshot.Brokers.Count > 1 && IsOlderThan(IdleLeaderMaxAgeMs))
+        {
+            RequestRefresh();
+        }
     }
 
     /// <summary>Loads nodes and the topics in use; calls at the same time share one request.</summary>
@@ -125,9 +181,16 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
 
     /// <summary>The topic, loaded if it is not known yet. Errors of the topic are thrown when they do not pass within the API timeout.</summary>
     public ValueTask<TopicDescription> GetTopicAsync(string name, CancellationToken cancellation) =>
-        UseTopic(name) && snapshot.Topics.TryGetValue(name, out var known) && known.Error == ErrorCode.None && known.Partitions.Count > 0
+        FindTopic(name) is { } known
             ? new ValueTask<TopicDescription>(known)
             : new ValueTask<TopicDescription>(LoadTopicAsync(name, cancellation));
+
+    /// <summary>Marks the topic as in use, and returns it if it is loaded.</summary>
+    public TopicDescription? FindTopic(string name)
+    {
+        UseTopic(name);
+        return snapshot.Topics.TryGetValue(name, out var known) && known is { Error: ErrorCode.None, Partitions.Count: > 0 } ? known : null;
+    }
 
     /// <summary>The names of topics by their ids, as far as the broker that is asked knows them. They are in use from now on.</summary>
     public async Task<IReadOnlyDictionary<Guid, string>> NamesOfAsync(IReadOnlyCollection<Guid> topicIds, CancellationToken cancellation)
@@ -165,6 +228,11 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             }
             catch (KafkaException problem) when (problem.IsRetriable || alsoRetriable?.Invoke(problem) == true)
             {
+                if (problem.UnresponsiveBroker is { } broker)
+                {
+                    Selector.Avoid(broker, isUnresponsive: true);
+                }
+
                 var pause = Options.RetryPause(attempt);
                 var limitMs = wasConnected ? Options.ApiTimeoutMs : Math.Min(Options.ApiTimeoutMs, Options.BootstrapTimeoutMs);
                 if (Environment.TickCount64 + pause.TotalMilliseconds > start + limitMs)
@@ -173,7 +241,8 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
                 }
 
                 await Task.Delay(pause, cancellation).ConfigureAwait(false);
-                if (problem.Error.RefreshesMetadata())
+                if (problem.Error.RefreshesMetadata()
+                    || problem.Error is ErrorCode.RequestTimedOut or ErrorCode.NotController or ErrorCode.UnknownLeaderEpoch)
                 {
                     await TryRefreshAsync(cancellation).ConfigureAwait(false);
                 }
@@ -205,6 +274,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     private Task<TopicDescription> LoadTopicAsync(string name, CancellationToken cancellation) => RetryAsync(
         async token =>
         {
+            UseTopic(name);
             var snapshot = await RefreshAsync(token).ConfigureAwait(false);
             if (!snapshot.Topics.TryGetValue(name, out var topic))
             {
@@ -229,19 +299,18 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         }
     }
 
-    /// <summary>Notes that a topic is in use, so that it is loaded from now on; false when it was not before.</summary>
-    public bool UseTopic(string topic)
+    /// <summary>Notes that a topic is in use, so that it is loaded from now on.</summary>
+    public void UseTopic(string topic)
     {
         lock (gate)
         {
-            var isKnown = topicsInUse.TryGetValue(topic, out var use);
-            if (use is null)
+            if (!topicsInUse.TryGetValue(topic, out var use))
             {
                 topicsInUse.Add(topic, use = new TopicUse());
             }
 
             use.LastMs = Environment.TickCount64;
-            return isKnown;
+            use.IsLoaded = false;
         }
     }
 
@@ -252,26 +321,91 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             await Task.Yield(); // Leave the caller's lock before anything that may take time.
         }
 
-        List<MetadataRequest.MetadataRequestTopic> topics;
-        lock (gate)
+        var connection = await ConnectAnyAsync(CancellationToken.None, lastSource).ConfigureAwait(false);
+        lastSource = connection.Address;
+        var version = connection.Versions.Choose(ApiKey.Metadata);
+        var request = new MetadataRequest { Topics = TopicsToLoad(), AllowAutoTopicCreation = AutoCreateTopics || version < 4 };
+        MetadataResponse response;
+        try
         {
-            var oldest = Environment.TickCount64 - Options.MetadataMaxIdleMs;
-            foreach (var idle in topicsInUse.Keys.Where(topic => topicsInUse[topic].LastMs < oldest).ToList())
-            {
-                topicsInUse.Remove(idle);
-            }
-
-            topics = [.. topicsInUse.Keys.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name })];
+            response = await connection.SendAsync<MetadataResponse>(request, version, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (KafkaException)
+        {
+            Selector.Avoid(connection.Address, isUnresponsive: true);
+            throw;
         }
 
-        var connection = await ConnectAnyAsync(CancellationToken.None).ConfigureAwait(false);
-        var version = connection.Versions.Choose(ApiKey.Metadata);
-        var request = new MetadataRequest { Topics = topics, AllowAutoTopicCreation = AutoCreateTopics || version < 4 };
-        var response = await connection.SendAsync<MetadataResponse>(request, version, CancellationToken.None).ConfigureAwait(false);
-        var snapshot = ClusterSnapshot.From(response);
-        this.snapshot = snapshot;
+        var received = ClusterSnapshot.From(response);
+        var merged = snapshot.Merge(received);
+        var isOutdated = merged != received || received.Brokers.Count == 0;
+        if (isOutdated || response.Topics.Exists(static topic => topic.Partitions.Exists(static partition => partition.LeaderId < 0)))
+        {
+            Selector.Avoid(connection.Address);
+        }
+
+        snapshot = merged;
         Volatile.Write(ref loadedAt, Environment.TickCount64);
-        return snapshot;
+        Listener?.OnRefreshed(merged);
+        return merged;
+    }
+
+    /// <summary>Expires idle topics, and returns the remaining topics and those that the listener requires.</summary>
+    private List<MetadataRequest.MetadataRequestTopic> TopicsToLoad()
+    {
+        List<string> required = [.. Listener?.RequiredTopics ?? []];
+        lock (gate)
+        {
+            var now = Environment.TickCount64;
+            foreach (var (name, use) in topicsInUse)
+            {
+                if (use.IsLoaded && Options.MetadataMaxIdleMs != Timeout.Infinite && now - use.LastMs > Options.MetadataMaxIdleMs)
+                {
+                    topicsInUse.Remove(name);
+                }
+
+                use.IsLoaded = true;
+            }
+
+            return [.. topicsInUse.Keys.Union(required).Select(static name => new MetadataRequest.MetadataRequestTopic { Name = name })];
+        }
+    }
+
+    private bool IsOlderThan(int ageMs)
+    {
+        var at = Volatile.Read(ref loadedAt);
+        return at == long.MinValue || (ageMs != Timeout.Infinite && Environment.TickCount64 - at > ageMs);
+    }
+
+    private async Task RefreshWhileRequestedAsync()
+    {
+        while (TakeRefreshRequest())
+        {
+            try
+            {
+                await RefreshAsync(pool.Stopping).ConfigureAwait(false);
+            }
+            catch (Exception) when (pool.Stopping.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception error)
+            {
+                Listener?.OnRefreshFailed(error as KafkaException
+                    ?? new KafkaException(ErrorCode.UnknownServerError, $"Failed to load metadata: {error.Message}", error));
+            }
+
+            await Task.Delay(Math.Max(1, Options.RetryBackoffMs), pool.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private bool TakeRefreshRequest()
+    {
+        lock (gate)
+        {
+            (isRefreshLoopRunning, isRefreshRequested) = (isRefreshRequested && !pool.Stopping.IsCancellationRequested, false);
+            return isRefreshLoopRunning;
+        }
     }
 
     /// <summary>A class, so that no code for tables of it is compiled when a command starts.</summary>
@@ -279,6 +413,9 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     {
         /// <summary>Milliseconds since the machine started.</summary>
         public long LastMs { get; set; }
+
+        /// <summary>Whether the topic was requested since its last use. It does not expire before that.</summary>
+        public bool IsLoaded { get; set; }
     }
 }
 

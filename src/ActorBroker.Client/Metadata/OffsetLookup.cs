@@ -45,8 +45,9 @@ internal static class OffsetLookup
             {
                 one.Answer = new OffsetListing(one.Partition, -1, -1, -1, ErrorCode.UnknownTopicOrPartition);
             }
-            else if (cluster.Snapshot.LeaderOf(name, number) is { } leader)
+            else if (cluster.Snapshot is var snapshot && snapshot.LeaderOf(name, number) is { } leader)
             {
+                one.LeaderEpoch = snapshot.LeaderEpochOf(one.Partition);
                 if (!byLeader.TryGetValue(leader, out var list))
                 {
                     byLeader.Add(leader, list = []);
@@ -97,7 +98,12 @@ internal static class OffsetLookup
         Topics = [.. topics.Keys.Select(name => new ListOffsetsRequest.ListOffsetsTopic
         {
             Name = name,
-            Partitions = [.. topics[name].Values.Select(static one => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = one.Partition.Partition, Timestamp = one.Timestamp })],
+            Partitions = [.. topics[name].Values.Select(static one => new ListOffsetsRequest.ListOffsetsPartition
+            {
+                PartitionIndex = one.Partition.Partition,
+                CurrentLeaderEpoch = one.LeaderEpoch,
+                Timestamp = one.Timestamp,
+            })],
         })],
     };
 
@@ -107,6 +113,8 @@ internal static class OffsetLookup
         public TopicPartition Partition => partition;
 
         public long Timestamp => timestamp;
+
+        public int LeaderEpoch { get; set; } = -1;
 
         public OffsetListing? Answer { get; set; }
 

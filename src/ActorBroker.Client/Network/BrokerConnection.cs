@@ -326,7 +326,8 @@ internal sealed class BrokerConnection : IDisposable
         }
     }
 
-    private KafkaException Silence(ApiKey key, Exception problem) => new(ErrorCode.RequestTimedOut, $"{Address} did not answer {key} in time", problem);
+    private KafkaException Silence(ApiKey key, Exception problem) =>
+        new(ErrorCode.RequestTimedOut, $"{Address} did not answer {key} in time", problem) { UnresponsiveBroker = Address };
 
     private ProtocolWriter Serialize(IApiRequest request, short version, int correlationId)
     {

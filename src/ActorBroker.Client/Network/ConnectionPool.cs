@@ -18,6 +18,9 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
 
+    /// <summary>Gets a token that is cancelled when the pool is disposed.</summary>
+    public CancellationToken Stopping => stopping.Token;
+
     /// <summary>A connection that works, opened if needed.</summary>
     /// <exception cref="KafkaException">The node cannot be reached.</exception>
     public Task<BrokerConnection> GetAsync(BrokerAddress address, ConnectionPurpose purpose, CancellationToken cancellation)

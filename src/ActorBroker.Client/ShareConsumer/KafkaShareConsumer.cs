@@ -36,11 +36,14 @@ public sealed class KafkaShareConsumer : RecordConsumer
 
     private protected override int PartitionCount => assigned.Count;
 
+    private protected override IEnumerable<string> AssignedTopics => assigned.Select(static partition => partition.Topic);
+
     /// <summary>Joins the group and reads the partitions that it gets. Replaces an earlier subscription.</summary>
     public async Task SubscribeAsync(params string[] topics)
     {
         await UnsubscribeAsync().ConfigureAwait(false);
-        var membership = new ConsumerMembership(Cluster, options, session, new Member(this), new TopicSubscription([.. topics.Distinct()]));
+        SubscribedTopics = [.. topics.Distinct()];
+        var membership = new ConsumerMembership(Cluster, options, session, new Member(this), new TopicSubscription(SubscribedTopics));
         Join(leaving => Task.WhenAll(ReadAsync(leaving), membership.RunAsync(leaving)));
     }
 
@@ -94,20 +97,19 @@ public sealed class KafkaShareConsumer : RecordConsumer
     /// <summary>Has requests sent when somebody waits for records, or something was said. What is left to say is said in the end.</summary>
     private async Task ReadAsync(CancellationToken leaving)
     {
-        await RepeatAsync(SendAsync, leaving).ConfigureAwait(false);
+        await RepeatAsync(_ => Task.FromResult(Send()), leaving).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(options.RequestTimeoutMs);
         await fetcher.CloseAsync(limit.Token).ConfigureAwait(false);
     }
 
     /// <returns>How long there is nothing to do, in milliseconds.</returns>
-    private async Task<int> SendAsync(CancellationToken leaving)
+    private int Send()
     {
         // Requests that are under way end by themselves, so that no record gets lost on its way.
         var wantsRecords = IsPolling && held.IsEmpty;
         if (fetcher.Start(assigned, wantsRecords, Stopping) || (Cluster.IsStale && assigned.Count > 0))
         {
-            await Cluster.RefreshAsync(leaving).ConfigureAwait(false);
-            return Math.Max(1, options.RetryBackoffMs);
+            Cluster.RequestRefresh();
         }
 
         return LookMs;
