@@ -29,8 +29,11 @@ internal sealed class FetchedRecords
         this.fetchOffset = fetchOffset;
         this.options = options;
         abortedLater = aborted is null ? [] : [.. aborted.OrderBy(transaction => transaction.FirstOffset)];
-        NextFetchOffset = LastOffset(bytes.Span, fetchOffset - 1) + 1;
-        Position = fetchOffset;
+        NextFetchOffset = Position = fetchOffset;
+        foreach (var entry in new BatchEntries(bytes.Span))
+        {
+            (NextFetchOffset, LastLeaderEpoch) = (entry.LastOffset + 1, LeaderEpochOf(entry));
+        }
     }
 
     public TopicPartition Partition { get; }
@@ -42,6 +45,12 @@ internal sealed class FetchedRecords
 
     /// <summary>The offset up to which everything was handed out or skipped.</summary>
     public long Position { get; private set; }
+
+    /// <summary>Gets the leader epoch of the batch before <see cref="NextFetchOffset"/>, or -1.</summary>
+    public int LastLeaderEpoch { get; } = -1;
+
+    /// <summary>Gets the leader epoch of the batch that was opened last, or -1.</summary>
+    public int PositionLeaderEpoch { get; private set; } = -1;
 
     /// <summary>How many records were handed out.</summary>
     public int Taken { get; private set; }
@@ -63,16 +72,8 @@ internal sealed class FetchedRecords
         return true;
     }
 
-    private static long LastOffset(ReadOnlySpan<byte> bytes, long ifEmpty)
-    {
-        var last = ifEmpty;
-        foreach (var entry in new BatchEntries(bytes))
-        {
-            last = entry.LastOffset;
-        }
-
-        return last;
-    }
+    private static int LeaderEpochOf(BatchEntry entry) =>
+        entry.Magic == RecordBatch.CurrentMagic && entry.TryGetBatch(out var batch, out _) ? batch.LeaderEpoch : -1;
 
     private bool OpenNextBatch()
     {
@@ -93,6 +94,8 @@ internal sealed class FetchedRecords
             {
                 throw new KafkaException(ErrorCode.CorruptMessage, $"the batch at offset {entry.OffsetField} of {Partition} is damaged");
             }
+
+            PositionLeaderEpoch = batch.LeaderEpoch;
 
             // Markers count too: one may end a transaction of which this fetch has nothing else.
             var isAborted = IsAborted(batch);

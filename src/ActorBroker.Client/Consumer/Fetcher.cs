@@ -9,36 +9,47 @@ namespace ActorBroker.Client;
 /// <summary>Keeps the buffers of the assigned partitions filled: one fetch at a time to each leader, at most the configured bytes in all.</summary>
 internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, PartitionStates states, Action arrived, CancellationToken stopping)
 {
+    private const short FirstVersionWithLastFetchedEpoch = 12;
+
     private readonly ConcurrentDictionary<int, bool> busy = new();
 
     /// <summary>Starts the fetches that are possible now.</summary>
     /// <returns>Whether metadata should be loaded again because a partition has no leader.</returns>
     public bool Start()
     {
-        if (states.BufferedBytes >= options.QueuedMaxBytes)
+        if (states.IsBufferFull(options.QueuedMaxBytes))
         {
             return false;
         }
 
         var snapshot = cluster.Snapshot;
         var missing = false;
-        bool HasFreeLeader(TopicPartition partition)
+        var now = Environment.TickCount64;
+
+        // A copy, because a fetch that ends during the selection would leave out some of its leader's partitions.
+        var busyLeaders = busy.Keys;
+        bool HasFreeLeader(PartitionState state)
         {
-            var leader = snapshot.LeaderOf(partition.Topic, partition.Partition);
-            missing |= leader is null;
-            return leader is not null && !busy.ContainsKey(leader.NodeId);
+            if (snapshot.LeaderOf(state.Partition.Topic, state.Partition.Partition) is { } leader
+                && state.TryAcceptLeader(snapshot, now, options.RequestTimeoutMs))
+            {
+                return !busyLeaders.Contains(leader.NodeId);
+            }
+
+            missing = true;
+            return false;
         }
 
-        foreach (var group in states.BeginFetch(HasFreeLeader, Environment.TickCount64).GroupBy(target => snapshot.LeaderOf(target.Partition.Topic, target.Partition.Partition)!))
+        foreach (var group in states.BeginFetch(HasFreeLeader, now).GroupBy(target => snapshot.LeaderOf(target.Partition.Topic, target.Partition.Partition)!))
         {
             busy[group.Key.NodeId] = true;
-            _ = FetchAsync(group.Key, [.. group]);
+            _ = FetchAsync(group.Key, [.. group], snapshot);
         }
 
         return missing;
     }
 
-    private async Task FetchAsync(BrokerAddress leader, List<FetchTarget> targets)
+    private async Task FetchAsync(BrokerAddress leader, List<FetchTarget> targets, ClusterSnapshot snapshot)
     {
         var started = Stopwatch.GetTimestamp();
         Exception? failure = null;
@@ -46,11 +57,17 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         {
             var connection = await cluster.ConnectAsync(leader, ConnectionPurpose.Fetch, stopping).ConfigureAwait(false);
             var version = connection.Versions.Choose(ApiKey.Fetch);
-            var response = await connection.SendAsync<FetchResponse>(Request(targets), version, stopping, options.FetchMaxWaitMs).ConfigureAwait(false);
+            var request = Request(targets, snapshot, version);
+            var response = await connection.SendAsync<FetchResponse>(request, version, stopping, options.FetchMaxWaitMs).ConfigureAwait(false);
             KafkaException.ThrowIf(response.ErrorCode);
             foreach (var target in targets)
             {
-                Apply(target, response.Responses.Find(topic => topic.Topic == target.Partition.Topic)?.Partitions.Find(partition => partition.PartitionIndex == target.Partition.Partition));
+                Apply(leader, target, response.Responses.Find(topic => topic.Topic == target.Partition.Topic)?.Partitions.Find(partition => partition.PartitionIndex == target.Partition.Partition));
+            }
+
+            if (!response.Responses.Exists(static topic => topic.Partitions.Exists(static partition => partition.Records?.Size > 0)))
+            {
+                cluster.OnLeaderIdle();
             }
         }
         catch (KafkaException problem)
@@ -62,7 +79,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
                 states.Fail(problem);
             }
 
-            RefreshSoon();
+            cluster.RequestRefresh(leader);
         }
         catch (OperationCanceledException)
         {
@@ -82,7 +99,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         }
     }
 
-    private FetchRequest Request(List<FetchTarget> targets)
+    private FetchRequest Request(List<FetchTarget> targets, ClusterSnapshot snapshot, short version)
     {
         var request = new FetchRequest
         {
@@ -103,6 +120,8 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             {
                 Partition = target.Partition.Partition,
                 FetchOffset = target.Offset,
+                CurrentLeaderEpoch = snapshot.LeaderEpochOf(target.Partition),
+                LastFetchedEpoch = version >= FirstVersionWithLastFetchedEpoch ? target.LastFetchedEpoch : PartitionState.NoLeaderEpoch,
                 PartitionMaxBytes = options.MaxPartitionFetchBytes,
             });
         }
@@ -110,31 +129,45 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         return request;
     }
 
-    private void Apply(FetchTarget target, FetchResponse.PartitionData? answer)
+    private void Apply(BrokerAddress leader, FetchTarget target, FetchResponse.PartitionData? answer)
     {
         var error = answer?.ErrorCode ?? ErrorCode.NetworkException;
-        if (error == ErrorCode.None)
+        if (error == ErrorCode.None && answer!.DivergingEpoch.EndOffset < 0)
         {
-            var records = answer!.Records is { } payload && payload.TryGetMemory(out var memory)
+            var records = answer.Records is { } payload && payload.TryGetMemory(out var memory)
                 ? new FetchedRecords(target.Partition, memory, target.Offset, options.ReadCommitted ? answer.AbortedTransactions : null, options)
                 : null;
             states.EndFetch(target, records);
             return;
         }
 
-        states.EndFetch(target, null, Environment.TickCount64 + options.RetryBackoffMs);
         switch (error)
         {
+            case ErrorCode.None:
+                var end = new OffsetAndMetadata(answer!.DivergingEpoch.EndOffset, answer.DivergingEpoch.Epoch);
+                if (states.Diverge(target, end, mayRewind: options.AutoOffsetReset != AutoOffsetReset.None))
+                {
+                    ClientTrace.Truncated(options.Log, target.Partition, end.Offset);
+                }
+
+                break;
+            case ErrorCode.OffsetOutOfRange when target.LastFetchedEpoch != PartitionState.NoLeaderEpoch:
+                // A leader without a history for the epoch returns this error even for a valid offset.
+                states.ForgetLeaderEpochs(target);
+                break;
             case ErrorCode.OffsetOutOfRange when options.AutoOffsetReset != AutoOffsetReset.None:
                 states.Invalidate(target, options.AutoOffsetReset == AutoOffsetReset.Earliest ? OffsetSpec.Earliest : OffsetSpec.Latest);
                 break;
-            case var _ when error.IsRetriable():
-                RefreshSoon();
+            case var _ when FetchErrors.IsReported(error):
+                states.Fail(new KafkaException(error, $"fetching {target.Partition} at offset {target.Offset}"), target);
                 break;
             default:
-                states.Fail(new KafkaException(error, $"fetching {target.Partition} at offset {target.Offset}"));
+                FetchErrors.LogRetry(options, target.Partition, error);
+                cluster.RequestRefresh(leader);
                 break;
         }
+
+        states.EndFetch(target, null, Environment.TickCount64 + options.RetryBackoffMs);
     }
 
     private void EndAll(List<FetchTarget> targets)
@@ -145,7 +178,4 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             states.EndFetch(target, null, notBefore);
         }
     }
-
-    private void RefreshSoon() => _ = cluster.RefreshAsync(stopping).ContinueWith(
-        static refreshed => _ = refreshed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 }

@@ -9,10 +9,14 @@ public sealed partial class KafkaConsumer
     public long? PositionOf(TopicPartition partition) => states.With(partition, state => state.Position >= 0 ? state.Position : (long?)null);
 
     /// <summary>Continues at another offset.</summary>
-    public void Seek(TopicPartition partition, long offset)
+    public void Seek(TopicPartition partition, long offset) => Seek(partition, new OffsetAndMetadata(offset));
+
+    /// <summary>Continues at another offset, and detects a log truncation below it by its leader epoch (KIP-320).</summary>
+    /// <param name="offset">The next offset to read, with the <see cref="ConsumeResult.LeaderEpoch"/> of the last record read.</param>
+    public void Seek(TopicPartition partition, OffsetAndMetadata offset)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(offset);
-        states.Seek(partition, offset, null);
+        ArgumentOutOfRangeException.ThrowIfNegative(offset.Offset, nameof(offset));
+        states.Seek(partition, offset.Offset, null, offset.LeaderEpoch);
         Wake();
     }
 
@@ -106,7 +110,7 @@ public sealed partial class KafkaConsumer
         foreach (var result in results)
         {
             KafkaException.ThrowIf(result.Error, $"commit of {result.Item}");
-            states.MarkCommitted(result.Item, offsets[result.Item].Offset);
+            states.MarkCommitted(result.Item, offsets[result.Item]);
         }
     }
 
@@ -150,20 +154,20 @@ public sealed partial class KafkaConsumer
             return;
         }
 
-        var undecided = unresolved.Where(item => item.Reset is null).ToList();
-        var specs = unresolved.Where(item => item.Reset is not null).ToDictionary(item => item.Partition, item => item.Reset!);
-        var epochs = unresolved.ToDictionary(item => item.Partition, item => item.Epoch);
+        var undecided = unresolved.Where(item => item.Reset is null).Select(item => item.Target.Partition).ToList();
+        var specs = unresolved.Where(item => item.Reset is not null).ToDictionary(item => item.Target.Partition, item => item.Reset!);
+        var targets = unresolved.ToDictionary(item => item.Target.Partition, item => item.Target);
         if (undecided.Count > 0)
         {
             var committed = session is null
                 ? new Dictionary<TopicPartition, OffsetAndMetadata>()
-                : await CommittedAsync([.. undecided.Select(item => item.Partition)], cancellation).ConfigureAwait(false);
-            foreach (var (partition, _, epoch) in undecided)
+                : await CommittedAsync(undecided, cancellation).ConfigureAwait(false);
+            foreach (var partition in undecided)
             {
                 if (committed.TryGetValue(partition, out var offset))
                 {
-                    states.Resolve(partition, epoch, offset.Offset);
-                    states.MarkCommitted(partition, offset.Offset);
+                    states.Resolve(targets[partition], offset.Offset, offset.LeaderEpoch);
+                    states.MarkCommitted(partition, offset);
                 }
                 else if (options.AutoOffsetReset == AutoOffsetReset.None)
                 {
@@ -178,9 +182,10 @@ public sealed partial class KafkaConsumer
 
         if (specs.Count > 0)
         {
-            foreach (var (partition, offset) in await ListAsync(specs, cancellation).ConfigureAwait(false))
+            foreach (var found in await OffsetLookup.ListAsync(Cluster, specs, options.ReadCommitted, cancellation).ConfigureAwait(false))
             {
-                states.Resolve(partition, epochs[partition], offset);
+                KafkaException.ThrowIf(found.Error, $"offset of {found.Partition}");
+                states.Resolve(targets[found.Partition], found.Offset, found.LeaderEpoch);
             }
         }
     }

@@ -6,6 +6,11 @@ namespace ActorBroker.Client;
 internal sealed class PartitionState(TopicPartition partition)
 {
     public const long UnknownPosition = -1;
+    public const int NoLeaderEpoch = -1;
+
+    private Guid topicId;
+    private int currentLeaderEpoch = NoLeaderEpoch;
+    private long? leaderOutdatedSince;
 
     public TopicPartition Partition { get; } = partition;
 
@@ -13,10 +18,16 @@ internal sealed class PartitionState(TopicPartition partition)
     public long Position { get; private set; } = UnknownPosition;
 
     /// <summary>Like <see cref="Position"/>, without the record that the user holds at the moment.</summary>
-    public long SafePosition { get; set; } = UnknownPosition;
+    public long SafePosition { get; private set; } = UnknownPosition;
+
+    /// <summary>Gets the leader epoch of the record before <see cref="Position"/>.</summary>
+    public int PositionLeaderEpoch { get; private set; } = NoLeaderEpoch;
+
+    /// <summary>Gets the leader epoch of the record before <see cref="SafePosition"/>.</summary>
+    public int SafeLeaderEpoch { get; private set; } = NoLeaderEpoch;
 
     /// <summary>The last offset that the group's coordinator has.</summary>
-    public long Committed { get; set; } = UnknownPosition;
+    public (long Offset, int LeaderEpoch) Committed { get; set; } = (UnknownPosition, NoLeaderEpoch);
 
     /// <summary>Set when the position is to be found by this rule instead of the committed offset.</summary>
     public OffsetSpec? ResetTo { get; set; }
@@ -37,16 +48,60 @@ internal sealed class PartitionState(TopicPartition partition)
 
     public Queue<FetchedRecords> Buffered { get; } = [];
 
-    public long FetchOffset { get; set; }
+    public long FetchOffset { get; private set; }
 
-    public void MoveTo(long offset)
+    /// <summary>Gets the leader epoch of the record before <see cref="FetchOffset"/>, which the leader validates.</summary>
+    public int FetchLeaderEpoch { get; private set; } = NoLeaderEpoch;
+
+    /// <summary>Gets or sets the rank in a fetch request. The partition that returned records last has the highest.</summary>
+    public long FetchRank { get; set; }
+
+    public void MoveTo(long offset, int leaderEpoch = NoLeaderEpoch)
+    {
+        ResetTo = null;
+        (Position, PositionLeaderEpoch) = (offset, leaderEpoch);
+        MarkProcessed();
+        Refetch(leaderEpoch);
+    }
+
+    /// <summary>Discards the prefetched records, and fetches from the position again.</summary>
+    public void Refetch(int leaderEpoch)
     {
         Epoch++;
         Buffered.Clear();
-        ResetTo = null;
-        Position = offset;
-        SafePosition = offset;
-        FetchOffset = offset;
+        (FetchOffset, FetchLeaderEpoch) = (Position, leaderEpoch);
+    }
+
+    public void Buffer(FetchedRecords records)
+    {
+        (FetchOffset, FetchLeaderEpoch) = (records.NextFetchOffset, Plausible(records.LastLeaderEpoch));
+        Buffered.Enqueue(records);
+    }
+
+    public void MarkProcessed() => (SafePosition, SafeLeaderEpoch) = (Position, PositionLeaderEpoch);
+
+    public void ForgetLeaderEpochs() => FetchLeaderEpoch = PositionLeaderEpoch = SafeLeaderEpoch = NoLeaderEpoch;
+
+    /// <summary>
+    /// Returns whether the leader in the metadata may be fetched from. A leader with an older epoch than the position was
+    /// replaced, and would report the position as out of range.
+    /// </summary>
+    /// <param name="maxWaitMs">
+    /// How long to wait for newer metadata. After that, the position's epoch is assumed to come from another log, as with
+    /// offsets copied from another cluster.
+    /// </param>
+    public bool TryAcceptLeader(ClusterSnapshot snapshot, long now, int maxWaitMs)
+    {
+        var currentId = snapshot.Topics[Partition.Topic].TopicId;
+        var isRecreated = topicId != Guid.Empty && topicId != currentId;
+        (topicId, currentLeaderEpoch) = (currentId, snapshot.LeaderEpochOf(Partition));
+        if (isRecreated || currentLeaderEpoch == NoLeaderEpoch || now - leaderOutdatedSince >= maxWaitMs)
+        {
+            ForgetLeaderEpochs();
+        }
+
+        leaderOutdatedSince = FetchLeaderEpoch > currentLeaderEpoch ? leaderOutdatedSince ?? now : null;
+        return leaderOutdatedSince is null;
     }
 
     public void Reset(OffsetSpec spec)
@@ -55,5 +110,14 @@ internal sealed class PartitionState(TopicPartition partition)
         ResetTo = spec;
     }
 
-    public void Advance(long offset) => Position = Math.Max(Position, offset);
+    public void Advance(FetchedRecords records)
+    {
+        if (records.Position > Position)
+        {
+            (Position, PositionLeaderEpoch) = (records.Position, Plausible(records.PositionLeaderEpoch));
+        }
+    }
+
+    /// <summary>A batch's epoch is outside its checksum, and cannot be validated if it is above the leader's.</summary>
+    private int Plausible(int leaderEpoch) => leaderEpoch >= 0 && leaderEpoch <= currentLeaderEpoch ? leaderEpoch : NoLeaderEpoch;
 }

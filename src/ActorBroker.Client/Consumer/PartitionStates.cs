@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client;
 
 /// <summary>A partition to fetch from an offset.</summary>
-internal readonly record struct FetchTarget(PartitionState State, long Offset, int Epoch)
+internal readonly record struct FetchTarget(PartitionState State, long Offset, int Epoch, int LastFetchedEpoch)
 {
     public TopicPartition Partition => State.Partition;
 }
@@ -18,19 +18,11 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     private readonly Lock gate = new();
     private PartitionState? inHand;
     private long bufferedBytes;
+    private long lastFetchRank;
     private KafkaException? failure;
 
-    /// <summary>Fetched bytes that were not consumed yet.</summary>
-    public long BufferedBytes
-    {
-        get
-        {
-            lock (gate)
-            {
-                return bufferedBytes;
-            }
-        }
-    }
+    /// <summary>The fetch that caused <see cref="failure"/>, if any. A seek makes its error obsolete.</summary>
+    private FetchTarget? failedFetch;
 
     public IReadOnlyList<TopicPartition> Assigned
     {
@@ -43,6 +35,17 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
     }
 
+    /// <summary>Returns whether the unconsumed bytes reach a limit. Paused partitions must not stall the rest, and do not count.</summary>
+    public bool IsBufferFull(long maxBytes)
+    {
+        lock (gate)
+        {
+            return bufferedBytes >= maxBytes && maxBytes <= states.Values
+                .Where(static state => !state.IsPaused)
+                .Sum(static state => state.Buffered.Sum(static records => (long)records.SizeInBytes));
+        }
+    }
+
     /// <param name="isHeld">Whether they wait for <see cref="Release"/>.</param>
     public void Add(IEnumerable<(TopicPartition Partition, long? Offset)> partitions, bool isHeld = false)
     {
@@ -50,7 +53,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         {
             foreach (var (partition, offset) in partitions)
             {
-                var state = new PartitionState(partition) { IsHeld = isHeld };
+                var state = new PartitionState(partition) { IsHeld = isHeld, FetchRank = ++lastFetchRank };
                 if (states.TryAdd(partition, state) && offset is { } start)
                 {
                     state.MoveTo(start);
@@ -93,14 +96,14 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     }
 
     /// <summary>Moves a position by hand; what was fetched before is thrown away.</summary>
-    public void Seek(TopicPartition partition, long? offset, OffsetSpec? reset)
+    public void Seek(TopicPartition partition, long? offset, OffsetSpec? reset, int leaderEpoch = PartitionState.NoLeaderEpoch)
     {
         With(partition, state =>
         {
             Drop(state);
             if (offset is { } to)
             {
-                state.MoveTo(to);
+                state.MoveTo(to, leaderEpoch);
             }
             else
             {
@@ -112,22 +115,23 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     }
 
     /// <summary>Partitions whose position has to be found, with the rule where one is set.</summary>
-    public List<(TopicPartition Partition, OffsetSpec? Reset, int Epoch)> Unresolved()
+    public List<(FetchTarget Target, OffsetSpec? Reset)> Unresolved()
     {
         lock (gate)
         {
-            return [.. states.Values.Where(state => state is { IsHeld: false, Position: PartitionState.UnknownPosition }).Select(state => (state.Partition, state.ResetTo, state.Epoch))];
+            return [.. states.Values.Where(state => state is { IsHeld: false, Position: PartitionState.UnknownPosition })
+                .Select(static state => (TargetOf(state), state.ResetTo))];
         }
     }
 
     /// <summary>Sets a position that was found out, unless it was moved meanwhile.</summary>
-    public void Resolve(TopicPartition partition, int epoch, long offset)
+    public void Resolve(FetchTarget target, long offset, int leaderEpoch)
     {
         lock (gate)
         {
-            if (states.TryGetValue(partition, out var state) && state.Epoch == epoch && state.Position == PartitionState.UnknownPosition)
+            if (IsCurrent(target))
             {
-                state.MoveTo(offset);
+                target.State.MoveTo(offset, leaderEpoch);
             }
         }
     }
@@ -145,21 +149,68 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
     }
 
+    /// <summary>Makes the next fetch of a partition skip the validation by leader epoch.</summary>
+    public void ForgetLeaderEpochs(FetchTarget target)
+    {
+        lock (gate)
+        {
+            if (IsCurrent(target))
+            {
+                target.State.ForgetLeaderEpochs();
+            }
+        }
+    }
+
+    /// <summary>Handles a leader's report that its log diverges from the fetched records (KIP-320).</summary>
+    /// <param name="end">The end of the last leader epoch that the log and the fetched records have in common.</param>
+    /// <param name="mayRewind">Whether the position may move back. Otherwise the application receives an error.</param>
+    /// <returns>Whether the position moved back.</returns>
+    public bool Diverge(FetchTarget target, OffsetAndMetadata end, bool mayRewind)
+    {
+        lock (gate)
+        {
+            var state = target.State;
+            if (!IsCurrent(target))
+            {
+                return false;
+            }
+
+            DropBuffered(state);
+            if (state.Position <= end.Offset)
+            {
+                state.Refetch(Math.Min(state.PositionLeaderEpoch, end.LeaderEpoch));
+                return false;
+            }
+
+            if (mayRewind)
+            {
+                state.MoveTo(end.Offset, end.LeaderEpoch);
+                return true;
+            }
+
+            state.Refetch(state.PositionLeaderEpoch);
+            Fail(new LogTruncationException(state.Partition, state.Position, end), TargetOf(state));
+            return false;
+        }
+    }
+
     /// <summary>Partitions that may be fetched now; they count as being fetched until <see cref="EndFetch"/>.</summary>
-    public List<FetchTarget> BeginFetch(Func<TopicPartition, bool> wanted, long now)
+    public List<FetchTarget> BeginFetch(Func<PartitionState, bool> wanted, long now)
     {
         lock (gate)
         {
             var targets = new List<FetchTarget>();
             foreach (var state in states.Values)
             {
-                if (state is { IsPaused: false, IsHeld: false, IsFetching: false, Position: >= 0, Buffered.Count: < 2 } && state.NotBefore <= now && wanted(state.Partition))
+                if (state is { IsPaused: false, IsHeld: false, IsFetching: false, Position: >= 0, Buffered.Count: < 2 } && state.NotBefore <= now && wanted(state))
                 {
                     state.IsFetching = true;
-                    targets.Add(new FetchTarget(state, state.FetchOffset, state.Epoch));
+                    targets.Add(TargetOf(state));
                 }
             }
 
+            // The broker fills a response in request order, so a fixed order would starve the last partitions (KIP-74).
+            targets.Sort(static (left, right) => left.State.FetchRank.CompareTo(right.State.FetchRank));
             return targets;
         }
     }
@@ -173,13 +224,13 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             var state = target.State;
             state.IsFetching = false;
             state.NotBefore = notBefore;
-            if (records is null || records.SizeInBytes == 0 || !IsCurrent(target))
+            if (records is null || records.NextFetchOffset <= target.Offset || !IsCurrent(target))
             {
                 return false;
             }
 
-            state.FetchOffset = records.NextFetchOffset;
-            state.Buffered.Enqueue(records);
+            state.Buffer(records);
+            state.FetchRank = ++lastFetchRank;
             bufferedBytes += records.SizeInBytes;
             ready.Enqueue(state);
             return true;
@@ -187,11 +238,14 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     }
 
     /// <summary>An error that no retry can mend goes to the user with the next call.</summary>
-    public void Fail(KafkaException failure)
+    public void Fail(KafkaException failure, FetchTarget? fetch = null)
     {
         lock (gate)
         {
-            this.failure ??= failure;
+            if (this.failure is null || IsFailureObsolete())
+            {
+                (this.failure, failedFetch) = (failure, fetch);
+            }
         }
     }
 
@@ -207,7 +261,10 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             if (this.failure is { } failure)
             {
                 this.failure = null;
-                throw failure;
+                if (!IsFailureObsolete())
+                {
+                    throw failure;
+                }
             }
 
             for (var left = ready.Count; left > 0; left--)
@@ -239,7 +296,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         {
             if (inHand is { } processed)
             {
-                processed.SafePosition = processed.Position;
+                processed.MarkProcessed();
                 inHand = null;
             }
         }
@@ -252,18 +309,18 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         {
             return states.Values
                 .Where(state => only is null || only.Contains(state.Partition))
-                .Where(state => state.SafePosition >= 0 && state.SafePosition != state.Committed)
-                .ToDictionary(state => state.Partition, state => new OffsetAndMetadata(state.SafePosition));
+                .Where(state => state.SafePosition >= 0 && (state.SafePosition, state.SafeLeaderEpoch) != state.Committed)
+                .ToDictionary(state => state.Partition, state => new OffsetAndMetadata(state.SafePosition, state.SafeLeaderEpoch));
         }
     }
 
-    public void MarkCommitted(TopicPartition partition, long offset)
+    public void MarkCommitted(TopicPartition partition, OffsetAndMetadata offset)
     {
         lock (gate)
         {
             if (states.TryGetValue(partition, out var state))
             {
-                state.Committed = offset;
+                state.Committed = (offset.Offset, offset.LeaderEpoch);
             }
         }
     }
@@ -281,21 +338,21 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         {
             if (fetched.TryNext(out record!))
             {
-                state.Advance(fetched.Position);
+                state.Advance(fetched);
                 return true;
             }
         }
         catch (KafkaException)
         {
             // The rest of the fetch is not to be skipped: fetch again from the damaged place.
-            state.Advance(fetched.Position);
+            state.Advance(fetched);
             Drop(state);
-            state.MoveTo(state.Position);
+            state.MoveTo(state.Position, state.PositionLeaderEpoch);
             throw;
         }
 
-        state.Advance(fetched.Position);
-        state.SafePosition = state.Position;
+        state.Advance(fetched);
+        state.MarkProcessed();
         state.Buffered.Dequeue();
         bufferedBytes -= fetched.SizeInBytes;
         Count(state.Partition, fetched.Taken);
@@ -326,7 +383,11 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     private bool IsCurrent(FetchTarget target) =>
         states.TryGetValue(target.Partition, out var state) && ReferenceEquals(state, target.State) && state.Epoch == target.Epoch;
 
-    private void Drop(PartitionState state)
+    private bool IsFailureObsolete() => failedFetch is { } fetch && !IsCurrent(fetch);
+
+    private static FetchTarget TargetOf(PartitionState state) => new(state, state.FetchOffset, state.Epoch, state.FetchLeaderEpoch);
+
+    private void DropBuffered(PartitionState state)
     {
         foreach (var fetched in state.Buffered)
         {
@@ -335,6 +396,11 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
 
         state.Buffered.Clear();
+    }
+
+    private void Drop(PartitionState state)
+    {
+        DropBuffered(state);
         if (ReferenceEquals(inHand, state))
         {
             inHand = null;

@@ -29,4 +29,10 @@ internal static partial class ClientTrace
 
     [LoggerMessage(9202, LogLevel.Warning, "group {Group}: this member has lost {Partitions}, which others may read already")]
     public static partial void LostPartitions(ILogger logger, string? group, string partitions);
+
+    [LoggerMessage(9283, LogLevel.Warning, "The log of {Partition} was truncated below the position; continuing at offset {Offset}")]
+    public static partial void Truncated(ILogger logger, TopicPartition partition, long offset);
+
+    [LoggerMessage(9284, LogLevel.Warning, "Failed to fetch {Partition}; retrying: {Error}")]
+    public static partial void FetchRetried(ILogger logger, TopicPartition partition, Protocol.ErrorCode error);
 }
