@@ -37,15 +37,13 @@ internal sealed class HeldRecords(bool acceptsByItself)
         }
     }
 
-    /// <summary>What was said and not answered yet.</summary>
-    public IReadOnlyList<Task<ErrorCode>> Unanswered
+    /// <summary>Finishes the record in hand, and returns the results of all outstanding acknowledgements, including its own.</summary>
+    public IReadOnlyList<Task<ErrorCode>> BeginCommit()
     {
-        get
+        lock (gate)
         {
-            lock (gate)
-            {
-                return [.. unanswered.Select(static statement => statement.Answer)];
-            }
+            FinishInHand();
+            return [.. unanswered.Select(static statement => statement.Answer)];
         }
     }
 

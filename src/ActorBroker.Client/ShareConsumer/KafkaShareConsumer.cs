@@ -70,9 +70,9 @@ public sealed class KafkaShareConsumer : RecordConsumer
     /// <exception cref="KafkaException">Something of it was refused.</exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
-        held.FinishInHand();
+        var results = held.BeginCommit();
         Wake();
-        foreach (var error in await Task.WhenAll(held.Unanswered).WaitAsync(cancellation).ConfigureAwait(false))
+        foreach (var error in await Task.WhenAll(results).WaitAsync(cancellation).ConfigureAwait(false))
         {
             KafkaException.ThrowIf(error, "acknowledgements of group " + options.GroupId);
         }

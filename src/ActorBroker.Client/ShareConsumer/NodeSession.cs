@@ -49,7 +49,7 @@ internal sealed class NodeSession(ClusterClient cluster, ShareConsumerOptions op
                 NotBefore = Environment.TickCount64 + options.RetryBackoffMs;
             }
 
-            return errors.Exists(static error => error.RefreshesMetadata() || error == ErrorCode.UnknownTopicId);
+            return errors.Exists(static error => error.IsRetriable() || error == ErrorCode.FencedStateEpoch);
         }
         catch (Exception problem)
         {
@@ -137,6 +137,7 @@ internal sealed class NodeSession(ClusterClient cluster, ShareConsumerOptions op
             if (data.ErrorCode != ErrorCode.None)
             {
                 errors.Add(data.ErrorCode);
+                Report(wanted.FirstOrDefault(target => target.Id == partition).Partition, data);
             }
             else if (data.AcquiredRecords.Count > 0)
             {
@@ -144,8 +145,26 @@ internal sealed class NodeSession(ClusterClient cluster, ShareConsumerOptions op
             }
         }
 
+        if (!response.Responses.Exists(static topic => topic.Partitions.Exists(static data => data.AcquiredRecords.Count > 0)))
+        {
+            cluster.OnLeaderIdle();
+        }
+
         Answer(statements, static _ => true, ErrorCode.UnknownServerError); // the node forgot them
         return errors;
+    }
+
+    private void Report(TopicPartition partition, ShareFetchResponse.PartitionData data)
+    {
+        if (FetchErrors.IsReported(data.ErrorCode))
+        {
+            var reason = data.ErrorMessage ?? data.ErrorCode.Message();
+            held.Fail(new KafkaException(data.ErrorCode, $"Share group {options.GroupId} failed to fetch {partition}: {reason}"));
+        }
+        else
+        {
+            FetchErrors.LogRetry(options, partition, data.ErrorCode);
+        }
     }
 
     /// <summary>What the node does not know yet, and what there is to say.</summary>

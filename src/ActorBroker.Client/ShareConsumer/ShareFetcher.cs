@@ -53,7 +53,7 @@ internal sealed class ShareFetcher(ClusterClient cluster, ShareConsumerOptions o
         }
         catch (KafkaException problem)
         {
-            if (!problem.IsRetriable)
+            if (!problem.IsRetriable && problem.Error != ErrorCode.BrokerNotAvailable)
             {
                 held.Fail(problem);
             }
@@ -69,7 +69,7 @@ internal sealed class ShareFetcher(ClusterClient cluster, ShareConsumerOptions o
 
         if (isOld)
         {
-            _ = cluster.RefreshAsync(stopping).ContinueWith(static refreshed => _ = refreshed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            cluster.RequestRefresh(cluster.Snapshot.Brokers.GetValueOrDefault(session.NodeId));
         }
 
         arrived();
