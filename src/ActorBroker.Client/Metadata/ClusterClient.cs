@@ -65,6 +65,9 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
 
     public Task<BrokerConnection> ConnectAsync(BrokerAddress node, ConnectionPurpose purpose, CancellationToken cancellation) => pool.GetAsync(node, purpose, cancellation);
 
+    /// <inheritdoc cref="ConnectionPool.DrainAsync"/>
+    public Task DrainAsync(CancellationToken cancellation) => pool.DrainAsync(cancellation);
+
     /// <summary>The connection to a node if it is open now.</summary>
     public BrokerConnection? TryGetConnection(BrokerAddress node, ConnectionPurpose purpose) => pool.TryGet(node, purpose);
 

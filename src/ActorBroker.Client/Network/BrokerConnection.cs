@@ -28,7 +28,7 @@ internal sealed class BrokerConnection : IDisposable
     private readonly AnswerReceiver receiver;
 
     /// <summary>Null where the thread that asks sends the request, too.</summary>
-    private readonly Channel<ProtocolWriter>? outgoing;
+    private readonly Channel<OutgoingRequest>? outgoing;
     private readonly Dictionary<int, TaskCompletionSource<byte[]>> waiting = [];
     private readonly Lock gate = new();
     private Exception? failure;
@@ -130,12 +130,20 @@ internal sealed class BrokerConnection : IDisposable
     public async Task<TResponse> SendAheadAsync<TResponse>(IApiRequest request, short version, CancellationToken cancellation)
         where TResponse : IApiResponse, new() => Parse<TResponse>(await CallAheadAsync(request, version, cancellation).ConfigureAwait(false), version);
 
-    /// <summary>Sends a request that the broker does not answer (Produce with acks 0).</summary>
+    /// <summary>Sends a request that the broker does not answer (Produce with acks 0). Completes when it is written to the socket.</summary>
     public async Task SendWithoutAnswerAsync(IApiRequest request, short version, CancellationToken cancellation)
     {
         var writer = Serialize(request, version, Interlocked.Increment(ref lastCorrelationId));
-        await EnqueueAsync(writer, cancellation).ConfigureAwait(false);
+        var written = new TaskCompletionSource<byte[]>();
+        await EnqueueAsync(writer, cancellation, written).ConfigureAwait(false);
+        await AnswerAsync(written.Task, request.ApiKey, 0, cancellation).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Completes when the broker has read all earlier requests. Closing a socket before that can reset the connection,
+    /// which discards the unread bytes.
+    /// </summary>
+    public Task DrainAsync(CancellationToken cancellation) => SendAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, cancellation);
 
     public void Dispose() => Fail(new KafkaException(ErrorCode.NetworkException, $"the connection to {Address} was closed"), isClosed: true);
 
@@ -145,8 +153,8 @@ internal sealed class BrokerConnection : IDisposable
         return new BrokerConnection(new SocketByteStream(socket, receives: false), new TurnSocket(socket, options.ReceiveMaxBytes), address, options);
     }
 
-    private static Channel<ProtocolWriter> NewQueue() =>
-        Channel.CreateBounded<ProtocolWriter>(new BoundedChannelOptions(OutgoingLimit) { SingleReader = true, AllowSynchronousContinuations = true });
+    private static Channel<OutgoingRequest> NewQueue() =>
+        Channel.CreateBounded<OutgoingRequest>(new BoundedChannelOptions(OutgoingLimit) { SingleReader = true, AllowSynchronousContinuations = true });
 
     private async Task NegotiateAsync(CancellationToken cancellation)
     {
@@ -344,11 +352,11 @@ internal sealed class BrokerConnection : IDisposable
         }
     }
 
-    private async ValueTask EnqueueAsync(ProtocolWriter writer, CancellationToken cancellation)
+    private async ValueTask EnqueueAsync(ProtocolWriter writer, CancellationToken cancellation, TaskCompletionSource<byte[]>? written = null)
     {
         try
         {
-            await outgoing!.Writer.WriteAsync(writer, cancellation).ConfigureAwait(false);
+            await outgoing!.Writer.WriteAsync(new OutgoingRequest(writer, written), cancellation).ConfigureAwait(false);
         }
         catch (ChannelClosedException)
         {
@@ -368,6 +376,7 @@ internal sealed class BrokerConnection : IDisposable
         var writers = new List<ProtocolWriter>();
         var segments = new List<FrameSegment>();
         var buffers = new List<ArraySegment<byte>>();
+        TaskCompletionSource<byte[]>? written = null;
         try
         {
             while (await requests.WaitToReadAsync().ConfigureAwait(false))
@@ -379,10 +388,12 @@ internal sealed class BrokerConnection : IDisposable
                 }
 
                 // Everything that gathered while the last write ran goes into one.
-                while (writers.Count < OutgoingLimit && requests.TryRead(out var writer))
+                // A request without a response ends the write, so that a later failure does not cause its retry.
+                while (written is null && writers.Count < OutgoingLimit && requests.TryRead(out var request))
                 {
-                    writers.Add(writer);
-                    writer.CopySegmentsTo(segments);
+                    writers.Add(request.Writer);
+                    request.Writer.CopySegmentsTo(segments);
+                    written = request.Written;
                 }
 
                 foreach (var segment in segments)
@@ -399,9 +410,11 @@ internal sealed class BrokerConnection : IDisposable
                 writers.Clear();
                 segments.Clear();
                 buffers.Clear();
+                written?.SetResult([]);
+                written = null;
             }
         }
-        catch (Exception problem) when (IsLoss(problem) || problem is KafkaException)
+        catch (Exception problem)
         {
             Fail(Lost(problem));
         }
@@ -412,9 +425,11 @@ internal sealed class BrokerConnection : IDisposable
                 writer.Dispose();
             }
 
-            while (requests.TryRead(out var writer))
+            written?.TrySetException(failure!);
+            while (requests.TryRead(out var request))
             {
-                writer.Dispose();
+                request.Writer.Dispose();
+                request.Written?.TrySetException(failure!);
             }
         }
     }
@@ -498,4 +513,7 @@ internal sealed class BrokerConnection : IDisposable
             answer.TrySetException(failure);
         }
     }
+
+    /// <param name="Written">For a request without a response: receives an empty frame once the request is written.</param>
+    private sealed record OutgoingRequest(ProtocolWriter Writer, TaskCompletionSource<byte[]>? Written);
 }

@@ -59,6 +59,20 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
         }
     }
 
+    /// <summary>Completes when the brokers have read all requests on the open connections.</summary>
+    public Task DrainAsync(CancellationToken cancellation)
+    {
+        List<BrokerConnection> open;
+        lock (gate)
+        {
+            open = [.. slots.Values.SelectMany(static ofHost => ofHost)
+                .Where(static slot => slot.Opening is { IsCompletedSuccessfully: true, Result.IsUsable: true })
+                .Select(static slot => slot.Opening!.Result)];
+        }
+
+        return Task.WhenAll(open.Select(connection => connection.DrainAsync(cancellation)));
+    }
+
     /// <summary>Closes the connections but those that are used in turn: they end with the process, which is near. To close a socket there takes .NET as long as some requests.</summary>
     public void Dispose()
     {

@@ -79,6 +79,10 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         {
             using var limit = new CancellationTokenSource(options.DeliveryTimeoutMs);
             await (transactions is { IsUnderWay: true } ? AbortTransactionAsync(limit.Token) : sender.FlushAsync(limit.Token)).ConfigureAwait(false);
+            if (options.Acks == Acks.None)
+            {
+                await cluster.DrainAsync(limit.Token).ConfigureAwait(false);
+            }
         }
         catch (Exception problem) when (problem is OperationCanceledException or KafkaException)
         {
