@@ -107,7 +107,7 @@ public sealed class ProducerPartsTests
     }
 
     [Fact]
-    public void A_new_identity_starts_its_sequences_anew()
+    public void A_batch_keeps_its_sequence_until_the_leader_rejects_it()
     {
         var queue = Queue();
         var batches = TakeThree(queue, new ProducerIdentity(7, 0, 1));
@@ -115,6 +115,10 @@ public sealed class ProducerPartsTests
         queue.TryRetry(batches[1], 0);
         queue.TryRetry(batches[2], 0);
 
+        var kept = Take(queue, new ProducerIdentity(8, 0, 2))!;
+        Assert.Equal((7, 1 + batches[0].Count), (kept.Identity!.ProducerId, kept.BaseSequence));
+
+        queue.TryRetry(kept, 0, resequence: true);
         var again = Take(queue, new ProducerIdentity(8, 0, 2))!;
 
         Assert.Same(batches[1], again);
@@ -123,6 +127,23 @@ public sealed class ProducerPartsTests
         Assert.True(RecordBatchView.TryRead(bytes.Span, out var view, out _));
         Assert.Equal(8, view.ProducerId);
         Assert.True(view.IsCrcValid);
+    }
+
+    [Fact]
+    public void A_failed_batch_bumps_the_epoch_until_a_new_producer_id_is_needed()
+    {
+        var queue = Queue();
+        var identity = new ProducerIdentity(7, short.MaxValue - 2, 1);
+        Append(queue, 18, now: 0);
+        queue.Complete(Take(queue, identity)!);
+
+        var second = Take(queue, identity)!;
+        Assert.Equal((short.MaxValue - 1, 0), (second.Identity!.Epoch, second.BaseSequence));
+        queue.Complete(second);
+
+        Assert.Null(Take(queue, identity));
+        Assert.True(queue.NeedsProducerId(identity));
+        Assert.Equal(8, Take(queue, new ProducerIdentity(8, 0, 2))!.Identity!.ProducerId);
     }
 
     [Fact]
@@ -144,7 +165,7 @@ public sealed class ProducerPartsTests
         Append(queue, 18, now: 0);
         var first = Take(queue, identity)!;
 
-        Assert.Equal(2, queue.Abandon(identity).Count);
+        Assert.Equal(2, queue.Abandon().Count);
         Assert.False(queue.TryRetry(first, 0));
         queue.Complete(first);
         Append(queue, 1, now: 0);

@@ -17,14 +17,30 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     private readonly List<ProducerBatch> retries = [];
     private readonly BatchProperties properties = new() { Codec = options.Compression, CompressionLevel = options.CompressionLevel, IsTransactional = options.TransactionalId is not null };
     private readonly Lock gate = new();
+    private readonly PartitionSequence sequence = new(isTransactional: options.TransactionalId is not null);
+
+    /// <summary>All batches whose results are not reported yet, including those that have left the other collections.</summary>
+    private readonly HashSet<ProducerBatch> unreported = [];
     private ProducerBatch? open;
-    private int nextSequence;
-    private int generation;
-    private int confirmedGeneration;
-    private int abandonedGeneration = -1;
+    private long appendedRecords;
+    private bool mustResequence;
     private bool closed;
 
     public TopicPartition Partition => partition;
+
+    /// <summary>Gets or sets the connection of the last batch. Only the thread that is sending uses it.</summary>
+    public BrokerConnection? Connection { get; set; }
+
+    public bool HasInFlight
+    {
+        get
+        {
+            lock (gate)
+            {
+                return inFlight.Count > 0;
+            }
+        }
+    }
 
     /// <summary>Adds a record; true when the sender has something to do at once.</summary>
     public bool Append(in ProducerRecord record, int recordBytes, Delivery delivery, long now)
@@ -42,8 +58,12 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
 
             if (open is null)
             {
-                open = new ProducerBatch(partition, properties, CapacityFor(recordBytes, isAwaited: delivery.Task is not null), now);
+                open = new ProducerBatch(partition, properties, CapacityFor(recordBytes, isAwaited: delivery.Task is not null), now)
+                {
+                    Ordinal = appendedRecords,
+                };
                 waiting.Enqueue(open);
+                unreported.Add(open);
                 wake = true;
             }
 
@@ -54,6 +74,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             }
 
             open.Append(record, recordBytes, delivery);
+            appendedRecords++;
             return wake;
         }
     }
@@ -69,10 +90,12 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         {
             if (retries.Count > 0)
             {
-                return TakeRetry(now, identity, ref wakeAt);
+                return TakeRetry(now, bytesLeft, identity, ref wakeAt);
             }
 
-            if (inFlight.Count >= InFlightLimit(identity) || !waiting.TryPeek(out var batch))
+            if (inFlight.Count >= options.MaxInFlightRequestsPerConnection
+                || !sequence.CanStamp(identity, hasInFlight: inFlight.Count > 0)
+                || !waiting.TryPeek(out var batch))
             {
                 return null;
             }
@@ -98,7 +121,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
                 open = null;
             }
 
-            return Start(batch, identity);
+            return Start(batch, identity, now);
         }
     }
 
@@ -108,27 +131,63 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         lock (gate)
         {
             inFlight.Remove(batch);
-            if (isStored)
-            {
-                confirmedGeneration = Math.Max(confirmedGeneration, batch.Generation);
-            }
+            sequence.Complete(batch, isStored);
+        }
+    }
+
+    /// <summary>Stops tracking a batch whose results have been reported.</summary>
+    public void Forget(ProducerBatch batch)
+    {
+        lock (gate)
+        {
+            unreported.Remove(batch);
+        }
+    }
+
+    /// <inheritdoc cref="PartitionSequence.IsExhausted"/>
+    public bool NeedsProducerId(ProducerIdentity identity)
+    {
+        lock (gate)
+        {
+            return sequence.IsExhausted(identity);
         }
     }
 
     /// <summary>Puts a batch that was in flight back, in the order of the records; false when it was abandoned meanwhile.</summary>
-    public bool TryRetry(ProducerBatch batch, long retryAt)
+    /// <param name="resequence">
+    /// Whether the leader rejected the sequence of the oldest batch. Then neither it nor a later batch is stored, and all
+    /// of them get new sequences.
+    /// </param>
+    public bool TryRetry(ProducerBatch batch, long retryAt, bool resequence = false)
     {
         lock (gate)
         {
-            if (batch.Generation == abandonedGeneration)
+            if (batch.IsAbandoned)
             {
                 return false;
             }
 
-            inFlight.Remove(batch);
+            mustResequence |= resequence;
             batch.RetryAt = retryAt;
-            var at = retries.FindIndex(other => other.CreatedAt > batch.CreatedAt || (other.CreatedAt == batch.CreatedAt && IsBefore(batch, other)));
-            retries.Insert(at < 0 ? retries.Count : at, batch);
+            Requeue(batch, [batch]);
+            return true;
+        }
+    }
+
+    /// <summary>Replaces a batch in flight with its two halves. Returns false if it has one record or was abandoned.</summary>
+    public bool TrySplit(ProducerBatch batch)
+    {
+        lock (gate)
+        {
+            if (batch.IsAbandoned || batch.Count < 2)
+            {
+                return false;
+            }
+
+            var parts = batch.Split(properties);
+            unreported.Remove(batch);
+            unreported.UnionWith(parts);
+            Requeue(batch, parts);
             return true;
         }
     }
@@ -138,7 +197,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     {
         lock (gate)
         {
-            return retries.Concat(inFlight).Any(other => !ReferenceEquals(other, batch) && other.Generation == batch.Generation && IsBefore(other, batch));
+            return retries.Concat(inFlight).Any(other => other.Ordinal < batch.Ordinal);
         }
     }
 
@@ -150,6 +209,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             var oldest = now - options.DeliveryTimeoutMs;
             var expired = retries.FindAll(batch => batch.CreatedAt <= oldest);
             retries.RemoveAll(batch => batch.CreatedAt <= oldest);
+            expired.ForEach(batch => sequence.Complete(batch, isStored: false));
             while (waiting.TryPeek(out var batch) && batch.CreatedAt <= oldest)
             {
                 expired.Add(waiting.Dequeue());
@@ -173,12 +233,12 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         }
     }
 
-    /// <summary>Removes everything that is not in flight, and lets nothing that is in flight under this identity be sent again.</summary>
-    public List<ProducerBatch> Abandon(ProducerIdentity identity)
+    /// <summary>Removes everything that is not in flight, and lets nothing that is in flight be sent again.</summary>
+    public List<ProducerBatch> Abandon()
     {
         lock (gate)
         {
-            abandonedGeneration = identity.Generation;
+            inFlight.ForEach(static batch => batch.IsAbandoned = true);
             return TakeUnsent();
         }
     }
@@ -193,7 +253,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
                 batch.IsSealed = true;
             }
 
-            return [.. retries.Concat(inFlight).Concat(waiting).Select(batch => batch.Done)];
+            return [.. unreported.Select(batch => batch.Done)];
         }
     }
 
@@ -217,18 +277,27 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         return all;
     }
 
-    /// <summary>
-    /// A leader that knows nothing of a producer believes the first sequence number that it sees. If the first batch failed and the second
-    /// did not, the first could never be stored; so the second waits until the first is.
-    /// </summary>
-    private int InFlightLimit(ProducerIdentity identity) =>
-        identity.Generation != 0 && confirmedGeneration != identity.Generation ? 1 : options.MaxInFlightRequestsPerConnection;
+    private void Requeue(ProducerBatch batch, ReadOnlySpan<ProducerBatch> replacements)
+    {
+        inFlight.Remove(batch);
+        var at = retries.FindIndex(other => other.Ordinal > batch.Ordinal);
+        retries.InsertRange(at < 0 ? retries.Count : at, replacements);
+    }
 
-    private ProducerBatch? TakeRetry(long now, ProducerIdentity identity, ref long wakeAt)
+    private ProducerBatch? TakeRetry(long now, int bytesLeft, ProducerIdentity identity, ref long wakeAt)
     {
         if (inFlight.Count > 0)
         {
             return null;
+        }
+
+        if (mustResequence)
+        {
+            foreach (var rejected in retries)
+            {
+                sequence.Complete(rejected, isStored: false);
+                rejected.ClearSequence();
+            }
         }
 
         var batch = retries[0];
@@ -238,29 +307,25 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             return null;
         }
 
-        retries.RemoveAt(0);
-        return Start(batch, identity);
-    }
-
-    private ProducerBatch Start(ProducerBatch batch, ProducerIdentity identity)
-    {
-        if (identity.Generation != 0 && batch.Generation != identity.Generation)
+        if (batch.Size > bytesLeft || (batch.Identity is null && !sequence.CanStamp(identity, hasInFlight: false)))
         {
-            if (generation != identity.Generation)
-            {
-                generation = identity.Generation;
-                nextSequence = 0;
-            }
-
-            batch.Stamp(identity, nextSequence);
-            nextSequence = RecordBatch.SequenceAfter(nextSequence, batch.Count);
+            return null;
         }
 
+        retries.RemoveAt(0);
+        return Start(batch, identity, now);
+    }
+
+    private ProducerBatch Start(ProducerBatch batch, ProducerIdentity identity, long now)
+    {
+        if (identity.Generation != 0 && batch.Identity is null)
+        {
+            sequence.Stamp(batch, identity, now);
+        }
+
+        mustResequence = false; // From here on, a batch may be stored again.
         batch.Attempts++;
         inFlight.Add(batch);
         return batch;
     }
-
-    /// <summary>By sequence, which wraps around to 0 after <see cref="int.MaxValue"/>.</summary>
-    private static bool IsBefore(ProducerBatch left, ProducerBatch right) => ((right.BaseSequence - left.BaseSequence) & int.MaxValue) is > 0 and < (1 << 30);
 }

@@ -1,9 +1,11 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using System.Text;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
@@ -61,8 +63,20 @@ internal sealed class ProducerBatch : RecordsPayload
 
     public int BaseSequence { get; private set; } = RecordBatch.NoSequence;
 
-    /// <summary>The identity under which the sequence was given; 0 while it has none.</summary>
-    public int Generation { get; private set; }
+    /// <summary>Gets the identity that the sequence belongs to, or null while the batch has no sequence.</summary>
+    public ProducerIdentity? Identity { get; private set; }
+
+    /// <summary>Gets the number of records that were appended to the partition before this batch.</summary>
+    public long Ordinal { get; init; }
+
+    /// <summary>Gets or sets whether its transaction was aborted, so that it must not be retried.</summary>
+    public bool IsAbandoned { get; set; }
+
+    /// <summary>Gets or sets whether an attempt had an unknown outcome.</summary>
+    public bool MayBeStored { get; set; }
+
+    /// <summary>Gets whether it was split from a batch that may be stored. The broker cannot recognize a part as a duplicate.</summary>
+    public bool MayBeStoredInParent { get; private init; }
 
     /// <summary>Completes when every record's fate is known.</summary>
     public Task Done
@@ -87,17 +101,54 @@ internal sealed class ProducerBatch : RecordsPayload
     public void Append(in ProducerRecord record, long reservedBytes, Delivery delivery)
     {
         builder.Append(delivery.TimestampMs, OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), record.Headers);
-        if (Count == 1)
+        ReservedBytes += reservedBytes;
+        Track(delivery);
+    }
+
+    /// <summary>
+    /// Moves the records into two batches (KIP-126). They cover the same sequences, so later batches stay valid.
+    /// <see cref="Done"/> completes when both are done.
+    /// </summary>
+    public ProducerBatch[] Split(BatchProperties properties)
+    {
+        var half = Count / 2;
+        ProducerBatch[] parts = [CreatePart(0, ReservedBytes / 2), CreatePart(half, ReservedBytes - (ReservedBytes / 2))];
+        if (!BatchEntry.TryRead(built.Span, out var entry, out _)
+            || BatchRecords.TryOpen(entry, builder.UncompressedSize, out var records) != RecordsProblem.None)
         {
-            first = delivery;
-        }
-        else
-        {
-            (others ??= []).Add(delivery);
+            throw new InvalidOperationException($"Failed to reopen a batch for {Partition}.");
         }
 
-        ReservedBytes += reservedBytes;
+        using (records)
+        {
+            for (var i = 0; records.MoveNext(); i++)
+            {
+                parts[i < half ? 0 : 1].Append(records.Current, DeliveryOf(i));
+            }
+        }
+
+        foreach (var part in parts)
+        {
+            part.Build();
+            if (Identity is { } identity)
+            {
+                part.Stamp(identity, RecordBatch.SequenceAfter(BaseSequence, (int)(part.Ordinal - Ordinal)));
+            }
+        }
+
+        _ = Task.WhenAll(parts[0].Done, parts[1].Done).ContinueWith(_ => Finish(), TaskScheduler.Default);
+        return parts;
+
+        ProducerBatch CreatePart(int start, long reservedBytes) => new(Partition, properties, builder.UncompressedSize / 2, CreatedAt)
+        {
+            Ordinal = Ordinal + start,
+            ReservedBytes = reservedBytes,
+            MayBeStoredInParent = MayBeStored || MayBeStoredInParent,
+        };
     }
+
+    /// <summary>Removes the sequence from a batch that the broker has not stored.</summary>
+    public void ClearSequence() => (Identity, MayBeStored) = (null, false);
 
     /// <summary>Makes the bytes, once.</summary>
     /// <exception cref="KafkaException">The records cannot be compressed.</exception>
@@ -119,7 +170,7 @@ internal sealed class ProducerBatch : RecordsPayload
     public void Stamp(ProducerIdentity identity, int baseSequence)
     {
         BaseSequence = baseSequence;
-        Generation = identity.Generation;
+        Identity = identity;
         var span = built.Span;
         BinaryPrimitives.WriteInt64BigEndian(span[RecordBatch.ProducerIdAt..], identity.ProducerId);
         BinaryPrimitives.WriteInt16BigEndian(span[RecordBatch.ProducerEpochAt..], identity.Epoch);
@@ -129,25 +180,25 @@ internal sealed class ProducerBatch : RecordsPayload
 
     /// <param name="baseOffset">-1 when unknown.</param>
     /// <param name="logAppendTime">-1 when the records keep their own time.</param>
-    public void Succeed(long baseOffset, long logAppendTime)
+    public void Succeed(long baseOffset, long logAppendTime, ILogger log)
     {
         for (var i = 0; i < Count; i++)
         {
             var delivery = DeliveryOf(i);
             if (delivery.IsWanted)
             {
-                delivery.Succeed(new RecordMetadata(Partition, baseOffset < 0 ? -1 : baseOffset + i, logAppendTime < 0 ? delivery.TimestampMs : logAppendTime));
+                delivery.Succeed(new RecordMetadata(Partition, baseOffset < 0 ? -1 : baseOffset + i, logAppendTime < 0 ? delivery.TimestampMs : logAppendTime), log);
             }
         }
 
         Finish();
     }
 
-    public void Fail(Exception error)
+    public void Fail(Exception error, ILogger log)
     {
         for (var i = 0; i < Count; i++)
         {
-            DeliveryOf(i).Fail(error);
+            DeliveryOf(i).Fail(error, log);
         }
 
         Finish();
@@ -168,6 +219,31 @@ internal sealed class ProducerBatch : RecordsPayload
         var finished = new TaskCompletionSource();
         finished.SetResult();
         return finished;
+    }
+
+    private void Append(Record record, Delivery delivery)
+    {
+        var headers = new List<RecordHeader>(record.HeaderCount);
+        foreach (var header in record.Headers)
+        {
+            var value = header.Value.HasValue ? new ReadOnlyMemory<byte>(header.Value.ToArray()) : default(ReadOnlyMemory<byte>?);
+            headers.Add(new RecordHeader(Encoding.UTF8.GetString(header.Key), value));
+        }
+
+        builder.Append(delivery.TimestampMs, record.Key, record.Value, CollectionsMarshal.AsSpan(headers));
+        Track(delivery);
+    }
+
+    private void Track(Delivery delivery)
+    {
+        if (Count == 1)
+        {
+            first = delivery;
+        }
+        else
+        {
+            (others ??= []).Add(delivery);
+        }
     }
 
     private Delivery DeliveryOf(int index) => index == 0 ? first : others![index - 1];

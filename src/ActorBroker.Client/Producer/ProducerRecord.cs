@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using ActorBroker.Model;
 using ActorBroker.Records;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
@@ -47,17 +48,29 @@ internal readonly record struct Delivery(TaskCompletionSource<RecordMetadata>? T
 {
     public bool IsWanted => Task is not null || Callback is not null || Activity is not null;
 
-    public void Succeed(RecordMetadata metadata)
+    public void Succeed(RecordMetadata metadata, ILogger log)
     {
         ClientTelemetry.EndSending(Activity, metadata, null);
         Task?.TrySetResult(metadata);
-        Callback?.Invoke(new DeliveryReport(metadata, null));
+        Notify(new DeliveryReport(metadata, null), log);
     }
 
-    public void Fail(Exception error)
+    public void Fail(Exception error, ILogger log)
     {
         ClientTelemetry.EndSending(Activity, null, error);
         Task?.TrySetException(error);
-        Callback?.Invoke(new DeliveryReport(null, error));
+        Notify(new DeliveryReport(null, error), log);
+    }
+
+    private void Notify(DeliveryReport report, ILogger log)
+    {
+        try
+        {
+            Callback?.Invoke(report);
+        }
+        catch (Exception error)
+        {
+            ClientTrace.CallbackFailed(log, error);
+        }
     }
 }

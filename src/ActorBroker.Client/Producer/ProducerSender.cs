@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>Takes batches that are due, sends them to the leaders of their partitions, and decides what becomes of them.</summary>
-internal sealed class ProducerSender : IAsyncDisposable
+internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
 {
     /// <summary>How long the loop sleeps at most.</summary>
     private const int IdleMs = 1000;
@@ -42,7 +42,6 @@ internal sealed class ProducerSender : IAsyncDisposable
     /// <summary>Done when the last request has ended; null until the producer is closed.</summary>
     private TaskCompletionSource? drained;
     private volatile bool needsIdentity;
-    private volatile bool needsMetadata;
 
     /// <summary>What kept records here last; said of those that are given up.</summary>
     private volatile KafkaException? lastProblem;
@@ -57,6 +56,7 @@ internal sealed class ProducerSender : IAsyncDisposable
         needsIdentity = options.IsIdempotent && transactions is null;
         messages = new ProduceMessages(options);
         queues = new PartitionQueues(options);
+        cluster.Listener = this;
         loop = Task.Run(RunAsync);
     }
 
@@ -65,7 +65,7 @@ internal sealed class ProducerSender : IAsyncDisposable
     {
         get
         {
-            if (needsIdentity || needsMetadata)
+            if (needsIdentity)
             {
                 return true;
             }
@@ -84,6 +84,34 @@ internal sealed class ProducerSender : IAsyncDisposable
 
     /// <summary>A producer with transactions gets another one with each of them.</summary>
     private ProducerIdentity Identity => transactions?.Identity ?? identity;
+
+    public IEnumerable<string> RequiredTopics =>
+        queues.All.Where(static queue => queue.HasInFlight || !queue.IsEmpty).Select(static queue => queue.Partition.Topic);
+
+    public void OnRefreshed(ClusterSnapshot snapshot)
+    {
+        foreach (var queue in queues.All)
+        {
+            if (snapshot.FatalErrorOf(queue.Partition.Topic) is { } error)
+            {
+                FailUnsent([queue], error);
+            }
+        }
+
+        if (!needsIdentity)
+        {
+            Wake();
+        }
+    }
+
+    public void OnRefreshFailed(KafkaException error)
+    {
+        lastProblem = error;
+        if (!error.IsRetriable)
+        {
+            FailUnsent(queues.All, error);
+        }
+    }
 
     public PartitionQueue QueueOf(TopicPartition partition) => queues.Of(partition);
 
@@ -104,7 +132,7 @@ internal sealed class ProducerSender : IAsyncDisposable
         {
             try
             {
-                if (!needsIdentity && !needsMetadata && !cluster.IsStale)
+                if (!needsIdentity && !cluster.IsStale)
                 {
                     var now = Environment.TickCount64;
                     isDone = SendDue(now, waitsHere) == now + IdleMs;
@@ -136,7 +164,7 @@ internal sealed class ProducerSender : IAsyncDisposable
     /// <summary>Gives up what is not on its way, and completes when the fate of the rest is known too.</summary>
     public Task AbandonAsync(CancellationToken cancellation)
     {
-        foreach (var batch in queues.All.SelectMany(queue => queue.Abandon(Identity)))
+        foreach (var batch in queues.All.SelectMany(queue => queue.Abandon()))
         {
             Finish(batch, new KafkaException(ErrorCode.OperationNotAttempted, $"records for {batch.Partition}: their transaction was aborted"));
         }
@@ -189,15 +217,15 @@ internal sealed class ProducerSender : IAsyncDisposable
 
                 attempt = 0;
             }
-            catch (KafkaAuthenticationException problem)
+            catch (KafkaException problem) when (!problem.IsRetriable && problem.Error != ErrorCode.UnknownServerError)
             {
                 // Nobody gains by waiting until the delivery timeout.
-                FailUnsent(problem);
+                FailUnsent(queues.All, problem);
                 waitMs = (int)options.RetryPause(++attempt).TotalMilliseconds;
             }
             catch (KafkaException problem)
             {
-                // No identity or no metadata: nothing can be sent, and batches run into their delivery timeout.
+                // No identity: nothing can be sent, and batches run into their delivery timeout.
                 lastProblem = problem;
                 waitMs = (int)options.RetryPause(++attempt).TotalMilliseconds;
             }
@@ -214,15 +242,14 @@ internal sealed class ProducerSender : IAsyncDisposable
     /// <summary>Sends everything that is due; the result is how many milliseconds nothing more will be.</summary>
     private async Task<int> StepAsync()
     {
-        if (needsIdentity && !await TryRenewIdentityAsync().ConfigureAwait(false))
+        if (needsIdentity)
         {
-            return IdleMs;
+            await RenewIdentityAsync().ConfigureAwait(false);
         }
 
-        if (needsMetadata || (cluster.IsStale && queues.All.Length > 0))
+        if (cluster.IsStale && queues.All.Length > 0)
         {
-            needsMetadata = false;
-            await cluster.RefreshAsync(stopping.Token).ConfigureAwait(false);
+            cluster.RequestRefresh();
         }
 
         return (int)Math.Clamp(SendDue(Environment.TickCount64) - Environment.TickCount64, 0, IdleMs);
@@ -247,12 +274,6 @@ internal sealed class ProducerSender : IAsyncDisposable
             }
         }
 
-        if (needsMetadata)
-        {
-            // Some partition has no leader; look again, but not all the time.
-            wakeAt = Math.Min(wakeAt, now + Math.Max(1, options.RetryBackoffMs));
-        }
-
         return wakeAt;
     }
 
@@ -274,7 +295,7 @@ internal sealed class ProducerSender : IAsyncDisposable
 
             if (cluster.Snapshot.LeaderOf(queue.Partition.Topic, queue.Partition.Partition) is not { } leader)
             {
-                needsMetadata = true;
+                cluster.RequestRefresh();
                 continue;
             }
 
@@ -285,7 +306,20 @@ internal sealed class ProducerSender : IAsyncDisposable
 
             if (cluster.TryGetConnection(leader, ConnectionPurpose.General) is not { } connection)
             {
+                if (options.Acks == Acks.None && queue.Connection is not null)
+                {
+                    // Without responses, a closed connection is the only sign of a leader change.
+                    cluster.RequestRefresh();
+                }
+
                 StartConnecting(leader);
+                continue;
+            }
+
+            // A leader detects duplicates only among the last five batches, so new batches must not pass one that is
+            // still in flight on another connection.
+            if (queue.Connection != connection && options.IsIdempotent && queue.HasInFlight)
+            {
                 continue;
             }
 
@@ -301,6 +335,12 @@ internal sealed class ProducerSender : IAsyncDisposable
                 }
 
                 batches.Add(batch);
+                queue.Connection = connection;
+            }
+            else if (queue.NeedsProducerId(Identity))
+            {
+                needsIdentity = true;
+                wakeAt = now;
             }
         }
 
@@ -325,7 +365,8 @@ internal sealed class ProducerSender : IAsyncDisposable
         {
             // It may not be the leader any more.
             lastProblem = problem;
-            needsMetadata = true;
+            cluster.Selector.Avoid(leader, isUnresponsive: true);
+            cluster.RequestRefresh();
         }
         catch (OperationCanceledException)
         {
@@ -364,14 +405,14 @@ internal sealed class ProducerSender : IAsyncDisposable
                 ? await connection.SendAndWaitAsync<ProduceResponse>(request, version, stopping.Token).ConfigureAwait(false)
                 : await connection.SendAsync<ProduceResponse>(request, version, stopping.Token).ConfigureAwait(false);
             figures.AddBatch(queuedMs, response.ThrottleTimeMs);
-            Apply(batches, response);
+            Apply(connection.Address, batches, response);
         }
         catch (KafkaException problem)
         {
             failure = problem;
             foreach (var batch in batches)
             {
-                Decide(batch, problem.Error, problem.Message);
+                Decide(connection.Address, batch, problem.Error, problem.Message);
             }
         }
         catch (Exception problem)
@@ -398,14 +439,14 @@ internal sealed class ProducerSender : IAsyncDisposable
         }
     }
 
-    private void Apply(List<ProducerBatch> batches, ProduceResponse response)
+    private void Apply(BrokerAddress leader, List<ProducerBatch> batches, ProduceResponse response)
     {
         foreach (var batch in batches)
         {
             var answer = ProduceMessages.AnswerFor(batch.Partition, response);
             if (answer is null)
             {
-                Decide(batch, ErrorCode.NetworkException, "the broker's answer lacks the partition");
+                Decide(leader, batch, ErrorCode.NetworkException, "the broker's answer lacks the partition");
             }
             else if (answer.ErrorCode is ErrorCode.None or ErrorCode.DuplicateSequenceNumber)
             {
@@ -413,65 +454,77 @@ internal sealed class ProducerSender : IAsyncDisposable
             }
             else
             {
-                Decide(batch, answer.ErrorCode, answer.ErrorMessage);
+                Decide(leader, batch, answer.ErrorCode, answer.ErrorMessage);
             }
         }
     }
 
     /// <summary>Sends a failed batch again, or gives it up.</summary>
-    private void Decide(ProducerBatch batch, ErrorCode error, string? message)
+    private void Decide(BrokerAddress leader, ProducerBatch batch, ErrorCode error, string? message)
     {
         var queue = QueueOf(batch.Partition);
-        var follows = error == ErrorCode.OutOfOrderSequenceNumber && queue.HasOlder(batch);
-        var identityLost = !follows && transactions is null && error is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId or ErrorCode.InvalidProducerEpoch;
-        if (identityLost)
+        if (error == ErrorCode.MessageTooLarge && queue.TrySplit(batch))
         {
-            needsIdentity = options.IsIdempotent;
+            ClientTrace.BatchSplit(options.Log, batch.Count, batch.Partition);
+            batch.Release();
+            return;
         }
 
-        var retry = (error.IsRetriable() || follows || (identityLost && error != ErrorCode.OutOfOrderSequenceNumber))
-            && Environment.TickCount64 - batch.CreatedAt < options.DeliveryTimeoutMs
+        if (error.IsRetriable())
+        {
+            batch.MayBeStored = true;
+            if (error != ErrorCode.ConcurrentTransactions)
+            {
+                // Timeouts and missing replicas are also what a replaced leader reports while it is cut off.
+                cluster.RequestRefresh(leader);
+            }
+        }
+
+        var isSequenceRejected = options.IsIdempotent
+            && error is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId or ErrorCode.InvalidProducerEpoch;
+        var follows = isSequenceRejected && queue.HasOlder(batch);
+        var resequence = isSequenceRejected && !follows && transactions is null && !batch.MayBeStoredInParent;
+        var now = Environment.TickCount64;
+        var retry = (error.IsRetriable() || follows || resequence)
+            && now - batch.CreatedAt < options.DeliveryTimeoutMs
             && !stopping.IsCancellationRequested;
-        if (!retry || !queue.TryRetry(batch, Environment.TickCount64 + (long)(follows ? 0 : options.RetryPause(batch.Attempts).TotalMilliseconds)))
+        if (!retry || !queue.TryRetry(batch, follows ? now : now + (long)options.RetryPause(batch.Attempts).TotalMilliseconds, resequence))
         {
             Finish(batch, new KafkaException(error, message is null ? $"records for {batch.Partition}" : $"records for {batch.Partition}: {message}"));
             return;
         }
 
         ClientTrace.SendsAgain(options.Log, batch.Count, batch.Partition, error, message);
-        needsMetadata |= error.RefreshesMetadata();
     }
 
     private void Succeed(ProducerBatch batch, long baseOffset, long logAppendTime)
     {
-        QueueOf(batch.Partition).Complete(batch, isStored: true);
+        var queue = QueueOf(batch.Partition);
+        queue.Complete(batch, isStored: true);
         memory.Release(batch.ReservedBytes);
         ClientTelemetry.CountSent(batch.Partition, batch.Count, null);
         figures.CountRecords(batch.Count);
-        batch.Succeed(baseOffset, logAppendTime);
+        batch.Succeed(baseOffset, logAppendTime, options.Log);
+        queue.Forget(batch);
         batch.Release();
     }
 
     private void Finish(ProducerBatch batch, Exception error)
     {
-        QueueOf(batch.Partition).Complete(batch);
+        var queue = QueueOf(batch.Partition);
+        queue.Complete(batch);
         memory.Release(batch.ReservedBytes);
         transactions?.Fail(error);
-        if (batch.Generation != 0 && transactions is null)
-        {
-            // Its sequence numbers will never arrive; the ones that follow need a fresh start.
-            needsIdentity = true;
-        }
-
         ClientTelemetry.CountSent(batch.Partition, batch.Count, error);
         ClientTrace.NotDelivered(options.Log, batch.Count, batch.Partition, error.Message);
-        batch.Fail(error);
+        batch.Fail(error, options.Log);
+        queue.Forget(batch);
         batch.Release();
     }
 
-    private void FailUnsent(KafkaAuthenticationException problem)
+    private void FailUnsent(PartitionQueue[] affected, KafkaException problem)
     {
-        foreach (var batch in queues.All.SelectMany(static queue => queue.TakeExpired(long.MaxValue)))
+        foreach (var batch in affected.SelectMany(static queue => queue.TakeExpired(long.MaxValue)))
         {
             Finish(batch, problem);
         }
@@ -485,20 +538,22 @@ internal sealed class ProducerSender : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks for a producer id once nothing is in flight under the old one; false when that is still so.</summary>
-    private async Task<bool> TryRenewIdentityAsync()
+    /// <summary>Requests a producer id. Batches that already have a sequence keep their old id.</summary>
+    private async Task RenewIdentityAsync()
     {
-        if (Volatile.Read(ref totalInFlight) > 0)
-        {
-            return false;
-        }
-
         var connection = await cluster.ConnectAnyAsync(stopping.Token).ConfigureAwait(false);
         var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = options.RequestTimeoutMs };
-        var response = await connection.SendAsync<InitProducerIdResponse>(request, stopping.Token).ConfigureAwait(false);
-        KafkaException.ThrowIf(response.ErrorCode);
-        identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch, identity.Generation + 1);
-        needsIdentity = false;
-        return true;
+        try
+        {
+            var response = await connection.SendAsync<InitProducerIdResponse>(request, stopping.Token).ConfigureAwait(false);
+            KafkaException.ThrowIf(response.ErrorCode);
+            identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch, identity.Generation + 1);
+            needsIdentity = false;
+        }
+        catch (KafkaException)
+        {
+            cluster.Selector.Avoid(connection.Address);
+            throw;
+        }
     }
 }

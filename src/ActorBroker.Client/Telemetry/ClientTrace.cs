@@ -21,6 +21,13 @@ internal static partial class ClientTrace
     [LoggerMessage(9101, LogLevel.Error, "{Count} record(s) for {Partition} were not delivered: {Reason}")]
     public static partial void NotDelivered(ILogger logger, int count, TopicPartition partition, string reason);
 
+    [LoggerMessage(9183, LogLevel.Warning,
+        "A batch of {Count} records is too large for {Partition}; splitting it. Set batch.size below the topic's max.message.bytes")]
+    public static partial void BatchSplit(ILogger logger, int count, TopicPartition partition);
+
+    [LoggerMessage(9184, LogLevel.Error, "A delivery callback threw an exception")]
+    public static partial void CallbackFailed(ILogger logger, Exception exception);
+
     [LoggerMessage(9200, LogLevel.Information, "group {Group}: this member reads {Partitions} as well")]
     public static partial void Assigned(ILogger logger, string? group, string partitions);
 
