@@ -274,7 +274,8 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         return new BrokerAddress(coordinator.NodeId, coordinator.Host, coordinator.Port);
     }
 
-    private Task<TopicDescription> LoadTopicAsync(string name, CancellationToken cancellation) => RetryAsync(
+    /// <summary>Loads a topic even if it is cached.</summary>
+    public Task<TopicDescription> LoadTopicAsync(string name, CancellationToken cancellation) => RetryAsync(
         async token =>
         {
             UseTopic(name);

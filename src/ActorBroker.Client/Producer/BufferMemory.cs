@@ -28,6 +28,21 @@ internal sealed class BufferMemory
         }
     }
 
+    /// <summary>Reserves the bytes if that is possible without waiting.</summary>
+    public bool TryReserve(long bytes)
+    {
+        lock (gate)
+        {
+            if (waiting.Count > 0 || free < bytes)
+            {
+                return false;
+            }
+
+            free -= bytes;
+            return true;
+        }
+    }
+
     /// <exception cref="KafkaException">The bytes are more than the whole buffer, or no room came in time.</exception>
     public ValueTask ReserveAsync(long bytes, int maxBlockMs, CancellationToken cancellation)
     {
@@ -39,9 +54,8 @@ internal sealed class BufferMemory
         LinkedListNode<(long Bytes, TaskCompletionSource Granted)> waiter;
         lock (gate)
         {
-            if (waiting.Count == 0 && free >= bytes)
+            if (TryReserve(bytes))
             {
-                free -= bytes;
                 return ValueTask.CompletedTask;
             }
 
@@ -91,6 +105,7 @@ internal sealed class BufferMemory
                 }
             }
 
+            Release(0); // The next waiter may fit.
             if (problem is TimeoutException)
             {
                 throw new KafkaException(ErrorCode.RequestTimedOut, $"the producer's buffer stayed full for {maxBlockMs} ms", problem);

@@ -31,7 +31,7 @@ public sealed partial class KafkaProducer
     /// producer that is told that another one has its place (<see cref="Protocol.ErrorCode.ProducerFenced"/>) may have committed before, when the answer to an earlier try was lost.</exception>
     public async Task CommitTransactionAsync(CancellationToken cancellation = default)
     {
-        Transactions.Close(isCommit: true);
+        await Transactions.CloseAsync(isCommit: true).WaitAsync(cancellation).ConfigureAwait(false);
         await sender.FlushAsync(cancellation).ConfigureAwait(false);
         await Transactions.EndAsync(isCommit: true, cancellation).ConfigureAwait(false);
     }
@@ -40,7 +40,7 @@ public sealed partial class KafkaProducer
     /// <exception cref="KafkaException">When it <see cref="KafkaException.IsRetriable"/>, aborting has to be tried again. Otherwise this producer can do nothing more.</exception>
     public async Task AbortTransactionAsync(CancellationToken cancellation = default)
     {
-        Transactions.Close(isCommit: false);
+        await Transactions.CloseAsync(isCommit: false).WaitAsync(cancellation).ConfigureAwait(false);
         await sender.AbandonAsync(cancellation).ConfigureAwait(false);
         await Transactions.EndAsync(isCommit: false, cancellation).ConfigureAwait(false);
     }

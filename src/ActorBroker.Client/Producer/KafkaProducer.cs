@@ -17,6 +17,8 @@ public sealed partial class KafkaProducer : IAsyncDisposable
     private readonly ProducerTransactions? transactions;
     private readonly ProducerSender sender;
     private readonly StickyPartitions sticky;
+    private readonly PendingRecords pending = new();
+    private readonly CancellationTokenSource closing = new();
     private int closed;
 
     /// <summary>Connects when there is something to send.</summary>
@@ -36,8 +38,8 @@ public sealed partial class KafkaProducer : IAsyncDisposable
     public Guid? ClientInstanceId => cluster.InstanceId;
 
     /// <summary>
-    /// Produces one record; completes when it is delivered. A call that has to wait for metadata or for room in the buffer may be overtaken by the next one, also
-    /// with the same key, if that one does not await it: for an order without waiting for each delivery, await <see cref="EnqueueAsync(ProducerRecord, Action{DeliveryReport}?, CancellationToken)"/>.
+    /// Produces one record, and completes when it is delivered. Whether or not the call is awaited, the record keeps its
+    /// order within its partition and belongs to the transaction that is open now.
     /// </summary>
     /// <exception cref="KafkaException">The record was not delivered.</exception>
     public Task<RecordMetadata> ProduceAsync(ProducerRecord record, CancellationToken cancellation = default)
@@ -54,14 +56,24 @@ public sealed partial class KafkaProducer : IAsyncDisposable
     }
 
     /// <summary>Hands one record over; completes when it has its place in the buffer, before it is delivered. Records of a partition are delivered in the order of
-    /// calls, if each call is awaited before the next.</summary>
+    /// calls. Await each call to apply back-pressure.</summary>
     /// <param name="onDelivery">Called when the record's fate is known, by the thread that receives answers: it must not block. Calls for different brokers may overlap.</param>
     /// <exception cref="KafkaException">There is no room or no metadata within <see cref="ProducerOptions.MaxBlockMs"/>, or the record is too large.</exception>
     public ValueTask EnqueueAsync(ProducerRecord record, Action<DeliveryReport>? onDelivery = null, CancellationToken cancellation = default) =>
         EnqueueAsync(record, null, onDelivery, cancellation);
 
     /// <summary>Sends without lingering everything that was produced before, and completes when its fate is known.</summary>
-    public Task FlushAsync(CancellationToken cancellation = default) => sender.FlushAsync(cancellation);
+    public async Task FlushAsync(CancellationToken cancellation = default)
+    {
+        var appended = pending.WhenRemovedAsync();
+        if (!appended.IsCompleted)
+        {
+            // Buffered records do not wait for another topic's metadata.
+            await Task.WhenAll(sender.FlushAsync(cancellation), appended.WaitAsync(cancellation)).ConfigureAwait(false);
+        }
+
+        await sender.FlushAsync(cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>The partitions of a topic.</summary>
     public async Task<IReadOnlyList<PartitionDescription>> PartitionsOfAsync(string topic, CancellationToken cancellation = default) =>
@@ -78,7 +90,7 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         try
         {
             using var limit = new CancellationTokenSource(options.DeliveryTimeoutMs);
-            await (transactions is { IsUnderWay: true } ? AbortTransactionAsync(limit.Token) : sender.FlushAsync(limit.Token)).ConfigureAwait(false);
+            await (transactions is { IsUnderWay: true } ? AbortTransactionAsync(limit.Token) : FlushAsync(limit.Token)).ConfigureAwait(false);
             if (options.Acks == Acks.None)
             {
                 await cluster.DrainAsync(limit.Token).ConfigureAwait(false);
@@ -89,6 +101,9 @@ public sealed partial class KafkaProducer : IAsyncDisposable
             // What is left fails below, and its callers are told. The coordinator aborts the transaction after its timeout.
         }
 
+        await closing.CancelAsync().ConfigureAwait(false);
+        await pending.WhenRemovedAsync().ConfigureAwait(false);
+        closing.Dispose();
         await sender.DisposeAsync().ConfigureAwait(false);
         await cluster.DisposeAsync().ConfigureAwait(false);
     }
@@ -115,23 +130,81 @@ public sealed partial class KafkaProducer : IAsyncDisposable
     private async ValueTask AppendAsync(ProducerRecord record, TaskCompletionSource<RecordMetadata>? task, Action<DeliveryReport>? callback, Activity? activity, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref closed) == 1, this);
-        transactions?.ThrowUnlessOpen();
-        var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), record.Headers);
-        if (size + RecordBatch.HeaderSize > options.MaxRequestBytes)
+        var aborting = transactions?.Enter() ?? CancellationToken.None;
+        var isAppended = false;
+        try
         {
-            throw new KafkaException(ErrorCode.MessageTooLarge, $"a record of {size} bytes does not fit into a request of {options.MaxRequestBytes}");
-        }
+            var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), record.Headers);
+            if (size > options.MaxRequestBytes - RecordBatch.HeaderSize)
+            {
+                throw new KafkaException(
+                    ErrorCode.MessageTooLarge, $"a record of {size} bytes does not fit into a request of {options.MaxRequestBytes}");
+            }
 
-        var topic = await GetTopicAsync(record.Topic, cancellation).ConfigureAwait(false);
-        var partition = Choose(record, topic, size);
-        await memory.ReserveAsync(size, options.MaxBlockMs, cancellation).ConfigureAwait(false);
-        var now = record.TimestampMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        var queue = sender.QueueOf(new TopicPartition(record.Topic, partition));
-        var delivery = new Delivery(task, callback, now, activity);
+            var delivery = new Delivery(task, callback, record.TimestampMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), activity);
+            if (!pending.Contains(record.Topic) && FindTopic(record) is { } topic && memory.TryReserve(size))
+            {
+                AppendReserved(record, topic, size, delivery);
+            }
+            else
+            {
+                await WaitAndAppendAsync(record.Copy(), size, delivery, aborting, cancellation).ConfigureAwait(false);
+            }
+
+            isAppended = true;
+        }
+        catch (Exception error) when (transactions is not null)
+        {
+            transactions.Fail(error);
+            throw;
+        }
+        finally
+        {
+            transactions?.Exit(isAppended);
+        }
+    }
+
+    /// <summary>Waits for metadata, earlier records and buffer space, for at most <see cref="ProducerOptions.MaxBlockMs"/> in total.</summary>
+    private async Task WaitAndAppendAsync(
+        ProducerRecord record, int size, Delivery delivery, CancellationToken aborting, CancellationToken cancellation)
+    {
+        var deadline = Environment.TickCount64 + options.MaxBlockMs;
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(aborting, closing.Token, cancellation);
+        var ticket = pending.Add(record.Topic);
+        try
+        {
+            var topic = FindTopic(record) ?? await LoadTopicAsync(record, linked.Token).ConfigureAwait(false);
+            await ticket.Predecessors.WaitAsync(linked.Token).ConfigureAwait(false); // Their deadlines are earlier.
+            linked.Token.ThrowIfCancellationRequested();
+            var leftMs = options.MaxBlockMs == Timeout.Infinite ? Timeout.Infinite : (int)Math.Max(0, deadline - Environment.TickCount64);
+            var reserving = memory.ReserveAsync(size, leftMs, linked.Token);
+            if (!reserving.IsCompleted)
+            {
+                sender.Wake(); // Batches stop lingering while the buffer is full.
+            }
+
+            await reserving.ConfigureAwait(false);
+            AppendReserved(record, topic, size, delivery);
+        }
+        catch (OperationCanceledException) when (linked.IsCancellationRequested)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var reason = aborting.IsCancellationRequested ? "its transaction was aborted" : "the producer was closed";
+            throw new KafkaException(ErrorCode.OperationNotAttempted, $"A record for topic {record.Topic} was not sent: {reason}.");
+        }
+        finally
+        {
+            _ = pending.RemoveAsync(ticket);
+        }
+    }
+
+    private void AppendReserved(in ProducerRecord record, TopicDescription topic, int size, Delivery delivery)
+    {
         bool wake;
         try
         {
-            wake = transactions is null ? queue.Append(record, size, delivery, Environment.TickCount64) : transactions.Append(queue, record, size, delivery, Environment.TickCount64);
+            var queue = sender.QueueOf(new TopicPartition(record.Topic, Choose(record, topic, size)));
+            wake = queue.Append(record, size, delivery, Environment.TickCount64);
         }
         catch
         {
@@ -139,7 +212,7 @@ public sealed partial class KafkaProducer : IAsyncDisposable
             throw;
         }
 
-        if (wake && task is not null)
+        if (wake && delivery.Task is not null)
         {
             sender.SendOrWake();
         }
@@ -149,21 +222,22 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         }
     }
 
-    private ValueTask<TopicDescription> GetTopicAsync(string topic, CancellationToken cancellation)
-    {
-        var loading = cluster.GetTopicAsync(topic, cancellation);
-        return loading.IsCompletedSuccessfully ? loading : WithinBlockTimeAsync(topic, loading.AsTask(), cancellation);
-    }
+    /// <summary>Returns the record's topic if the cached metadata covers its partition.</summary>
+    private TopicDescription? FindTopic(in ProducerRecord record) =>
+        cluster.FindTopic(record.Topic) is { } topic && (record.Partition ?? 0) < topic.Partitions.Count ? topic : null;
 
-    private async ValueTask<TopicDescription> WithinBlockTimeAsync(string topic, Task<TopicDescription> loading, CancellationToken cancellation)
+    private async Task<TopicDescription> LoadTopicAsync(ProducerRecord record, CancellationToken cancellation)
     {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(options.MaxBlockMs);
         try
         {
-            return await loading.WaitAsync(TimeSpan.FromMilliseconds(options.MaxBlockMs), cancellation).ConfigureAwait(false);
+            return await cluster.LoadTopicAsync(record.Topic, limit.Token).ConfigureAwait(false);
         }
-        catch (TimeoutException problem)
+        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {
-            throw new KafkaException(ErrorCode.RequestTimedOut, $"nothing is known about topic {topic} after {options.MaxBlockMs} ms", problem);
+            throw new KafkaException(
+                ErrorCode.RequestTimedOut, $"nothing is known about topic {record.Topic} after {options.MaxBlockMs} ms", error);
         }
     }
 

@@ -23,6 +23,17 @@ public readonly record struct ProducerRecord(
     {
     }
 
+    /// <summary>Returns a record that shares no buffer with the caller.</summary>
+    internal ProducerRecord Copy() => this with
+    {
+        Key = Copy(Key),
+        Value = Copy(Value),
+        Headers = Headers is null ? null : Array.ConvertAll(Headers, static header => header with { Value = Copy(header.Value) }),
+    };
+
+    private static ReadOnlyMemory<byte>? Copy(ReadOnlyMemory<byte>? bytes) =>
+        bytes is { } present ? new ReadOnlyMemory<byte>(present.ToArray()) : bytes;
+
     private static ReadOnlyMemory<byte>? Bytes(string? text)
     {
         // Not by "?:", where null would become empty bytes.

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
@@ -8,6 +9,7 @@ namespace ActorBroker.Client;
 /// The transactions of a producer with a transactional id, one after the other, in the protocol of transaction.version 2 (KIP-890): leaders add their partitions themselves, and each end of a
 /// transaction gives the producer another epoch. Knows which calls are allowed when, and asks the coordinator.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle.")]
 internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOptions options)
 {
     private const string Feature = "transaction.version";
@@ -20,6 +22,11 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     private Phase phase;
     private bool hasBegun;
     private Exception? failure;
+    private CancellationTokenSource aborting = new();
+    private int activeCalls;
+
+    /// <summary>Completes when the last call of a closed transaction exits; null while no caller waits for that.</summary>
+    private TaskCompletionSource? idle;
 
     private enum Phase
     {
@@ -83,30 +90,37 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
             ThrowIfFenced();
             Expect(phase == Phase.Ready, phase == Phase.New ? "transactions are not initialized" : "a transaction is open already");
             phase = Phase.Open;
+            aborting = new CancellationTokenSource();
         }
     }
 
-    /// <summary>Whether records may be produced now.</summary>
+    /// <summary>Binds a call to the open transaction, which cannot end before the matching <see cref="Exit"/>.</summary>
+    /// <returns>A token that is cancelled when the transaction is aborted.</returns>
     /// <exception cref="InvalidOperationException">No transaction is open.</exception>
     /// <exception cref="KafkaException">The open transaction can only be aborted.</exception>
-    public void ThrowUnlessOpen()
+    public CancellationToken Enter()
     {
         lock (gate)
         {
             ThrowIfFenced();
             Expect(phase == Phase.Open, "no transaction is open");
             ThrowIfFailed();
+            activeCalls++;
+            return aborting.Token;
         }
     }
 
-    /// <summary>Adds a record to its queue, if the transaction is still open then: what is closed knows all of its records.</summary>
-    public bool Append(PartitionQueue queue, in ProducerRecord record, int recordBytes, Delivery delivery, long now)
+    /// <param name="hasWritten">Whether the call may have added records or offsets to the transaction.</param>
+    public void Exit(bool hasWritten)
     {
         lock (gate)
         {
-            ThrowUnlessOpen();
-            hasBegun = true;
-            return queue.Append(record, recordBytes, delivery, now);
+            hasBegun |= hasWritten;
+            if (--activeCalls == 0)
+            {
+                idle?.SetResult();
+                idle = null;
+            }
         }
     }
 
@@ -122,19 +136,15 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     /// <summary>Commits offsets of a group with the open transaction.</summary>
     public async Task SendOffsetsAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, CancellationToken cancellation)
     {
-        lock (gate)
+        offsets = offsets.ToDictionary(); // The caller may reuse its dictionary without awaiting this call.
+        Enter();
+        try
         {
-            ThrowUnlessOpen();
             if (offsets.Count == 0)
             {
                 return;
             }
 
-            hasBegun = true;
-        }
-
-        try
-        {
             await cluster.RetryAsync(
                 async token =>
                 {
@@ -150,15 +160,19 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
             Refuse(problem, isFinal: false);
             throw;
         }
-        catch (OperationCanceledException problem)
+        catch (Exception problem)
         {
             Fail(problem);
             throw;
         }
+        finally
+        {
+            Exit(hasWritten: offsets.Count > 0);
+        }
     }
 
-    /// <summary>Takes nothing more into the open transaction, so that it can be ended.</summary>
-    public void Close(bool isCommit)
+    /// <summary>Rejects further calls in the open transaction, and completes when the earlier calls have exited.</summary>
+    public Task CloseAsync(bool isCommit)
     {
         lock (gate)
         {
@@ -169,6 +183,13 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
             {
                 phase = Phase.Closed;
             }
+
+            if (!isCommit)
+            {
+                _ = aborting.CancelAsync();
+            }
+
+            return activeCalls == 0 ? Task.CompletedTask : (idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
     }
 
@@ -177,6 +198,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     {
         lock (gate)
         {
+            ThrowIfFenced();
             if (isCommit)
             {
                 ThrowIfFailed();
@@ -184,7 +206,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
 
             if (!hasBegun)
             {
-                phase = Phase.Ready;
+                (phase, failure) = (Phase.Ready, null);
                 return;
             }
 
