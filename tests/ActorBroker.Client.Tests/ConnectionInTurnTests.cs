@@ -73,6 +73,19 @@ public sealed class ConnectionInTurnTests
         Assert.Contains("cannot be reached", problem.Message);
     }
 
+    [Fact]
+    public async Task Disposing_the_client_closes_its_connections()
+    {
+        using var broker = new ScriptedBroker(static _ => new DescribeClusterResponse());
+        BrokerConnection connection;
+        using (var cluster = new ClusterClient(new ClientOptions { BootstrapServers = broker.Address }, false, inTurn: true))
+        {
+            connection = await cluster.ConnectAnyAsync(CancellationToken.None);
+        }
+
+        Assert.False(connection.IsUsable);
+    }
+
     private static Task<BrokerConnection> OpenAsync(string address, int requestTimeoutMs = 30_000) =>
         BrokerConnection.OpenAsync(BrokerAddress.Parse(address, -1), new ClientOptions { BootstrapServers = address, RequestTimeoutMs = requestTimeoutMs }, CancellationToken.None, inTurn: true);
 

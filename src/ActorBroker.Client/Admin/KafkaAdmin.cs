@@ -13,7 +13,7 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     private readonly ClusterClient cluster;
 
     /// <param name="inTurn">For programs that ask a little and end, as commands do: each request waits for its answer on the thread that asks, which saves a third of such a program's time.
-    /// Methods then return when they are done, and connections are closed by the end of the process, or as garbage. Without effect where connections are secured.</param>
+    /// Methods then return when they are done. Without effect where connections are secured.</param>
     public KafkaAdmin(ClientOptions options, bool inTurn = false) => cluster = new ClusterClient(options, autoCreateTopics: false, inTurn);
 
     /// <summary>Who may do what.</summary>

@@ -54,9 +54,6 @@ internal sealed class BrokerConnection : IDisposable
     /// <summary>Where its requests are counted; null for nowhere.</summary>
     public OwnFigures? Figures { get; set; }
 
-    /// <summary>Whether the thread that asks does all the work itself (<see cref="TurnSocket"/>).</summary>
-    public bool IsInTurn => turns is not null;
-
     public bool IsUsable => Volatile.Read(ref failure) is null;
 
     /// <summary>Tells which node it is, when the connection was opened to an address of which only that was known.</summary>

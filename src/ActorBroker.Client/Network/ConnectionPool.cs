@@ -73,22 +73,27 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
         return Task.WhenAll(open.Select(connection => connection.DrainAsync(cancellation)));
     }
 
-    /// <summary>Closes the connections but those that are used in turn: they end with the process, which is near. To close a socket there takes .NET as long as some requests.</summary>
+    /// <summary>Closes all connections, including those that are still opening.</summary>
     public void Dispose()
     {
         stopping.Cancel();
+        List<Slot> closed;
         lock (gate)
         {
-            foreach (var slot in slots.Values.SelectMany(static ofHost => ofHost))
+            closed = [.. slots.Values.SelectMany(static ofHost => ofHost)];
+            slots.Clear();
+        }
+
+        foreach (var slot in closed)
+        {
+            if (slot.Opening is { IsCompletedSuccessfully: true } open)
             {
-                if (slot.Opening is not { IsCompletedSuccessfully: true, Result.IsInTurn: true })
-                {
-                    _ = slot.Opening?.ContinueWith(
-                        static opened => opened.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-                }
+                open.Result.Dispose();
+                continue;
             }
 
-            slots.Clear();
+            _ = slot.Opening?.ContinueWith(
+                static opened => opened.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         }
     }
 
