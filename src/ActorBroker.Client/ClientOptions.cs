@@ -32,6 +32,7 @@ public class ClientOptions
         SendBufferBytes = values.Number("send.buffer.bytes", SendBufferBytes);
         ReceiveBufferBytes = values.Number("receive.buffer.bytes", ReceiveBufferBytes);
         PushMetrics = values.Flag("enable.metrics.push", PushMetrics);
+        EnableBusyPolling = values.Flag("enable.busy.polling", EnableBusyPolling);
     }
 
     /// <summary>Some nodes of the cluster, <c>host:port</c> separated by commas; the others are found through them.</summary>
@@ -94,6 +95,13 @@ public class ClientOptions
 
     /// <summary>Whether a producer or consumer tells the cluster about itself when an operator asks for clients' metrics (KIP-714, <c>enable.metrics.push</c>).</summary>
     public bool PushMetrics { get; init; } = true;
+
+    /// <summary>
+    /// Gets whether plaintext connections trade CPU time for latency (<c>enable.busy.polling</c>, default false). If true,
+    /// dedicated threads poll the sockets on Linux until the process exits, and a thread that produces may spin and block
+    /// for about a millisecond to receive the response itself.
+    /// </summary>
+    public bool EnableBusyPolling { get; init; }
 
     /// <summary>Takes settings under the names of Kafka's clients for Java, or of librdkafka (<see cref="ClientPropertyNames"/>). One set may serve all clients: what is for others is passed over.</summary>
     /// <param name="loggers">For <see cref="LoggerFactory"/>, which has no name.</param>

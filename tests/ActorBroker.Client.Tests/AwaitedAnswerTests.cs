@@ -92,8 +92,21 @@ public sealed class AwaitedAnswerTests
         Assert.False(calls.Next(isAlone: true));
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("true", true)]
+    public async Task Busy_polling_is_opt_in(string setting, bool polls)
+    {
+        using var broker = new ScriptedBroker(static _ => new DeleteGroupsResponse());
+        var options = ClientOptions.FromProperties([new("bootstrap.servers", broker.Address), new("enable.busy.polling", setting)]);
+
+        using var stream = await Dialer.ConnectAsync(options.Bootstrap[0], options, CancellationToken.None);
+
+        Assert.Equal(polls, stream.CanAwait);
+    }
+
     private static Task<BrokerConnection> OpenAsync(string address) =>
-        BrokerConnection.OpenAsync(BrokerAddress.Parse(address, -1), new ClientOptions { BootstrapServers = address }, CancellationToken.None);
+        BrokerConnection.OpenAsync(BrokerAddress.Parse(address, -1), new ClientOptions { BootstrapServers = address, EnableBusyPolling = true }, CancellationToken.None);
 
     private static DeleteGroupsRequest Ask(string name) => new() { GroupsNames = [name] };
 

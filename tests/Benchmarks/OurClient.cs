@@ -11,8 +11,8 @@ internal sealed class OurClient(string servers, string topic) : IClientUnderTest
     {
         Dispose();
         producer = new KafkaProducer(lingerMs is { } linger
-            ? new ProducerOptions { BootstrapServers = servers, LingerMs = linger, BatchSizeBytes = ConfluentClient.BatchBytes }
-            : new ProducerOptions { BootstrapServers = servers });
+            ? new ProducerOptions { BootstrapServers = servers, EnableBusyPolling = true, LingerMs = linger, BatchSizeBytes = ConfluentClient.BatchBytes }
+            : new ProducerOptions { BootstrapServers = servers, EnableBusyPolling = true });
     }
 
     public Task ProduceAsync(byte[] value) => producer!.ProduceAsync(new ProducerRecord(topic, null, value));
@@ -33,7 +33,7 @@ internal sealed class OurClient(string servers, string topic) : IClientUnderTest
     public async Task ConsumeAllAsync(int count)
     {
         var partitions = await producer!.PartitionsOfAsync(topic);
-        await using var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = servers, AutoOffsetReset = AutoOffsetReset.Earliest });
+        await using var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = servers, EnableBusyPolling = true, AutoOffsetReset = AutoOffsetReset.Earliest });
         consumer.Assign(partitions.Select(partition => new TopicPartition(topic, partition.Partition)));
         var bytes = 0L;
         for (var i = 0; i < count; i++)

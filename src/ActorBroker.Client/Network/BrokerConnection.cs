@@ -147,7 +147,7 @@ internal sealed class BrokerConnection : IDisposable
     private static BrokerConnection ConnectInTurn(BrokerAddress address, ClientOptions options, CancellationToken cancellation)
     {
         var socket = Dialer.Connect(address, options, cancellation);
-        return new BrokerConnection(new SocketByteStream(socket, receives: false), new TurnSocket(socket, options.ReceiveMaxBytes), address, options);
+        return new BrokerConnection(new SocketByteStream(socket, busyPolls: false), new TurnSocket(socket, options.ReceiveMaxBytes), address, options);
     }
 
     private static Channel<OutgoingRequest> NewQueue() =>

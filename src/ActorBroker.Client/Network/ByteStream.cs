@@ -25,17 +25,18 @@ internal abstract class ByteStream : IDisposable
 }
 
 /// <summary>Plain text: gathered writes straight from the buffers. A few bytes are put together first, which costs less than telling the kernel of each piece.</summary>
-/// <param name="receives">False where a thread asks and waits itself (<see cref="TurnSocket"/>), whose socket has to block.</param>
-internal sealed class SocketByteStream(Socket socket, bool receives = true) : ByteStream
+/// <param name="busyPolls">See <see cref="ClientOptions.EnableBusyPolling"/>.</param>
+internal sealed class SocketByteStream(Socket socket, bool busyPolls) : ByteStream
 {
     private readonly byte[] gathered = new byte[4 * 1024];
-    private readonly SocketTransport? receiving = receives ? new SocketTransport(socket) : null;
+    private readonly SocketTransport? receiving = busyPolls ? new SocketTransport(socket) : null;
 
-    public override bool CanAwait => true;
+    public override bool CanAwait => receiving is not null;
 
-    private SocketTransport Receiving => receiving ?? throw new InvalidOperationException("another one receives from this socket");
+    private SocketTransport Receiving => receiving ?? throw new InvalidOperationException("Busy polling is not enabled.");
 
-    public override ValueTask<int> ReceiveAsync(Memory<byte> buffer) => Receiving.ReceiveAsync(buffer);
+    public override ValueTask<int> ReceiveAsync(Memory<byte> buffer) =>
+        receiving is null ? socket.ReceiveAsync(buffer, SocketFlags.None) : receiving.ReceiveAsync(buffer);
 
     public override bool AwaitData(TimeSpan limit) => Receiving.AwaitData(limit);
 
@@ -69,6 +70,16 @@ internal sealed class SocketByteStream(Socket socket, bool receives = true) : By
 
     public override void Dispose()
     {
+        try
+        {
+            // Without a shutdown, .NET resets a connection that has a pending receive.
+            socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        {
+            // The connection is already closed.
+        }
+
         receiving?.Dispose();
         socket.Dispose();
     }

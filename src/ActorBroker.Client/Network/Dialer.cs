@@ -25,7 +25,7 @@ internal static class Dialer
         var socket = await Task.Factory.StartNew(() => Connect(address, options, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
         return options.Security?.Tls is { } tls
             ? await EncryptAsync(new NetworkStream(socket, ownsSocket: true), address, tls, options.RequestTimeoutMs, cancellation).ConfigureAwait(false)
-            : new SocketByteStream(socket);
+            : new SocketByteStream(socket, options.EnableBusyPolling);
     }
 
     /// <summary>Connects on the calling thread, without encryption.</summary>

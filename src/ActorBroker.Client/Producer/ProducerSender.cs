@@ -127,7 +127,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
     public void SendOrWake()
     {
         var isDone = false;
-        var waitsHere = calls.Next(isAlone: Volatile.Read(ref totalInFlight) == 0 && turn.CurrentCount > 0);
+        var waitsHere = options.EnableBusyPolling && calls.Next(isAlone: Volatile.Read(ref totalInFlight) == 0 && turn.CurrentCount > 0);
         if (turn.Wait(0))
         {
             try

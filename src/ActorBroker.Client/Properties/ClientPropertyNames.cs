@@ -8,6 +8,7 @@ public static class ClientPropertyNames
     {
         "bootstrap.servers", "bootstrap.timeout.ms", "client.id", "default.api.timeout.ms", "enable.metrics.push", "metadata.max.age.ms", "metadata.max.idle.ms", "receive.buffer.bytes", "reconnect.backoff.max.ms", "reconnect.backoff.ms", "request.timeout.ms",
         "retry.backoff.max.ms", "retry.backoff.ms", "security.protocol", "send.buffer.bytes", "socket.connection.setup.timeout.ms",
+        "enable.busy.polling",
         "sasl.jaas.config", "sasl.kerberos.keytab", "sasl.kerberos.principal", "sasl.kerberos.service.name", "sasl.login.callback.handler.class", "sasl.mechanism", "sasl.oauthbearer.client.credentials.client.id",
         "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.scope", "sasl.oauthbearer.token.endpoint.url", "sasl.password", "sasl.username",
         "ssl.certificate.location", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.location", "ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location",

@@ -35,8 +35,9 @@ internal sealed class EndToEndLatencyCommand(CommandContext context)
         var count = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is needed.");
         var value = new byte[arguments.GetValue(size) ?? throw CommandException.Usage("--record-size is needed.")];
         var ends = await EndsAsync(arguments, name, cancellation);
-        await using var producer = new KafkaProducer(access.Settings(arguments).With("acks", arguments.GetValue(acks)).With("linger.ms", 0).Producer());
-        await using var consumer = new KafkaConsumer(access.Settings(arguments).Consumer());
+        await using var producer = new KafkaProducer(access.Settings(arguments).With("acks", arguments.GetValue(acks)).With("linger.ms", 0)
+            .Otherwise("enable.busy.polling", true).Producer());
+        await using var consumer = new KafkaConsumer(access.Settings(arguments).Otherwise("enable.busy.polling", true).Consumer());
         consumer.Assign(ends);
         var latencies = new Latencies();
         var sumMs = 0.0;

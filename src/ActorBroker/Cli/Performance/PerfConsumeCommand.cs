@@ -45,7 +45,8 @@ internal sealed class PerfConsumeCommand(CommandContext context)
         var options = access.Settings(arguments)
             .With("group.id", arguments.GetValue(group)).Otherwise("group.id", $"perf-consumer-{Random.Shared.Next(100_000)}")
             .With("max.partition.fetch.bytes", arguments.GetValue(fetchSize))
-            .Otherwise("auto.offset.reset", arguments.GetValue(fromLatest) ? "latest" : "earliest").Otherwise("check.crcs", "false").Consumer();
+            .Otherwise("auto.offset.reset", arguments.GetValue(fromLatest) ? "latest" : "earliest").Otherwise("check.crcs", "false")
+            .Otherwise("enable.busy.polling", true).Consumer();
         var isDetailed = arguments.GetValue(detailed);
         if (!arguments.GetValue(hideHeader) && !arguments.GetValue(json))
         {

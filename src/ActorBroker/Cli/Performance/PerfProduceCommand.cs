@@ -41,6 +41,7 @@ internal sealed class PerfProduceCommand(CommandContext context)
         var payload = Payload(arguments);
         var isTransactional = arguments.GetValue(transactionalId) is not null || arguments.GetValue(transactionMs) is not null;
         var settings = access.Settings(arguments).With("transactional.id", arguments.GetValue(transactionalId));
+        settings.Otherwise("enable.busy.polling", true);
         await using var producer = new KafkaProducer((isTransactional ? settings.Otherwise("transactional.id", $"performance-producer-{Guid.NewGuid():N}") : settings).Producer());
         if (isTransactional)
         {
