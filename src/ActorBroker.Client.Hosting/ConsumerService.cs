@@ -8,32 +8,28 @@ namespace ActorBroker.Client.Hosting;
 internal sealed class ConsumerService<THandler>(KafkaClients clients, string group, IReadOnlyCollection<string> topics, IServiceScopeFactory scopes, ILogger<ConsumerService<THandler>> logger) : BackgroundService
     where THandler : IRecordHandler
 {
-    /// <summary>After the first failure of a record; doubles with each.</summary>
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>Well below the time after which a member that asks for nothing leaves its group.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await using var consumer = clients.CreateConsumer(KeyValuePair.Create("group.id", group));
         await consumer.SubscribeAsync(topics, cancellation: stoppingToken).ConfigureAwait(false);
-        var pause = FirstPause;
-        await foreach (var record in consumer.ConsumeAllAsync(stoppingToken).ConfigureAwait(false))
+        var retries = new PartitionRetries(consumer);
+        try
         {
-            if (await TryHandleAsync(record, pause, stoppingToken).ConfigureAwait(false))
+            while (!stoppingToken.IsCancellationRequested)
             {
-                pause = FirstPause;
-                continue;
+                if (await consumer.ConsumeAsync(retries.ResumeDue(), stoppingToken).ConfigureAwait(false) is { } record)
+                {
+                    await HandleAsync(record, retries, stoppingToken).ConfigureAwait(false);
+                }
             }
-
-            Return(consumer, record);
-            await Task.Delay(pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The host is stopping.
         }
     }
 
-    private async Task<bool> TryHandleAsync(ConsumeResult record, TimeSpan pause, CancellationToken stopping)
+    private async Task HandleAsync(ConsumeResult record, PartitionRetries retries, CancellationToken stopping)
     {
         using var activity = ClientTelemetry.StartProcessing(record, group);
         try
@@ -43,31 +39,16 @@ internal sealed class ConsumerService<THandler>(KafkaClients clients, string gro
             {
                 await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(record, stopping).ConfigureAwait(false);
             }
-
-            return true;
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            return false;
+            retries.Schedule(record);
         }
         catch (Exception problem)
         {
             ClientTelemetry.Fail(activity, problem);
-            HostingTrace.NotHandled(logger, problem, group, record.Partition, record.Offset, pause.TotalMilliseconds);
-            return false;
-        }
-    }
-
-    /// <summary>The record counts as not read: it is not committed, and comes again.</summary>
-    private static void Return(KafkaConsumer consumer, ConsumeResult record)
-    {
-        try
-        {
-            consumer.Seek(record.Partition, record.Offset);
-        }
-        catch (KafkaException)
-        {
-            // Its partition went to another member meanwhile, which reads on from what was committed.
+            var backoffMs = retries.Schedule(record);
+            HostingTrace.NotHandled(logger, problem, group, record.Partition, record.Offset, backoffMs);
         }
     }
 }

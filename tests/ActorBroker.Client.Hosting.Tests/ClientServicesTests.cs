@@ -35,6 +35,34 @@ public sealed class ClientServicesTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task A_failing_record_delays_only_its_own_partition()
+    {
+        var topic = Topic();
+        var seen = new Seen();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddLogging().AddSingleton(seen).AddActorBrokerClient(Properties()).AddActorBrokerConsumer<Noting>(topic, [topic]);
+        using var host = builder.Build();
+        var admin = host.Services.GetRequiredService<KafkaAdmin>();
+        var producer = host.Services.GetRequiredService<KafkaProducer>();
+
+        // A backoff that all partitions share would take minutes for this many failures.
+        const int Failing = 16;
+        await admin.CreateTopicsAsync([new NewTopic(topic, Failing + 1)]);
+        for (var partition = 0; partition < Failing; partition++)
+        {
+            await producer.ProduceAsync(new ProducerRecord(topic, null, "poison") { Partition = partition });
+        }
+
+        await host.StartAsync();
+        await Eventually.Holds(() => seen.Values.Count >= 2 * Failing);
+        await producer.ProduceAsync(new ProducerRecord(topic, null, "good") { Partition = Failing });
+        await Eventually.Holds(() => seen.Values.Contains("good"));
+        await host.StopAsync();
+
+        Assert.Equal(Failing, Assert.Single(await admin.ListGroupOffsetsAsync(topic), static one => one.Offset > 0).Partition.Partition);
+    }
+
+    [Fact]
     public async Task A_record_is_processed_in_the_trace_in_which_it_was_sent()
     {
         var ended = new ConcurrentQueue<Activity>();
@@ -137,7 +165,7 @@ public sealed class ClientServicesTests(OneNode node) : IClassFixture<OneNode>
         public Task HandleAsync(ConsumeResult record, CancellationToken cancellation)
         {
             seen.Values.Enqueue(record.ValueText!);
-            if (seen.FailsOnceAt == record.ValueText)
+            if (seen.FailsOnceAt == record.ValueText || record.ValueText == "poison")
             {
                 seen.FailsOnceAt = null;
                 throw new InvalidOperationException("not yet");
