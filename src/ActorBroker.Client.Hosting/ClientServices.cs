@@ -47,7 +47,11 @@ public static class ClientServices
     /// <param name="key">Of the cluster that was added with the same key.</param>
     /// <param name="timeout">Null for five seconds.</param>
     public static IHealthChecksBuilder AddActorBroker(this IHealthChecksBuilder checks, string name = "kafka", object? key = null, TimeSpan? timeout = null) =>
-        checks.Add(new HealthCheckRegistration(name, provider => new ClusterHealthCheck(Get<KafkaAdmin>(provider, key)), failureStatus: null, tags: null, timeout ?? TimeSpan.FromSeconds(5)));
+        checks.Add(new HealthCheckRegistration(name, provider => new ClusterHealthCheck(Get<KafkaAdmin>(provider, key)), failureStatus: null, tags: null, CheckTimeout(timeout)));
+
+    /// <summary>Timers reject very long durations, which are infinite in practice.</summary>
+    private static TimeSpan CheckTimeout(TimeSpan? timeout) =>
+        timeout?.TotalMilliseconds > int.MaxValue ? Timeout.InfiniteTimeSpan : timeout ?? TimeSpan.FromSeconds(5);
 
     private static KafkaClients Clients(IServiceProvider provider, object? key) => Get<KafkaClients>(provider, key);
 

@@ -78,10 +78,10 @@ public class ClientOptions
     /// <summary>The longest pause before a failed request is tried again.</summary>
     public int RetryBackoffMaxMs { get; init; } = 1_000;
 
-    /// <summary>After this time the list of nodes and partitions is loaded again even without an error.</summary>
+    /// <summary>After this time the list of nodes and partitions is loaded again even without an error; -1 for never.</summary>
     public int MetadataMaxAgeMs { get; init; } = 300_000;
 
-    /// <summary>Topics that were not used for this time are no longer asked for.</summary>
+    /// <summary>The time after which an unused topic leaves the metadata; -1 for never. Subscribed and assigned topics stay.</summary>
     public int MetadataMaxIdleMs { get; init; } = 300_000;
 
     /// <summary>The largest response that is accepted.</summary>
@@ -137,6 +137,10 @@ public class ClientOptions
         AtLeast(1, ConnectTimeoutMs, nameof(ConnectTimeoutMs));
         AtLeast(0, RetryBackoffMs, nameof(RetryBackoffMs));
         AtLeast(0, ReconnectBackoffMs, nameof(ReconnectBackoffMs));
+        AtLeast(0, RetryBackoffMaxMs, nameof(RetryBackoffMaxMs));
+        AtLeast(0, ReconnectBackoffMaxMs, nameof(ReconnectBackoffMaxMs));
+        AtLeast(Timeout.Infinite, MetadataMaxAgeMs, nameof(MetadataMaxAgeMs));
+        AtLeast(Timeout.Infinite, MetadataMaxIdleMs, nameof(MetadataMaxIdleMs));
         AtLeast(1024, ReceiveMaxBytes, nameof(ReceiveMaxBytes));
     }
 
@@ -156,6 +160,6 @@ public class ClientOptions
     private TimeSpan Pause(int firstMs, int maxMs, int attempt)
     {
         var exact = Math.Min(maxMs, firstMs * Math.Pow(2, Math.Min(attempt - 1, 20)));
-        return TimeSpan.FromMilliseconds(exact * (0.8 + (0.4 * Random.NextDouble())));
+        return TimeSpan.FromMilliseconds(Math.Min(int.MaxValue, exact * (0.8 + (0.4 * Random.NextDouble()))));
     }
 }

@@ -141,7 +141,7 @@ public sealed class ClientServicesTests(OneNode node) : IClassFixture<OneNode>
     public async Task A_cluster_that_does_not_answer_is_unhealthy()
     {
         var services = new ServiceCollection().AddLogging().AddActorBrokerClient(Properties()).AddActorBrokerClient([KeyValuePair.Create("bootstrap.servers", "127.0.0.1:1")], "gone");
-        services.AddHealthChecks().AddActorBroker("here").AddActorBroker("gone", "gone", TimeSpan.FromSeconds(1));
+        services.AddHealthChecks().AddActorBroker("here", timeout: TimeSpan.MaxValue).AddActorBroker("gone", "gone", TimeSpan.FromSeconds(1));
         await using var provider = services.BuildServiceProvider();
 
         var report = await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync();

@@ -54,7 +54,7 @@ public sealed class ConsumerOptions : ReadingOptions
         HeartbeatIntervalMs = values.Number("heartbeat.interval.ms", HeartbeatIntervalMs);
         Assignors = AssignorsOf(values) ?? Assignors;
         MaxPartitionFetchBytes = values.Number("max.partition.fetch.bytes", MaxPartitionFetchBytes);
-        QueuedMaxBytes = 1024 * values.LongNumber("queued.max.messages.kbytes", QueuedMaxBytes / 1024);
+        QueuedMaxBytes = 1024 * values.LongNumber("queued.max.messages.kbytes", QueuedMaxBytes / 1024, long.MaxValue / 1024);
         ReadCommitted = values.OneOf("isolation.level", ReadCommitted, ("read_uncommitted", false), ("read_committed", true));
     }
 

@@ -280,7 +280,7 @@ internal sealed class BrokerConnection : IDisposable
         using var ending = cancellation.UnsafeRegister(static connection => ((BrokerConnection)connection!).Dispose(), this);
         try
         {
-            var frame = failure is null ? turns.Ask(writer.ToArray(), options.RequestTimeoutMs + extraTimeoutMs) : throw failure;
+            var frame = failure is null ? turns.Ask(writer.ToArray(), int.CreateSaturating((long)options.RequestTimeoutMs + extraTimeoutMs)) : throw failure;
             answers++;
             return frame;
         }

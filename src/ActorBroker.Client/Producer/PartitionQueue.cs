@@ -19,6 +19,10 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     private readonly Lock gate = new();
     private readonly PartitionSequence sequence = new(isTransactional: options.TransactionalId is not null);
 
+    /// <summary>Capped, so that a batch does not expire before its first attempt.</summary>
+    private readonly int lingerMs = Math.Min(
+        options.LingerMs ?? DefaultLingerMs, Math.Max(options.DeliveryTimeoutMs / 2, options.DeliveryTimeoutMs - options.RequestTimeoutMs));
+
     /// <summary>All batches whose results are not reported yet, including those that have left the other collections.</summary>
     private readonly HashSet<ProducerBatch> unreported = [];
     private ProducerBatch? open;
@@ -101,7 +105,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             }
 
             var isDue = batch.IsSealed || hurry || (batch.IsAwaited && inFlight.Count == 0);
-            var readyAt = isDue ? now : batch.CreatedAt + (options.LingerMs ?? DefaultLingerMs);
+            var readyAt = isDue ? now : batch.CreatedAt + lingerMs;
             if (readyAt > now)
             {
                 wakeAt = Math.Min(wakeAt, readyAt);

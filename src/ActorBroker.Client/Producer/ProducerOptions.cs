@@ -49,7 +49,7 @@ public sealed class ProducerOptions : ClientOptions
         LingerMs = values.Text("linger.ms") is null ? null : values.Number("linger.ms", 0);
         BatchSizeBytes = values.Number("batch.size", BatchSizeBytes);
         MaxRequestBytes = values.Number("max.request.size", MaxRequestBytes);
-        BufferMemoryBytes = values.LongNumber("buffer.memory", 1024 * values.LongNumber("queue.buffering.max.kbytes", BufferMemoryBytes / 1024));
+        BufferMemoryBytes = values.LongNumber("buffer.memory", 1024 * values.LongNumber("queue.buffering.max.kbytes", BufferMemoryBytes / 1024, long.MaxValue / 1024));
         MaxBlockMs = values.Number("max.block.ms", MaxBlockMs);
         DeliveryTimeoutMs = values.Number("delivery.timeout.ms", DeliveryTimeoutMs);
         MaxInFlightRequestsPerConnection = values.Number("max.in.flight.requests.per.connection", MaxInFlightRequestsPerConnection);
@@ -119,6 +119,7 @@ public sealed class ProducerOptions : ClientOptions
     internal void ValidateProducer()
     {
         AtLeast(0, LingerMs ?? 0, nameof(LingerMs));
+        AtLeast(Timeout.Infinite, MaxBlockMs, nameof(MaxBlockMs));
         AtLeast(1, BatchSizeBytes, nameof(BatchSizeBytes));
         AtLeast(1, MaxRequestBytes, nameof(MaxRequestBytes));
         AtLeast(1, BufferMemoryBytes, nameof(BufferMemoryBytes));

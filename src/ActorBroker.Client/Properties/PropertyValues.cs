@@ -34,7 +34,10 @@ internal sealed class PropertyValues
     /// <summary>The value, which may be empty; null when it is missing.</summary>
     public string? TextOrEmpty(string name) => values.TryGetValue(name, out var one) ? one.Value : null;
 
-    public int Number(string name, int otherwise) => (int)LongNumber(name, otherwise, int.MaxValue);
+    /// <summary>Returns a number. A duration is capped at <see cref="int.MaxValue"/>, because many of Java's are 64 bits wide.</summary>
+    public int Number(string name, int otherwise) => name.EndsWith(".ms", StringComparison.Ordinal)
+        ? (int)Math.Min(LongNumber(name, otherwise), int.MaxValue)
+        : (int)LongNumber(name, otherwise, int.MaxValue);
 
     public long LongNumber(string name, long otherwise, long most = long.MaxValue) =>
         Text(name) is not { } text ? otherwise

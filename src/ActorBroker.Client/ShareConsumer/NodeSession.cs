@@ -84,6 +84,9 @@ internal sealed class NodeSession(ClusterClient cluster, ShareConsumerOptions op
         End(error);
     }
 
+    /// <summary>Closes the connection, which fails the request in flight and releases the member's records.</summary>
+    public void Disconnect() => connection?.Dispose();
+
     private static bool MayGoWithFetch(List<Statement> statements, IReadOnlyList<ShareTarget> wanted) =>
         statements.TrueForAll(statement => statement.Type != AcknowledgeType.Renew && wanted.Any(target => target.Id == statement.Partition));
 

@@ -38,7 +38,12 @@ internal sealed class ShareFetcher(ClusterClient cluster, ShareConsumerOptions o
     {
         await Task.WhenAll(sessions.Values.Select(async session =>
         {
-            await session.Exchange.ConfigureAwait(false);
+            // A fetch may wait for records much longer than a close may take.
+            using (cancellation.Register(session.Disconnect))
+            {
+                await session.Exchange.ConfigureAwait(false);
+            }
+
             await session.CloseAsync(memberId(), cancellation).ConfigureAwait(false);
         })).ConfigureAwait(false);
         sessions.Clear();
