@@ -45,23 +45,52 @@ internal static class AdminRouting
         async token => await (await cluster.ConnectAnyAsync(token).ConfigureAwait(false)).SendAsync<TResponse>(request, token).ConfigureAwait(false),
         cancellation);
 
-    /// <summary>Runs a request at the controller until it does not say that it is not the controller any more.</summary>
-    public static Task<TResponse> AtControllerAsync<TResponse>(this ClusterClient cluster, Func<short, IApiRequest> build, Func<TResponse, IEnumerable<ErrorCode>> errors, CancellationToken cancellation)
-        where TResponse : IApiResponse, new() => cluster.RetryAsync(
-        async token =>
+    /// <summary>
+    /// Sends a request to the controller, or to a broker that forwards it. If that broker cannot reach the controller, the
+    /// request is retried on another broker.
+    /// </summary>
+    public static async Task<TResponse> AtControllerAsync<TResponse>(
+        this ClusterClient cluster, Func<short, IApiRequest> build, Func<TResponse, IEnumerable<ErrorCode>> errors,
+        CancellationToken cancellation)
+        where TResponse : IApiResponse, new()
+    {
+        TResponse? timedOut = default;
+        var timedOutAt = new HashSet<BrokerAddress>();
+        try
+        {
+            return await cluster.RetryAsync(AttemptAsync, cancellation).ConfigureAwait(false);
+        }
+        catch (KafkaException error) when (error.IsRetriable && timedOut is not null)
+        {
+            return timedOut; // It has the broker's message for each item.
+        }
+
+        async Task<TResponse> AttemptAsync(CancellationToken token)
         {
             var connection = await cluster.ConnectControllerAsync(token).ConfigureAwait(false);
             var version = connection.Versions.Choose(new TResponse().ApiKey);
             var response = await connection.SendAsync<TResponse>(build(version), version, token).ConfigureAwait(false);
             if (errors(response).Contains(ErrorCode.NotController))
             {
-                await cluster.RefreshAsync(token).ConfigureAwait(false);
+                cluster.Selector.Avoid(connection.Address);
                 throw new KafkaException(ErrorCode.NotController);
             }
 
+            // A broker that completed an item has reached the controller, and a retry would apply that item twice.
+            if (errors(response).Contains(ErrorCode.RequestTimedOut) && !errors(response).Contains(ErrorCode.None))
+            {
+                cluster.Selector.Avoid(connection.Address);
+                timedOutAt.Add(connection.Address);
+                if (timedOutAt.Count < cluster.Snapshot.Brokers.Count)
+                {
+                    timedOut = response;
+                    throw new KafkaException(ErrorCode.RequestTimedOut);
+                }
+            }
+
             return response;
-        },
-        cancellation);
+        }
+    }
 
     /// <summary>Runs a request at the coordinator of a group or a transactional id.</summary>
     public static Task<T> AtCoordinatorAsync<T>(

@@ -76,19 +76,25 @@ public sealed partial class KafkaAdmin
                     })],
                 })],
             };
-            var response = await cluster.RetryAsync(
-                async token =>
-                {
-                    var connection = await ConnectResponsibleAsync(group.Key, token).ConfigureAwait(false);
-                    return await connection.SendAsync<IncrementalAlterConfigsResponse>(request, token).ConfigureAwait(false);
-                },
-                cancellation).ConfigureAwait(false);
+            var response = await SendAlterConfigsAsync(group.Key, request, cancellation).ConfigureAwait(false);
             results.AddRange(response.Responses.Select(result => new OperationResult<ConfigResource>(
                 new ConfigResource((ConfigResourceType)result.ResourceType, result.ResourceName), result.ErrorCode, result.ErrorMessage)));
         }
 
         return results;
     }
+
+    private Task<IncrementalAlterConfigsResponse> SendAlterConfigsAsync(
+        string? broker, IncrementalAlterConfigsRequest request, CancellationToken cancellation) => broker is null
+        ? cluster.AtControllerAsync<IncrementalAlterConfigsResponse>(
+            _ => request, static response => response.Responses.Select(static result => result.ErrorCode), cancellation)
+        : cluster.RetryAsync(
+            async token =>
+            {
+                var connection = await ConnectResponsibleAsync(broker, token).ConfigureAwait(false);
+                return await connection.SendAsync<IncrementalAlterConfigsResponse>(request, token).ConfigureAwait(false);
+            },
+            cancellation);
 
     /// <summary>Settings of one broker are known to that broker only; everything else may be asked anywhere (null).</summary>
     private static string? ResponsibleBroker(ConfigResource resource) =>

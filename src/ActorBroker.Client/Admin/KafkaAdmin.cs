@@ -122,8 +122,28 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     public async Task<IReadOnlyList<OperationResult<(TopicPartition Partition, long LowWatermark)>>> DeleteRecordsAsync(
         IReadOnlyDictionary<TopicPartition, long> beforeOffsets, CancellationToken cancellation = default)
     {
-        var results = new List<OperationResult<(TopicPartition, long)>>();
-        foreach (var (node, partitions) in await cluster.ByLeaderAsync(beforeOffsets.Keys, cancellation).ConfigureAwait(false))
+        await cluster.ByLeaderAsync(beforeOffsets.Keys, cancellation).ConfigureAwait(false); // An unknown partition fails without retries.
+        var results = new Dictionary<TopicPartition, OperationResult<(TopicPartition, long)>>();
+        try
+        {
+            await cluster.RetryAsync(token => DeleteRemainingAsync(beforeOffsets, results, token), cancellation).ConfigureAwait(false);
+        }
+        catch (KafkaException error) when (error.IsRetriable && results.Count == beforeOffsets.Count)
+        {
+            // The results have the last error of each partition.
+        }
+
+        return [.. results.Values];
+    }
+
+    /// <summary>Sends DeleteRecords for the partitions without a final result, and throws a retriable error if any remain.</summary>
+    private async Task<bool> DeleteRemainingAsync(
+        IReadOnlyDictionary<TopicPartition, long> beforeOffsets, Dictionary<TopicPartition, OperationResult<(TopicPartition, long)>> results,
+        CancellationToken cancellation)
+    {
+        bool Remains(TopicPartition partition) => !results.TryGetValue(partition, out var result) || result.Error.IsRetriable();
+
+        foreach (var (node, partitions) in await cluster.ByLeaderAsync(beforeOffsets.Keys.Where(Remains), cancellation).ConfigureAwait(false))
         {
             var request = new DeleteRecordsRequest
             {
@@ -136,11 +156,17 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
             };
             var connection = await cluster.ConnectAsync(node, ConnectionPurpose.General, cancellation).ConfigureAwait(false);
             var response = await connection.SendAsync<DeleteRecordsResponse>(request, cancellation).ConfigureAwait(false);
-            results.AddRange(response.Topics.SelectMany(topic => topic.Partitions.Select(partition => new OperationResult<(TopicPartition, long)>(
-                (new TopicPartition(topic.Name, partition.PartitionIndex), partition.LowWatermark), partition.ErrorCode, null))));
+            foreach (var topic in response.Topics)
+            {
+                foreach (var result in topic.Partitions)
+                {
+                    var partition = new TopicPartition(topic.Name, result.PartitionIndex);
+                    results[partition] = new((partition, result.LowWatermark), result.ErrorCode, null);
+                }
+            }
         }
 
-        return results;
+        return beforeOffsets.Keys.Any(Remains) ? throw new KafkaException(ErrorCode.LeaderNotAvailable) : true;
     }
 
     /// <summary>Offsets by position or time.</summary>
