@@ -55,9 +55,9 @@ public sealed class TokenAdmin
             Owner = Join(token.PrincipalType, token.PrincipalName),
             Requester = Join(token.TokenRequesterPrincipalType, token.TokenRequesterPrincipalName),
             Renewers = [.. token.Renewers.Select(static renewer => Join(renewer.PrincipalType, renewer.PrincipalName))],
-            IssuedAt = DateTimeOffset.FromUnixTimeMilliseconds(token.IssueTimestamp),
-            ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(token.ExpiryTimestamp),
-            LastsUntil = DateTimeOffset.FromUnixTimeMilliseconds(token.MaxTimestamp),
+            IssuedAt = ToTime(token.IssueTimestamp),
+            ExpiresAt = ToTime(token.ExpiryTimestamp),
+            LastsUntil = ToTime(token.MaxTimestamp),
         })];
     }
 
@@ -86,9 +86,9 @@ public sealed class TokenAdmin
             Owner = Join(response.PrincipalType, response.PrincipalName),
             Requester = Join(response.TokenRequesterPrincipalType, response.TokenRequesterPrincipalName),
             Renewers = [.. renewers ?? []],
-            IssuedAt = DateTimeOffset.FromUnixTimeMilliseconds(response.IssueTimestampMs),
-            ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(response.ExpiryTimestampMs),
-            LastsUntil = DateTimeOffset.FromUnixTimeMilliseconds(response.MaxTimestampMs),
+            IssuedAt = ToTime(response.IssueTimestampMs),
+            ExpiresAt = ToTime(response.ExpiryTimestampMs),
+            LastsUntil = ToTime(response.MaxTimestampMs),
         };
     }
 
@@ -99,7 +99,7 @@ public sealed class TokenAdmin
         var request = new RenewDelegationTokenRequest { Hmac = hmac, RenewPeriodMs = periodMs };
         var response = await cluster.AtControllerAsync<RenewDelegationTokenResponse>(_ => request, static response => [response.ErrorCode], cancellation).ConfigureAwait(false);
         KafkaException.ThrowIf(response.ErrorCode);
-        return DateTimeOffset.FromUnixTimeMilliseconds(response.ExpiryTimestampMs);
+        return ToTime(response.ExpiryTimestampMs);
     }
 
     /// <summary>Lets a token expire; the result is when.</summary>
@@ -109,7 +109,7 @@ public sealed class TokenAdmin
         var request = new ExpireDelegationTokenRequest { Hmac = hmac, ExpiryTimePeriodMs = periodMs };
         var response = await cluster.AtControllerAsync<ExpireDelegationTokenResponse>(_ => request, static response => [response.ErrorCode], cancellation).ConfigureAwait(false);
         KafkaException.ThrowIf(response.ErrorCode);
-        return DateTimeOffset.FromUnixTimeMilliseconds(response.ExpiryTimestampMs);
+        return ToTime(response.ExpiryTimestampMs);
     }
 
     private static (string Type, string Name) Split(string principal)
@@ -119,4 +119,8 @@ public sealed class TokenAdmin
     }
 
     private static string Join(string type, string name) => name.Length == 0 ? "" : $"{type}:{name}";
+
+    /// <summary>Kafka reports a token with a very long lifetime as expiring at <see cref="long.MaxValue"/>.</summary>
+    private static DateTimeOffset ToTime(long timestampMs) => DateTimeOffset.FromUnixTimeMilliseconds(
+        Math.Clamp(timestampMs, DateTimeOffset.MinValue.ToUnixTimeMilliseconds(), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 }
