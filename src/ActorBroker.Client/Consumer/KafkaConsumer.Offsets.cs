@@ -145,6 +145,23 @@ public sealed partial class KafkaConsumer
         return found.ToDictionary(listing => listing.Partition, listing => listing.Offset);
     }
 
+    private async Task TryResolvePositionsAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await ResolvePositionsAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (KafkaException error)
+        {
+            if (!error.IsRetriable)
+            {
+                Fail(error);
+            }
+
+            await Task.Delay(options.RetryBackoffMs, cancellation).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Finds the positions of partitions that have none: as asked for, as committed, or as the reset policy says.</summary>
     private async Task ResolvePositionsAsync(CancellationToken cancellation)
     {
@@ -182,9 +199,18 @@ public sealed partial class KafkaConsumer
 
         if (specs.Count > 0)
         {
-            foreach (var found in await OffsetLookup.ListAsync(Cluster, specs, options.ReadCommitted, cancellation).ConfigureAwait(false))
+            foreach (var found in await OffsetLookup.ListAsync(Cluster, specs, options.ReadCommitted, cancellation, Resolve).ConfigureAwait(false))
             {
                 KafkaException.ThrowIf(found.Error, $"offset of {found.Partition}");
+            }
+        }
+
+        Wake();
+
+        void Resolve(OffsetListing found)
+        {
+            if (found.Error == ErrorCode.None)
+            {
                 states.Resolve(targets[found.Partition], found.Offset, found.LeaderEpoch);
             }
         }

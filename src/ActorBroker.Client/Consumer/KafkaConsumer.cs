@@ -15,6 +15,8 @@ public sealed partial class KafkaConsumer : RecordConsumer
     private IRebalanceListener? listener;
     private GroupIdentity? reader;
     private long nextCommit;
+    private Task resolving = Task.CompletedTask;
+    private Task committing = Task.CompletedTask;
 
     /// <summary>Connects when there is something to read.</summary>
     public KafkaConsumer(ConsumerOptions options)
@@ -25,7 +27,11 @@ public sealed partial class KafkaConsumer : RecordConsumer
         session = options.GroupId is null ? null : options.GroupProtocol == GroupProtocol.Consumer ? new ConsumerSession(Cluster, options) : new ClassicSession(Cluster, options);
         nextCommit = Environment.TickCount64 + options.AutoCommitIntervalMs;
         var fetcher = new Fetcher(Cluster, options, states, Arrived, Stopping);
-        Background = Task.Run(() => RepeatAsync(cancellation => ReadAsync(fetcher, cancellation), Stopping));
+        Background = Task.Run(async () =>
+        {
+            await RepeatAsync(cancellation => Task.FromResult(Read(fetcher, cancellation)), Stopping).ConfigureAwait(false);
+            await Task.WhenAll(resolving, committing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        });
     }
 
     /// <summary>The partitions that are read at the moment.</summary>
@@ -156,19 +162,23 @@ public sealed partial class KafkaConsumer : RecordConsumer
         Wake();
     }
 
-    /// <summary>Finds positions, starts fetches and commits now and then.</summary>
+    /// <summary>Starts position lookups, fetches and automatic commits. An unreachable broker in one does not delay the others.</summary>
     /// <returns>How long it has nothing to do, in milliseconds.</returns>
-    private async Task<int> ReadAsync(Fetcher fetcher, CancellationToken cancellation)
+    private int Read(Fetcher fetcher, CancellationToken cancellation)
     {
-        await ResolvePositionsAsync(cancellation).ConfigureAwait(false);
+        if (resolving.IsCompleted)
+        {
+            resolving = TryResolvePositionsAsync(cancellation);
+        }
+
         if (fetcher.Start() || (Cluster.IsStale && states.Assigned.Count > 0))
         {
             Cluster.RequestRefresh();
         }
 
-        if (options.EnableAutoCommit && session is not null && Environment.TickCount64 >= nextCommit)
+        if (options.EnableAutoCommit && session is not null && committing.IsCompleted && Environment.TickCount64 >= nextCommit)
         {
-            await TryCommitAsync(null, cancellation).ConfigureAwait(false);
+            committing = TryCommitAsync(null, cancellation);
             nextCommit = Environment.TickCount64 + options.AutoCommitIntervalMs;
         }
 

@@ -7,8 +7,10 @@ namespace ActorBroker.Client;
 /// <summary>Finds offsets by position or time at the leaders of partitions.</summary>
 internal static class OffsetLookup
 {
+    /// <param name="onFound">Receives each result without waiting for the partitions that have no leader.</param>
     public static async Task<IReadOnlyList<OffsetListing>> ListAsync(
-        ClusterClient cluster, IReadOnlyDictionary<TopicPartition, OffsetSpec> specs, bool readCommitted, CancellationToken cancellation)
+        ClusterClient cluster, IReadOnlyDictionary<TopicPartition, OffsetSpec> specs, bool readCommitted, CancellationToken cancellation,
+        Action<OffsetListing>? onFound = null)
     {
         var left = new List<Wanted>(specs.Count);
         foreach (var (partition, spec) in specs)
@@ -21,7 +23,12 @@ internal static class OffsetLookup
             async token =>
             {
                 await AskOnceAsync(cluster, left, readCommitted, token).ConfigureAwait(false);
-                found.AddRange(left.Where(static one => one.IsFound).Select(static one => one.Answer!));
+                foreach (var one in left.Where(static one => one.IsFound))
+                {
+                    found.Add(one.Answer!);
+                    onFound?.Invoke(one.Answer!);
+                }
+
                 left.RemoveAll(static one => one.IsFound);
                 return left.Count == 0 ? found : throw new KafkaException(ErrorCode.LeaderNotAvailable, $"no offset of {left[0].Partition} could be found");
             },
