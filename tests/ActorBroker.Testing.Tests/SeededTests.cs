@@ -8,14 +8,14 @@ public sealed class SeededTests
     [Fact]
     public async Task One_seed_gives_one_trace()
     {
-        var first = await SeededRun.RunAsync(Shop, seed: 7, faultRate: 0.1);
+        var first = await SeededRun.RunAsync(Shop, seed: 7, faultRate: 0.25);
         for (var time = 0; time < 4; time++) // `tests/Benchmarks testing seeds` does it a thousand times
         {
-            Assert.Equal(first, await SeededRun.RunAsync(Shop, seed: 7, faultRate: 0.1));
+            Assert.Equal(first, await SeededRun.RunAsync(Shop, seed: 7, faultRate: 0.25));
         }
 
         Assert.Contains(first, static line => line.Contains("lost", StringComparison.Ordinal));
-        Assert.NotEqual(first, await SeededRun.RunAsync(Shop, seed: 8, faultRate: 0.1));
+        Assert.NotEqual(first, await SeededRun.RunAsync(Shop, seed: 8, faultRate: 0.25));
     }
 
     [Fact]

@@ -350,6 +350,12 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
 
         snapshot = merged;
         Volatile.Write(ref loadedAt, Environment.TickCount64);
+        lock (gate)
+        {
+            // This response satisfies all requests so far. If the listener needs more, it starts a new refresh.
+            (refreshing, isRefreshRequested) = (null, false);
+        }
+
         Listener?.OnRefreshed(merged);
         return merged;
     }
@@ -397,6 +403,10 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             {
                 Listener?.OnRefreshFailed(error as KafkaException
                     ?? new KafkaException(ErrorCode.UnknownServerError, $"Failed to load metadata: {error.Message}", error));
+                if (error is KafkaException { IsRetriable: true })
+                {
+                    RequestRefresh();
+                }
             }
 
             await Task.Delay(Math.Max(1, Options.RetryBackoffMs), pool.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
