@@ -164,7 +164,10 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             return problemOfScope;
         }
 
-        if (edit.Operation is ConfigOperation.Append or ConfigOperation.Subtract && !options.IsListConfig(edit.Name))
+        var isList = resource.Type == ConfigResourceType.ClientMetrics
+            ? edit.Name is ClientMetricsConfigs.Metrics or ClientMetricsConfigs.Match
+            : options.IsListConfig(edit.Name);
+        if (edit.Operation is ConfigOperation.Append or ConfigOperation.Subtract && !isList)
         {
             return new Verdict(MetadataError.InvalidConfig, resource.Type == ConfigResourceType.Broker
                 ? $"Config value {edit.Operation.ToString().ToLowerInvariant()} is not allowed for config key: {edit.Name}"
