@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
@@ -141,6 +142,7 @@ internal sealed class IssuerKeys(Uri source, OAuthBearerOptions options, ILogger
     private async Task<string> ReadFileAsync()
     {
         var file = new FileInfo(source.LocalPath);
-        return file.Length <= MostBytes ? await File.ReadAllTextAsync(file.FullName).ConfigureAwait(false) : throw new IOException($"{file.FullName} is too long for a list of keys");
+        return file.Length <= MostBytes ? await Task.Run(() => TextInput.ReadText(file.FullName)).ConfigureAwait(false)
+            : throw new IOException($"{file.FullName} is too long for a list of keys");
     }
 }
