@@ -18,7 +18,8 @@ public sealed partial class Broker
         var isBroker = resource.Type == ConfigResourceType.Broker;
         if ((isBroker ? InertConfigs.BrokerWarning(name) : InertConfigs.TopicWarning(name, value)) is { } warning)
         {
-            ConfigTrace.InertSetting(ConfigLog, $"{resource.Type}", resource.Name is "" ? "default" : resource.Name, AclText.Visible(warning));
+            ConfigTrace.InertSetting(
+                ConfigLog, $"{resource.Type}", resource.Name is "" ? "default" : resource.Name, AclText.Visible(warning));
         }
     }
 }

@@ -65,7 +65,8 @@ public sealed class SecurityPropertiesTests : IDisposable
     public void Our_own_keys_and_kafkas_default_classes_are_accepted()
     {
         var loaded = files.Properties(
-            "authorizer.type=standard", "principal.builder.class=org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder");
+            "authorizer.type=standard",
+            "principal.builder.class=org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder");
 
         Assert.True(loaded.Options.Authorizer.Enabled);
         Assert.Empty(loaded.Warnings);
@@ -98,5 +99,6 @@ public sealed class SecurityPropertiesTests : IDisposable
     public void A_controller_does_not_found_a_second_cluster_from_bootstrap_servers(string servers) => Assert.Contains(
         "needs the node ids",
         files.Error(
-            "process.roles=controller", "controller.listener.names=C", "listeners=C://a:1", $"controller.quorum.bootstrap.servers={servers}"));
+            "process.roles=controller", "controller.listener.names=C", "listeners=C://a:1",
+            $"controller.quorum.bootstrap.servers={servers}"));
 }

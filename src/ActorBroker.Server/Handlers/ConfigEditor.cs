@@ -53,7 +53,8 @@ internal sealed class ConfigEditor(Broker broker)
             answers.AddRange(await AskController(new AlterConfigs(forController.ToImmutable(), validateOnly)).ConfigureAwait(false));
         }
 
-        var stored = answers.Where(answer => !validateOnly && answer.Error == ErrorCode.None).Select(static one => one.Resource).ToHashSet();
+        var stored = answers.Where(answer => !validateOnly && answer.Error == ErrorCode.None)
+            .Select(static one => one.Resource).ToHashSet();
         foreach (var edits in forController.Where(edits => stored.Contains(edits.Resource)))
         {
             foreach (var edit in edits.Edits.Where(static edit => edit.Operation != ConfigOperation.Delete))

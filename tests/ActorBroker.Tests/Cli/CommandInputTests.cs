@@ -64,7 +64,8 @@ public sealed class CommandInputTests(RunningNode node) : IClassFixture<RunningN
     {
         await CommandRun.Of(
             [0xE9, .. "§"u8, 0, 0, 1, 2],
-            ["produce", "--topic", "bytes", "--property", "parse.key=true", "--property", "key.separator=§", "--bootstrap-server", node.Address]);
+            ["produce", "--topic", "bytes", "--property", "parse.key=true", "--property", "key.separator=§",
+                "--bootstrap-server", node.Address]);
 
         var run = await node.Run(
             "", "consume", "--topic", "bytes", "--from-beginning", "--max-messages", "1", "--timeout-ms", "20000",
@@ -81,7 +82,8 @@ public sealed class CommandInputTests(RunningNode node) : IClassFixture<RunningN
 
         var run = await CommandRun.Of("topics", "--list", "--command-config", file);
 
-        Assert.Equal((0, $"WARN: {file}, line 3: application.id is not a known client setting, and is ignored.\n"), (run.ExitCode, run.Error));
+        Assert.Equal(
+            (0, $"WARN: {file}, line 3: application.id is not a known client setting, and is ignored.\n"), (run.ExitCode, run.Error));
     }
 
     [Theory]

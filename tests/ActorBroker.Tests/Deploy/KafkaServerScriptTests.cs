@@ -52,7 +52,8 @@ public sealed class KafkaServerScriptTests : IDisposable
         await StartBroker(Write(
             nodeId, quorum, "process.roles=broker", $"cluster.listener=127.0.0.1:{FreePorts.One()}", "cluster.links.listener=127.0.0.1:0"));
 
-        Assert.Equal("Created topic t.\n", (await CommandRun.Of("topics", "--create", "--topic", "t", "--bootstrap-server", $"{address}")).Out);
+        Assert.Equal(
+            "Created topic t.\n", (await CommandRun.Of("topics", "--create", "--topic", "t", "--bootstrap-server", $"{address}")).Out);
     }
 
     private static string Script(string name) => Path.Combine(Checkout.Root, "deploy", "bin", name);
@@ -70,14 +71,16 @@ public sealed class KafkaServerScriptTests : IDisposable
     private Process Start(params string[] command)
     {
         string[] reset = OperatingSystem.IsLinux() ? ["--default-signal=HUP"] : [];
-        processes.Add(Process.Start("env", [.. reset, $"ACTORBROKER={ScriptRun.Program}", $"DOTNET_ROOT={ScriptRun.DotnetRoot}", .. command]));
+        processes.Add(
+            Process.Start("env", [.. reset, $"ACTORBROKER={ScriptRun.Program}", $"DOTNET_ROOT={ScriptRun.DotnetRoot}", .. command]));
         return processes[^1];
     }
 
     private string Write(int id, params string[] lines)
     {
         var file = Path.Combine(directory.FullName, $"node {id}.properties");
-        File.WriteAllLines(file, [$"node.id={id}", $"log.dirs={directory.FullName}/{id}", "console.enabled=false", "log-level=off", .. lines]);
+        File.WriteAllLines(
+            file, [$"node.id={id}", $"log.dirs={directory.FullName}/{id}", "console.enabled=false", "log-level=off", .. lines]);
         return file;
     }
 }

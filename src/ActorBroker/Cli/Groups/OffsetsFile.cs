@@ -24,7 +24,8 @@ internal sealed class OffsetsFile
         foreach (var row in Rows(text).Where(static row => FindColumns(row) is null))
         {
             // Titles, comments and a spreadsheet's "sep=;" are skipped, but a row that ends with a number is always data.
-            var isText = row.Line < header?.Line || row.Cells[0].StartsWith('#') || row.Cells[0].StartsWith("sep=", StringComparison.Ordinal);
+            var isText = row.Line < header?.Line
+                || row.Cells[0].StartsWith('#') || row.Cells[0].StartsWith("sep=", StringComparison.Ordinal);
             if (!isText || (row.Cells.Length >= 3 && row.Cells[^1].All(char.IsAsciiDigit)))
             {
                 Add(row, columns ??= row.Cells.Length == 4 ? new Columns(0, 1, 2, 3, 4) : new Columns(-1, 0, 1, 2, 3));

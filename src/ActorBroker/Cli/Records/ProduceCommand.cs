@@ -53,7 +53,8 @@ internal sealed class ProduceCommand(CommandContext context)
         await using var producer = new KafkaProducer(options);
         await using var stream = context.OpenInput();
         var input = new InputLineReader(
-            stream, Math.Max(MinLineLimitBytes, options.MaxRequestBytes), "Each line is one record; raise max.request.size for longer lines.");
+            stream, Math.Max(MinLineLimitBytes, options.MaxRequestBytes),
+            "Each line is one record; raise max.request.size for longer lines.");
         while (true)
         {
             if (context.InputIsTerminal)

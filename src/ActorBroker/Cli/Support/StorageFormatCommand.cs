@@ -131,8 +131,8 @@ internal sealed class StorageFormatCommand(CommandContext context)
             if (Read(directory) is { } found)
             {
                 context.Line($"Found log directory:\n  {directory}\n");
-                context.Line(
-                    $"Found metadata: {{cluster.id={found.ClusterId}, directory.id={found.DirectoryId}, node.id={found.NodeId}, version=1}}\n");
+                context.Line($"Found metadata: {{cluster.id={found.ClusterId}, directory.id={found.DirectoryId}, "
+                    + $"node.id={found.NodeId}, version=1}}\n");
                 error = Mismatch(directory, found, id ??= found.ClusterId, options.Node.Id);
             }
 

@@ -15,5 +15,6 @@ public sealed class SuggestedCommandTests
     [MemberData(nameof(InexactNames))]
     public void No_command_is_suggested_if_it_would_apply_to_another_name(string principal, string group) => Assert.StartsWith(
         "no command is suggested",
-        AclText.CommandToAllow(principal, AclOperation.Read, Resource.Group(group), new AccessExplanation(false, AccessReason.NoMatchingAcl)));
+        AclText.CommandToAllow(
+            principal, AclOperation.Read, Resource.Group(group), new AccessExplanation(false, AccessReason.NoMatchingAcl)));
 }
