@@ -34,9 +34,14 @@ public sealed class Drill(World world)
     /// <summary>The bound for requests that the fault must not affect.</summary>
     private const int UnaffectedBoundMs = 1_500;
 
+    /// <summary>An isolated broker closes its client connections after this time, and then periodically.</summary>
+    private const int IsolationDetectedMs = 2_000;
+    private const int IsolatedConnectionMs = 1_000;
+
     private const int DurationMs = 11_000;
     private const int ProbeIntervalMs = 100;
 
+    private long nextDisconnectAt = long.MaxValue;
     private bool isOver;
 
     public DrillFault Fault { get; } = (DrillFault)(world.Shape.Seed % Enum.GetValues<DrillFault>().Length);
@@ -74,6 +79,7 @@ public sealed class Drill(World world)
             case DrillFault.Isolation:
                 Unreachable = node;
                 world.Faults.Isolate(node);
+                nextDisconnectAt = world.Now + IsolationDetectedMs;
                 break;
             case DrillFault.GracefulStop:
                 node.Leave();
@@ -154,6 +160,13 @@ public sealed class Drill(World world)
         }
 
         world.At(ProbeIntervalMs, Probe);
+        if (world.Now >= nextDisconnectAt)
+        {
+            // An isolated coordinator keeps returning CONCURRENT_TRANSACTIONS, so its producers never time out.
+            world.Producers.Disconnect(Unreachable!.Id);
+            nextDisconnectAt += IsolatedConnectionMs;
+        }
+
         var reachable = world.Nodes.Where(node => node.IsUp && node != Unreachable).ToList();
         var node = reachable.ElementAtOrDefault(world.Random.Next(reachable.Count));
         if (node?.Image.FindTopic(Client.TopicId) is not { } topic)

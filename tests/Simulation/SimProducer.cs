@@ -40,6 +40,9 @@ public sealed class SimProducer(World world, string id, TransactionVersion versi
     /// <param name="isGone">Ends at once, whatever is open.</param>
     public void Finish(bool isGone) => (isFinishing, IsOver) = (true, IsOver || isGone);
 
+    /// <summary>A producer that loses the connection to its coordinator looks the coordinator up again.</summary>
+    public void OnDisconnected(NodeId node) => coordinator = coordinator == node ? NodeId.None : coordinator;
+
     public void Act()
     {
         if (IsOver)

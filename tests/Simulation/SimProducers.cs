@@ -50,6 +50,8 @@ public sealed class SimProducers(World world)
         }
     }
 
+    public void Disconnect(NodeId node) => all.ForEach(producer => producer.OnDisconnected(node));
+
     private void Start(string id)
     {
         var version = world.Shape.Transactions == TransactionVersion.EpochBump && world.Chance(0.7) ? TransactionVersion.EpochBump : TransactionVersion.Classic;
