@@ -21,7 +21,7 @@ internal static class NodeStorage
 
         // A topic's own settings are known only when the metadata is read; its replica brings them.
         var defaults = LogConfigs.From(TopicConfig.From(new Dictionary<string, string>(), options.Topics.Defaults));
-        return LogManager.Open(
+        var logs = LogManager.Open(
             new LogManagerOptions
             {
                 Directories = options.Storage.DataDirs,
@@ -37,5 +37,11 @@ internal static class NodeStorage
                 ClockMs = () => environment.Clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds(),
             },
             metrics);
+        if (options.Cluster.IsClustered)
+        {
+            DurabilityLedger.RecordLosses(logs);
+        }
+
+        return logs;
     }
 }
