@@ -145,7 +145,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
     private static ImmutableArray<(Func<ControllerCommand> Command, TimeSpan Interval)> Regularly(ClusterOptions cluster) =>
     [
         (static () => new ExpireSessions(), ExpiryInterval),
-        .. cluster.AutoLeaderRebalance ? [(static () => new BalanceLeaders(), TimeSpan.FromMilliseconds(cluster.LeaderImbalanceCheckIntervalMs))] : Array.Empty<(Func<ControllerCommand>, TimeSpan)>(),
+        .. cluster.AutoLeaderRebalance ? [(static () => new BalanceLeaders(), DurationLimit.ToTimeSpan(cluster.LeaderImbalanceCheckIntervalMs))] : Array.Empty<(Func<ControllerCommand>, TimeSpan)>(),
     ];
 
     /// <summary>Only where there can be tokens.</summary>

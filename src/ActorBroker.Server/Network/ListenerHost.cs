@@ -274,6 +274,11 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
             await timer.DisposeAsync().ConfigureAwait(false);
         }
 
+        foreach (var mechanisms in logins.Values)
+        {
+            mechanisms.Stop();
+        }
+
         var allGone = connections.WhenEmptyAsync();
         if (!allGone.IsCompleted && timeout > TimeSpan.Zero)
         {
@@ -469,7 +474,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
             return LongestSweepInterval;
         }
 
-        var eighth = TimeSpan.FromMilliseconds(limits.ConnectionsMaxIdleMs / 8.0);
+        var eighth = DurationLimit.ToTimeSpan(limits.ConnectionsMaxIdleMs) / 8;
         return eighth < ShortestSweepInterval ? ShortestSweepInterval : eighth < LongestSweepInterval ? eighth : LongestSweepInterval;
     }
 
@@ -488,7 +493,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
     private void Sweep()
     {
-        var limit = limits.ConnectionsMaxIdleMs >= 0 ? TimeSpan.FromMilliseconds(limits.ConnectionsMaxIdleMs) : TimeSpan.MaxValue;
+        var limit = limits.ConnectionsMaxIdleMs >= 0 ? DurationLimit.ToTimeSpan(limits.ConnectionsMaxIdleMs) : TimeSpan.MaxValue;
         foreach (var connection in connections.Snapshot())
         {
             connection.CloseIfIdle(limit);
