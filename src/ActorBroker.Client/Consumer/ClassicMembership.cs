@@ -123,12 +123,13 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
                 case ErrorCode.RebalanceInProgress:
                     return true;
                 case ErrorCode.UnknownMemberId:
-                    session.ForgetMember();
+                    // Drop the partitions first: the coordinator cannot fence the offsets of a record read without a generation.
                     await owner.LoseAsync(owner.Assigned, stopping).ConfigureAwait(false);
+                    session.ForgetMember();
                     return true;
                 case ErrorCode.IllegalGeneration:
-                    session.ForgetGeneration();
                     await owner.LoseAsync(owner.Assigned, stopping).ConfigureAwait(false);
+                    session.ForgetGeneration();
                     return true;
                 case ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.NetworkException or ErrorCode.RequestTimedOut or ErrorCode.BrokerNotAvailable:
                     session.ForgetCoordinator();

@@ -8,6 +8,9 @@ internal abstract class HeartbeatSession(ClusterClient cluster, string? groupId,
     protected const int LeaveEpoch = -1;
     private const int JoinEpoch = 0;
 
+    /// <summary>The id in every attempt to join, so that a lost response leaves no second member in the group (KIP-1082).</summary>
+    private readonly string initialMemberId = Guid.NewGuid().ToString();
+
     /// <summary>What the next heartbeat says; who is no member joins with it.</summary>
     protected int NextEpoch => Generation == NoGeneration ? JoinEpoch : Generation;
 
@@ -28,7 +31,7 @@ internal abstract class HeartbeatSession(ClusterClient cluster, string? groupId,
     }
 
     /// <summary>Members choose their id themselves, and keep it.</summary>
-    protected string ChooseMemberId() => MemberId.Length > 0 ? MemberId : Guid.NewGuid().ToString();
+    protected string ChooseMemberId() => MemberId.Length > 0 ? MemberId : initialMemberId;
 }
 
 /// <param name="Assignment">What the member may have from now on; null for what it was told last.</param>

@@ -102,7 +102,8 @@ public sealed partial class KafkaConsumer : RecordConsumer
             return false;
         }
 
-        reader = member;
+        // The member may have joined in between, and offsets without a generation are never fenced.
+        reader = member is { Generation: < 0 } ? Session.Identity : member;
         if (hasRoom)
         {
             Wake();
