@@ -25,7 +25,7 @@ internal sealed class ClientScenario
 
     public SeedReport Report { get; }
 
-    private bool SpansDay => seed % 100 == 20;
+    private bool SpansDay => seed % 500 == 20;
 
     public override string ToString() => $"{brokers} broker(s), {string.Join(", ", workloads.Select(workload => workload.GetType().Name))}";
 
@@ -58,7 +58,7 @@ internal sealed class ClientScenario
         dice.Shuffle(all);
         workloads = SpansDay ? all : all[..2];
         var faults = new ClusterFaults(cluster);
-        var rounds = SpansDay ? 9 : 3;
+        var rounds = SpansDay ? 9 : dice.Pick(2, 2, 3);
         await ForAllAsync("start", workload => workload.StartAsync());
         for (var round = 1; round <= rounds && !Report.IsAborted; round++)
         {

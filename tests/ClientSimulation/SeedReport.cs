@@ -1,6 +1,6 @@
+using System.Buffers.Binary;
 using System.Collections;
 using System.Collections.Concurrent;
-using System.Buffers.Binary;
 using System.Reflection;
 using Microsoft.Extensions.Logging;
 

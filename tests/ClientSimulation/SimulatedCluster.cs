@@ -5,8 +5,10 @@ namespace ClientSimulation;
 /// <summary>What the parts of one seed share: the brokers, virtual time, the client hosts and the report.</summary>
 internal sealed class SimulatedCluster(int seed, TestKafka kafka, VirtualClock clock, SeedReport report)
 {
-    /// <summary>Long enough for two rebalance timeouts and a delivery timeout in a row.</summary>
-    private const int ProgressTimeoutMs = 15 * 60_000;
+    /// <summary>Long enough for a stalled application, two rebalance timeouts and a delivery timeout in a row.</summary>
+    private const int ProgressTimeoutMs = 20 * 60_000;
+
+    private bool hasStalled;
 
     public TestKafka Kafka => kafka;
 
@@ -37,6 +39,24 @@ internal sealed class SimulatedCluster(int seed, TestKafka kafka, VirtualClock c
         var host = new ClientHost(this, $"{role}.{Hosts.Count(other => other.Name.StartsWith(role, StringComparison.Ordinal))}", faults);
         Hosts.Add(host);
         return host;
+    }
+
+    /// <summary>Sometimes delays an application, and at most once in a seed for longer than <c>max.poll.interval.ms</c>.</summary>
+    public Task ProcessAsync(Dice dice, int maxDelayMs)
+    {
+        if (!dice.Chance(0.08))
+        {
+            return Task.CompletedTask;
+        }
+
+        if (hasStalled || !dice.Chance(0.01))
+        {
+            return Loop.DelayAsync(dice.Next(maxDelayMs));
+        }
+
+        hasStalled = true;
+        report.Fault("application", "stalls");
+        return Loop.DelayAsync(320_000);
     }
 
     /// <summary>Reports the failure of a task that no caller awaits.</summary>

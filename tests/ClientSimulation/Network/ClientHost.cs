@@ -14,6 +14,7 @@ internal sealed class ClientHost(SimulatedCluster cluster, string name, HostFaul
     private const int MaxRequestsPerInstant = 2000;
 
     private (long AtMs, int Count) burst;
+    private string? memberId;
 
     public string Name => name;
 
@@ -79,6 +80,21 @@ internal sealed class ClientHost(SimulatedCluster cluster, string name, HostFaul
         }
 
         return burst.Count <= MaxRequestsPerInstant;
+    }
+
+    /// <summary>Checks that a group member identifies itself, so that its coordinator can recognize and fence it.</summary>
+    public void CheckIdentity(IApiRequest request)
+    {
+        var id = (request as ConsumerGroupHeartbeatRequest)?.MemberId ?? (request as ShareGroupHeartbeatRequest)?.MemberId;
+        if (id is not null && id != (memberId ??= id))
+        {
+            cluster.Report.Check(false, "identity", $"{name} changes its member id, which leaves a dead member in the group");
+        }
+
+        if (request is TxnOffsetCommitRequest { GenerationId: < 0 })
+        {
+            cluster.Report.Check(false, "identity", $"{name} commits offsets without a generation");
+        }
     }
 
     private ValueTask<Stream> ConnectAsync(string host, int port, CancellationToken cancellation)

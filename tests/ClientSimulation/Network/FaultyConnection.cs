@@ -109,6 +109,7 @@ internal sealed class FaultyConnection : SequentialStream
     private void Forward(WireExchange exchange)
     {
         cluster.Report.Trace(name, exchange.Request);
+        host.CheckIdentity(exchange.Request);
         if (exchange.Fault != RequestFault.None)
         {
             cluster.Report.Fault(name, $"{exchange.Fault}");

@@ -67,7 +67,8 @@ internal sealed class VirtualTimeLoadContext(string clientPath) : AssemblyLoadCo
             ("DateTimeOffset" or "DateTime", "get_UtcNow") or ("Task", "Delay") or ("Thread", "Sleep") => true,
             ("Stopwatch", _) => method.Parameters.Count < 2,
             ("CancellationTokenSource" or "Timer" or "PeriodicTimer", ".ctor" or "CreateLinkedTokenSource") => true,
-            ("Task" or "Task`1" or "SemaphoreSlim", "WaitAsync") => method.Parameters is [{ ParameterType.Name: "Int32" or "TimeSpan" }, ..],
+            ("Task" or "Task`1" or "SemaphoreSlim", "WaitAsync") =>
+                method.Parameters is [{ ParameterType.Name: "Int32" or "TimeSpan" }, ..],
             _ => false,
         };
 

@@ -6,7 +6,8 @@ internal sealed class IdempotentWorkload(SimulatedCluster cluster) : Workload
     private readonly TopicHistory topic = new(cluster, "plain");
     private readonly Dice dice = cluster.DiceOf("plain");
 
-    private RecordingProducer Producer => field ??= new(cluster, cluster.NewHost("plain-producer")) { SendsOversized = dice.Chance(0.7) };
+    private RecordingProducer Producer =>
+        field ??= new(cluster, cluster.NewHost("plain-producer")) { OversizedRate = dice.Pick(0, 0.04, 0.2) };
 
     private TopicReaders Consumer => field ??= new(cluster, topic);
 

@@ -8,6 +8,7 @@ internal sealed class RecordingProducer(SimulatedCluster cluster, ClientHost hos
 
     private readonly Dice dice = cluster.DiceOf($"{host.Name}/records");
     private readonly List<SentRecord> unflushed = [];
+    private bool hasLargeBatches;
 
     private enum SendStyle
     {
@@ -18,18 +19,19 @@ internal sealed class RecordingProducer(SimulatedCluster cluster, ClientHost hos
 
     public KafkaProducer Client { get; } = host.Producer(transactionalId, acks);
 
-    /// <summary>Gets whether some records and batches are larger than the topic or the producer allows.</summary>
-    public bool SendsOversized { get; init; }
+    /// <summary>Gets the fraction of records that exceed a size limit. If it is not zero, some batches do too.</summary>
+    public double OversizedRate { get; init; }
 
     /// <summary>Sends a few records in one style. Their delivery may still be pending on return.</summary>
     public async Task<List<SentRecord>> SendAsync(params TopicHistory[] topics)
     {
         var style = dice.Pick(Enum.GetValues<SendStyle>());
-        var isLarge = SendsOversized && style != SendStyle.Awaited && dice.Chance(0.06);
+        var isLarge = OversizedRate > 0 && style != SendStyle.Awaited && dice.Chance(0.06);
+        hasLargeBatches |= isLarge;
         List<SentRecord> records = [];
         for (var left = isLarge ? 30 : dice.Next(1, 7); left > 0; left--)
         {
-            var bytes = SendsOversized && dice.Chance(0.04) ? dice.Pick(17_000, 17_000, 17_000, 1_100_000) : isLarge ? 1500 : 10;
+            var bytes = dice.Chance(OversizedRate) ? (dice.Chance(0.1) ? 1_100_000 : 17_000) : isLarge ? 1500 : 10;
             var record = dice.Pick(topics).NewRecord(this, bytes);
             record.MayBeMissing = transactionalId is not null;
             records.Add(record);
@@ -65,6 +67,7 @@ internal sealed class RecordingProducer(SimulatedCluster cluster, ClientHost hos
         var pending = unflushed.Find(record => record.Delivery is null);
         cluster.Report.Check(pending is null, "flush", $"{host.Name} flushed or closed while {pending?.Id} was pending");
         unflushed.Clear();
+        hasLargeBatches = false;
     }
 
     private async Task SendAsync(SentRecord record, SendStyle style)
@@ -95,6 +98,9 @@ internal sealed class RecordingProducer(SimulatedCluster cluster, ClientHost hos
         cluster.Report.Check(record.Delivery is null, "duplicate", $"second delivery report for {outcome}");
         record.Delivery = delivery;
         var mayFail = record.IsOversized || transactionalId is not null || cluster.NowMs - startMs >= MinFailureMs;
+
+        // A batch that is split after a lost response may be stored whole. New sequences for its parts could duplicate it.
+        mayFail |= hasLargeBatches && delivery.Error is KafkaException { Error: ErrorCode.OutOfOrderSequenceNumber };
         cluster.Report.Check(delivery.Error is null || mayFail, "delivery", $"a valid record failed before its timeout, {outcome}");
     }
 }

@@ -62,7 +62,9 @@ internal sealed class ShareWorkload(SimulatedCluster cluster) : Workload
     {
         var id = record.KeyText!;
         cluster.Report.Check(!confirmed.Contains(id), "redelivery", $"{id} is delivered after its acknowledgement was confirmed");
-        var type = dice.Chance(0.7) ? (AcknowledgeType?)null : dice.Pick(AcknowledgeType.Accept, AcknowledgeType.Release, AcknowledgeType.Reject);
+        var type = dice.Chance(0.7)
+            ? (AcknowledgeType?)null
+            : dice.Pick(AcknowledgeType.Accept, AcknowledgeType.Release, AcknowledgeType.Reject);
         if (type != AcknowledgeType.Release)
         {
             processed.Add(id);

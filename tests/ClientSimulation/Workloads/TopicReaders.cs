@@ -6,7 +6,7 @@ internal sealed class TopicReaders(SimulatedCluster cluster, TopicHistory topic,
     private readonly Dice dice = cluster.DiceOf($"{topic.Name}/{group?.Id}/readers");
     private readonly Queue<ConsumerApp> members = [];
     private readonly List<(string Member, int Assignment, ConsumeResult Record)> reads = [];
-    private readonly HashSet<string> seen = [];
+    private readonly Dictionary<string, long> seen = [];
 
     private string Name => $"{topic.Name}-{(group is null ? "consumer" : "member")}";
 
@@ -27,8 +27,9 @@ internal sealed class TopicReaders(SimulatedCluster cluster, TopicHistory topic,
         members.Enqueue(new ConsumerApp(cluster, host, consumer, record =>
         {
             reads.Add((host.Name, counter.AssignmentsOf(record.Partition), record));
-            seen.Add(record.KeyText!);
-            return cluster.Loop.DelayAsync(dice.Chance(0.05) ? dice.Next(2000) : 0);
+            var isUnique = seen.TryAdd(record.KeyText!, record.Offset) || seen[record.KeyText!] == record.Offset;
+            cluster.Report.Check(isUnique || topic.LosesTail, "duplicate", $"{host.Name} reads {record.KeyText} at two offsets");
+            return cluster.ProcessAsync(dice, 1000);
         }));
     }
 
@@ -40,7 +41,7 @@ internal sealed class TopicReaders(SimulatedCluster cluster, TopicHistory topic,
     }
 
     public IEnumerable<string> Missing(IEnumerable<string> ids) =>
-        ids.Where(id => !seen.Contains(id)).Select(id => $"{Name} does not receive {id}");
+        ids.Where(id => !seen.ContainsKey(id)).Select(id => $"{Name} does not receive {id}");
 
     public IEnumerable<string> Deny() =>
         members.Count(member => member.Deny()) > 0 ? [] : [$"{Name} does not report the missing Read permission"];
@@ -59,7 +60,7 @@ internal sealed class TopicReaders(SimulatedCluster cluster, TopicHistory topic,
                 cluster.Report.Check(
                     expected.TryDequeue(out var entry) && (entry.Offset, entry.KeyText) == (record.Offset, record.KeyText),
                     "read order",
-                    $"{run.Key.Member} read {record.KeyText} at {record.Partition}@{record.Offset} instead of {entry?.KeyText ?? "nothing"}");
+                    $"{run.Key.Member} read {record.KeyText} at {record.Partition}@{record.Offset}, not {entry?.KeyText ?? "nothing"}");
             }
         }
     }

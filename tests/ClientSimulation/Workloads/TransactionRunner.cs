@@ -10,7 +10,7 @@ internal enum TransactionOutcome
 }
 
 /// <summary>Runs transactions, and handles their errors as the producer's documentation prescribes.</summary>
-internal sealed class TransactionRunner(SimulatedCluster cluster, string transactionalId, bool sendsOversized = false)
+internal sealed class TransactionRunner(SimulatedCluster cluster, string transactionalId, double oversizedRate = 0)
 {
     private RecordingProducer? current;
 
@@ -54,7 +54,7 @@ internal sealed class TransactionRunner(SimulatedCluster cluster, string transac
     /// <summary>Starts a new producer, which fences the previous one.</summary>
     public async Task<RecordingProducer> ReplaceAsync()
     {
-        current = new RecordingProducer(cluster, cluster.NewHost(transactionalId), transactionalId) { SendsOversized = sendsOversized };
+        current = new RecordingProducer(cluster, cluster.NewHost(transactionalId), transactionalId) { OversizedRate = oversizedRate };
         await RetryAsync("init", current.Client.InitTransactionsAsync);
         return current;
     }

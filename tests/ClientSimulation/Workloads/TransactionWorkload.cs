@@ -5,7 +5,7 @@ internal sealed class TransactionWorkload(SimulatedCluster cluster) : Workload
 {
     private readonly TopicHistory[] topics = [new(cluster, "debit"), new(cluster, "credit")];
     private readonly Dice dice = cluster.DiceOf("transactions");
-    private readonly TransactionRunner runner = new(cluster, "bank", sendsOversized: true);
+    private readonly TransactionRunner runner = new(cluster, "bank", oversizedRate: 0.04);
     private readonly List<(TransactionOutcome Outcome, List<SentRecord> Records)> transactions = [];
 
     private TopicReaders Consumer => field ??= new(cluster, topics[0], readCommitted: true);
@@ -52,7 +52,8 @@ internal sealed class TransactionWorkload(SimulatedCluster cluster) : Workload
         {
             var count = records.Count(record => visible.Contains(record.Id));
             cluster.Report.Check(
-                (count == 0 && outcome != TransactionOutcome.Committed) || (count == records.Count && outcome != TransactionOutcome.Aborted),
+                (count == 0 && outcome != TransactionOutcome.Committed)
+                    || (count == records.Count && outcome != TransactionOutcome.Aborted),
                 "atomicity",
                 $"{count} of {records.Count} records are visible of the transaction with {records[0].Id}, outcome {outcome}");
         }

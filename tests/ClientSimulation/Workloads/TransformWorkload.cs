@@ -90,9 +90,9 @@ internal sealed class TransformWorkload(SimulatedCluster cluster) : Workload
         }
 
         // The delays let a rebalance complete at each stage of the transaction.
-        await cluster.Loop.DelayAsync(dice.Chance(0.1) ? dice.Next(8000) : 0);
+        await cluster.ProcessAsync(dice, 8000);
         await producer.SendOffsetsToTransactionAsync(offsets, member);
-        await cluster.Loop.DelayAsync(dice.Chance(0.1) ? dice.Next(8000) : 0);
+        await cluster.ProcessAsync(dice, 8000);
         return dice.Chance(0.9);
     }
 

@@ -16,7 +16,7 @@ internal sealed class TruncationWorkload(SimulatedCluster cluster) : Workload
         await Task.WhenAll(Readers.Select(readers => readers.AddAsync()));
     }
 
-    public override Task WorkAsync() => Producer.SendRoundAsync(topic);
+    public override Task WorkAsync() => Task.WhenAll(Producer.SendRoundAsync(topic), Readers[1].RebalanceAsync());
 
     public override IEnumerable<string> Outstanding() => Readers.SelectMany(readers => readers.Missing(topic.Promised));
 
