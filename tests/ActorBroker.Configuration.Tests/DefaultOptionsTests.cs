@@ -240,7 +240,7 @@ public sealed class DefaultOptionsTests
         Assert.Equal(900_000, Loaded.Transactions.MaxTimeoutMs);
         Assert.Equal(604_800_000, Loaded.Transactions.IdExpirationMs);
         Assert.Equal(3_600_000, Loaded.Transactions.IdExpirationCheckIntervalMs);
-        Assert.Equal(10_000, Loaded.Transactions.NodeTimeoutMs);
+        Assert.Equal(4_000, Loaded.Transactions.NodeTimeoutMs);
         Assert.Equal(5_242_880, Loaded.Transactions.StateLoadBufferBytes);
         Assert.Equal(50, Loaded.Transactions.StateTopicPartitions);
         Assert.Equal(1, Loaded.Transactions.StateTopicReplicationFactor);

@@ -385,7 +385,7 @@ public sealed record TransactionOptions
     public int IdExpirationCheckIntervalMs { get; init; } = 60 * 60 * 1000;
 
     /// <summary>How long another node may take to answer about a transaction.</summary>
-    public int NodeTimeoutMs { get; init; } = 10_000;
+    public int NodeTimeoutMs { get; init; } = 4_000;
 
     /// <summary>Kafka: transaction.state.log.load.buffer.size. Read at once from a partition that is being loaded.</summary>
     public int StateLoadBufferBytes { get; init; } = 5 * 1024 * 1024;
