@@ -65,7 +65,7 @@ internal sealed class LogRetention(
                 break;
             }
 
-            var isBelowStart = end <= offsets.Start && !isActive;
+            var isBelowStart = end <= offsets.Start && (!isActive || state.IsFull);
             var isTooMuch = excess - segment.Size >= 0 && excess > 0;
             if (!isBelowStart && !(deletes && (isTooMuch || IsExpired(segment, config, nowMs))))
             {

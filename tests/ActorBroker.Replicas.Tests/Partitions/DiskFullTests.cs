@@ -14,7 +14,7 @@ public sealed class DiskFullTests
     public async Task Appends_are_refused_below_the_reserve_while_everything_else_goes_on()
     {
         await using var node = await StartWithReserve();
-        var partition = await node.CreateTopic("t", ("segment.bytes", "200"), ("retention.bytes", "0"));
+        var partition = await node.CreateTopic("t", ("segment.bytes", "200"), ("retention.ms", "-1"));
         await TestAppend.Send(partition, "a");
         await TestAppend.Send(partition, "b");
 
@@ -25,9 +25,8 @@ public sealed class DiskFullTests
         Assert.Contains("is full: less than the reserve of 1000 bytes is free", refused.Message);
         Assert.Equal(["a", "b"], TestAppend.ReadAll(partition));
         Assert.Equal(new DeletedRecords(ReplicaError.None, new Offset(1)), await partition.DeleteRecordsAsync(new Offset(1)));
-        partition.Replica.Tell(ReplicaActor.Maintain.Instance);
         Assert.Equal(2, (await partition.DeleteRecordsAsync(new Offset(2))).LowWatermark.Value);
-        Assert.Equal(0, partition.SizeInBytes);
+        await Eventually.Holds(() => partition.SizeInBytes == 0);
         await node.CreateTopic("other");
         Assert.True((await node.Ask<DeleteTopicsReply>(new DeleteTopics([new TopicReference("other", default)]))).Topics[0].Verdict.IsOk);
 
