@@ -96,7 +96,7 @@ internal sealed class PerfProduceCommand(CommandContext context)
 
         if (file is not null)
         {
-            byte[][] lines = [.. File.ReadAllText(file).Split((arguments.GetValue(delimiter) ?? "\\n").Replace("\\n", "\n"), StringSplitOptions.RemoveEmptyEntries).Select(Encoding.UTF8.GetBytes)];
+            var lines = PayloadFile.Read(file, (arguments.GetValue(delimiter) ?? "\\n").Replace("\\n", "\n"));
             return lines.Length > 0 ? _ => lines[Random.Shared.Next(lines.Length)] : throw CommandException.Usage($"{file} has no records.");
         }
 
