@@ -32,5 +32,21 @@ public sealed class IsolationDetectorTests
         Assert.Equal(QuorumContact.Isolated, detector.Assess(Nodes("1"), Nodes("123"), TimeSpan.FromSeconds(5)));
     }
 
+    [Theory]
+    [InlineData(0, nameof(QuorumContact.Stopped))]
+    [InlineData(10, nameof(QuorumContact.Isolated))]
+    public void Refusals_count_only_if_the_connections_broke_when_contact_was_lost(int brokeAtSeconds, string expected)
+    {
+        detector.Assess(Nodes("123"), Nodes("123"), TimeSpan.Zero);
+        detector.Assess(Nodes("1"), Nodes("123"), TimeSpan.Zero);
+        foreach (var node in Nodes("23"))
+        {
+            detector.OnDisconnected(node, TimeSpan.FromSeconds(brokeAtSeconds));
+            detector.OnMemberRefused(node, TimeSpan.FromSeconds(20));
+        }
+
+        Assert.Equal(expected, detector.Assess(Nodes("1"), Nodes("123"), TimeSpan.FromSeconds(20)).ToString());
+    }
+
     private static HashSet<Address> Nodes(string ids) => [.. ids.Select(static id => new Address("akka.tcp", "test", "127.0.0.1", id))];
 }

@@ -240,6 +240,19 @@ public sealed class PromptDowningTests
         Assert.False(downing.IsKnownToHaveEnded(Node(3)));
     }
 
+    [Fact]
+    public void After_a_partition_the_remaining_members_get_time_to_reconnect()
+    {
+        var downing = Downing();
+        var healing = View(1, members: [1, 2, 3], unreachable: [3]);
+        downing.Decide(View(1, members: [1, 2, 3], unreachable: [2, 3]), At(0));
+        downing.Decide(healing, At(10_000));
+        downing.HasAnswered(Node(2).Address, At(10_000));
+
+        Assert.Empty(downing.Decide(healing, At(12_900)));
+        Assert.Equal([3], Ids(downing.Decide(healing, At(13_000))));
+    }
+
     private static PromptDowning Downing() => new(Enumerable.Range(1, Voters).Select(voter => Node(voter).Address), StableAfter);
 
     private static UniqueAddress Node(int id) => new(new Address("akka.tcp", "test", "127.0.0.1", 1_000 + id), id);

@@ -71,6 +71,8 @@ public static class RemotingHocon
 
     /// <summary>To be added after all others: what a user may change.</summary>
     public const string Defaults = """
+        # A silent broker is fenced only after a fraction of this time, for which Akka.NET's default of 20 s is too long.
+        akka.cluster.split-brain-resolver.stable-after = 1s
         akka.remote {
           # Who was not there yet, or was away, is tried again soon.
           retry-gate-closed-for = 100ms

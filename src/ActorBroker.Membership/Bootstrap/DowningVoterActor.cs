@@ -15,6 +15,9 @@ internal sealed class DowningVoterActor : HandlerActor
 {
     private static readonly TimeSpan PingTimeout = TimeSpan.FromMilliseconds(750);
 
+    /// <summary>Lets the failure detector decide first, but keeps a much slower one from blocking a failover.</summary>
+    private static readonly TimeSpan MonitoredPingTimeout = TimeSpan.FromSeconds(2);
+
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
     private readonly PeerPings pings = new(PingTimeout);
     private readonly NodeId self;
@@ -78,6 +81,7 @@ internal sealed class DowningVoterActor : HandlerActor
             BootstrapActor.At(Context, subject).Tell(new BootstrapQuestion(self, cluster.SelfUniqueAddress.Uid), Self);
         }
 
-        return !cluster.FailureDetector.IsMonitoring(subject) && pings.UnresponsiveFor(subject) >= PingTimeout ? true : null;
+        var timeout = cluster.FailureDetector.IsMonitoring(subject) ? MonitoredPingTimeout : PingTimeout;
+        return pings.UnresponsiveFor(subject) >= timeout ? true : null;
     }
 }

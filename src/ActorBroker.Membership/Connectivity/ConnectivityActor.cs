@@ -49,6 +49,7 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<Probed>(OnProbed);
         Receive<BootstrapActor.JoinerSeen>(joiner => detector.OnStopped(joiner.Address, Now));
+        Receive<PeerEnded>(ended => detector.OnDisconnected(ended.Address, Now));
         Receive<JoinBlocked>(report => blocked[report.From] = (report.Unreachable, Now));
     }
 
@@ -63,6 +64,7 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(JoinBlocked));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerEnded));
         Context.System.EventStream.Subscribe(Self, typeof(BootstrapActor.JoinerSeen));
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
     }
@@ -71,7 +73,16 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
 
     private void OnProbed(Probed probe)
     {
-        if (probe.State == AddressState.Refuses)
+        if (probe.State != AddressState.Refuses)
+        {
+            return;
+        }
+
+        if (cluster.State.Members.Any(member => member.Address == probe.Node && member.Status != MemberStatus.Down))
+        {
+            detector.OnMemberRefused(probe.Node, Now);
+        }
+        else
         {
             detector.OnStopped(probe.Node, Now);
         }

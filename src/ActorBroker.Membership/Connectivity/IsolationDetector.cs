@@ -28,7 +28,30 @@ internal sealed class IsolationDetector(IReadOnlyCollection<Address> voters)
     private static readonly TimeSpan StoppedValidity = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<Address, TimeSpan> stopped = [];
+    private readonly Dictionary<Address, TimeSpan> reachedAt = [];
+    private readonly Dictionary<Address, TimeSpan> disconnectedAt = [];
     private TimeSpan? suspectedSince;
+
+    /// <summary>Records that a member's connections broke. A break long after it fell silent is only a timeout.</summary>
+    public void OnDisconnected(Address member, TimeSpan now)
+    {
+        if (IsNearLastContact(member, now))
+        {
+            disconnectedAt[member] = now;
+        }
+    }
+
+    /// <summary>
+    /// Records that a member refuses connections. A process that ends also breaks its open connections, so a member that
+    /// first fell silent may be running behind a firewall that rejects packets.
+    /// </summary>
+    public void OnMemberRefused(Address member, TimeSpan now)
+    {
+        if (disconnectedAt.TryGetValue(member, out var at) && IsNearLastContact(member, at))
+        {
+            OnStopped(member, now);
+        }
+    }
 
     /// <summary>Records that a node is not part of any cluster: it refuses connections, or waits to join.</summary>
     public void OnStopped(Address node, TimeSpan now) => stopped[node] = now;
@@ -40,6 +63,7 @@ internal sealed class IsolationDetector(IReadOnlyCollection<Address> voters)
         foreach (var node in reached)
         {
             stopped.Remove(node);
+            reachedAt[node] = now;
         }
 
         suspectedSince = IsMajority(IsUnresponsive) && brokers.Any(IsUnresponsive) ? suspectedSince ?? now : null;
@@ -51,6 +75,8 @@ internal sealed class IsolationDetector(IReadOnlyCollection<Address> voters)
         bool IsStopped(Address node) => stopped.TryGetValue(node, out var at) && now - at < StoppedValidity;
         bool IsUnresponsive(Address node) => !reached.Contains(node) && !IsStopped(node);
     }
+
+    private bool IsNearLastContact(Address member, TimeSpan at) => (at - reachedAt.GetValueOrDefault(member, at)).Duration() < StoppedValidity;
 
     private bool IsMajority(Func<Address, bool> counts) => 2 * voters.Count(counts) > voters.Count;
 }

@@ -37,6 +37,9 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     /// <summary>Longer than the interval at which a waiting voter contacts the members.</summary>
     private static readonly TimeSpan JoinerValidity = TimeSpan.FromSeconds(3);
 
+    /// <summary>After a partition, connections recover at different times within the timeout of a connection attempt.</summary>
+    private static readonly TimeSpan MaxRecoveryGrace = TimeSpan.FromSeconds(3);
+
     private readonly ImmutableArray<Address> voters = [.. voters.Distinct().Order(Member.AddressOrdering)];
     private readonly HashSet<UniqueAddress> ended = [];
     private readonly Dictionary<Address, TimeSpan> answered = [];
@@ -44,6 +47,8 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     private ImmutableHashSet<UniqueAddress> silent = [];
     private TimeSpan silentSince;
     private TimeSpan askAgainAt;
+    private TimeSpan? partitionedSince;
+    private TimeSpan graceUntil;
 
     /// <summary>Whether time alone may change the decision.</summary>
     public bool IsWaiting => ended.Count > 0 || !silent.IsEmpty;
@@ -87,10 +92,17 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
         ];
         if (!IsMajority(reached))
         {
+            partitionedSince = missed.IsEmpty ? null : partitionedSince ?? now;
             return [];
         }
 
-        var isSure = now - silentSince >= PatienceOf(view) && IsMajority(reached.Where(address => address == view.Self || HasAnsweredSince(address)));
+        if (now - partitionedSince is { } lasted)
+        {
+            (graceUntil, partitionedSince) = (now + (lasted < MaxRecoveryGrace ? lasted : MaxRecoveryGrace), null);
+        }
+
+        var isSure = now >= graceUntil && now - silentSince >= PatienceOf(view)
+            && IsMajority(reached.Where(address => address == view.Self || HasAnsweredSince(address)));
         return [.. ended, .. isSure ? missed : []];
     }
 
