@@ -26,6 +26,9 @@ namespace ActorBroker.Node;
 /// <summary>One life of a node, from its data directories to its listeners, and back in reverse order.</summary>
 internal sealed class NodeIncarnation : IDisposable
 {
+    /// <summary>Without a controller, requests that wait for a lost replica never complete.</summary>
+    private const int MaxDrainWithoutQuorumMs = 1_000;
+
     private readonly BrokerOptions options;
     private readonly NodeEnvironment environment;
     private readonly ILogger logger;
@@ -267,7 +270,8 @@ internal sealed class NodeIncarnation : IDisposable
             NodeTrace.LeftUncontrolled(logger, options.Node.ShutdownTimeoutMs);
         }
 
-        await host.StopAsync(isGraceful ? TimeSpan.FromMilliseconds(options.Node.ShutdownTimeoutMs) : TimeSpan.Zero).ConfigureAwait(false);
+        var drainMs = Math.Min(options.Node.ShutdownTimeoutMs, metadata.Cluster.Connectivity.IsQuorumLost ? MaxDrainWithoutQuorumMs : int.MaxValue);
+        await host.StopAsync(isGraceful ? TimeSpan.FromMilliseconds(drainMs) : TimeSpan.Zero).ConfigureAwait(false);
     }
 
     private IsolationSweeper? IsolationSweeperOf(ClusterState cluster) =>

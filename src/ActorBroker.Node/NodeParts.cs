@@ -76,7 +76,7 @@ internal sealed class NodeParts
         var controllerTimeout = TimeSpan.FromMilliseconds(options.Cluster.ControllerTimeoutMs);
         var retryInterval = TimeSpan.FromMilliseconds(options.Replicas.RetryIntervalMs);
         var lifecycle = await start.StartPart(ActorProps.Of(() => new BrokerLifecycleActor(
-            identity, cluster, controller, heartbeats, () => StandingOf(logs), () => HasControllers(start)) { ControllerTimeout = controllerTimeout }), "lifecycle").ConfigureAwait(false);
+            identity, cluster, controller, heartbeats, () => StandingOf(logs), () => !cluster.Connectivity.IsQuorumLost && HasControllers(start)) { ControllerTimeout = controllerTimeout }), "lifecycle").ConfigureAwait(false);
         foreach (var directory in logs.Directories)
         {
             directory.State.RoomChanged += () => lifecycle.Tell(BrokerLifecycleActor.RoomChanged.Instance, ActorRefs.NoSender);

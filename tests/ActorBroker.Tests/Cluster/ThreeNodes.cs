@@ -88,6 +88,14 @@ public sealed class ThreeNodes : IAsyncLifetime, IAsyncDisposable
         await Stop(node);
     }
 
+    /// <summary>Stops a node without a handover. See <see cref="BrokerNode.AbandonAsync"/> for the setting that this needs.</summary>
+    public async Task KillAsync(int id)
+    {
+        Assert.True(nodes.Remove(id, out var node));
+        await node.AbandonAsync(closesLogs: false);
+        await node.DisposeAsync();
+    }
+
     public async Task DisposeAsync()
     {
         await Task.WhenAll(nodes.Values.Select(Stop));
