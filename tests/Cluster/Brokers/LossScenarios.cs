@@ -62,13 +62,19 @@ internal static class LossScenarios
         }
 
         cluster[2].Kill();
-        Patience.Linger(TimeSpan.FromSeconds(8)); // longer than it takes to end as a member
+        Patience.Linger(TimeSpan.FromSeconds(8));
+        if (Brokers(cluster.EndPoints[3]) is null)
+        {
+            throw new FaultException("broker 3 stopped serving without a majority of the controllers");
+        }
+
         var clock = Stopwatch.StartNew();
         cluster[1].Start();
         AwaitActive(cluster, [1, 3]);
         var took = clock.Elapsed;
         cluster[2].Start();
         AwaitActive(cluster, [1, 2, 3]);
+        RequireOneLife(cluster, 3);
         return $"serving {took.TotalSeconds:0.0} s after the second controller was started";
     }
 

@@ -62,25 +62,34 @@ internal static class CutScenarios
         });
     }
 
-    /// <summary>Cuts, waits until the many go on without the few, heals, starts the few again and waits for the whole.</summary>
+    /// <summary>Cuts, waits until the many go on without the few, heals, and restarts the few once they have found out.</summary>
     private static string Apart(RuntimeCluster cluster, int[] few, int[] many, Action cut)
     {
         var before = cluster.AwaitOneSingleton(Decided);
         var cutUs = SharedClock.NowUs;
         cluster.Log.Add(0, 0, "cut", string.Join(',', few), string.Join(',', many));
         cut();
+        foreach (var node in few)
+        {
+            cluster.Log.Add(node, cluster[node].Id, "isolated");
+        }
+
         var took = cluster.AwaitUp(many, cutUs, Decided);
+        cluster.AwaitOneSingleton(Decided, many);
+        var answered = cluster.Log.First(e => e.Kind == "answer" && e.TimeUs > cutUs && e.Words[1] != before);
+        Patience.Linger(TimeSpan.FromSeconds(3));
+        if (few.Any(node => cluster[node].HasEnded))
+        {
+            throw new FaultException("a node of the minority stopped during the partition");
+        }
+
+        cluster.Log.Add(0, 0, "heal");
+        cluster.Network.Heal();
         foreach (var node in few)
         {
             cluster[node].AwaitEnd(Decided);
         }
 
-        cluster.AwaitOneSingleton(Decided, many);
-        var answered = cluster.Log.First(e => e.Kind == "answer" && e.TimeUs > cutUs && e.Words[1] != before);
-        cluster.AwaitEntities(Decided);
-        RuntimeScenarios.Judge(cluster);
-        cluster.Log.Add(0, 0, "heal");
-        cluster.Network.Heal();
         foreach (var node in few)
         {
             cluster.Start(node);
@@ -108,7 +117,7 @@ internal static class CutScenarios
         return before == after && died.Count == 0 ? $"300 to {lastedMs} ms" : throw new FaultException($"the singleton was {before} and is {after}; ended: {string.Join(", ", died)}");
     }
 
-    /// <summary>Whatever is decided, there is one cluster afterwards.</summary>
+    /// <summary>Exactly one of the two is removed.</summary>
     private static string CutPair(Stage stage)
     {
         var cluster = RuntimeScenarios.Formed5(stage, withCuts: true);
@@ -122,6 +131,11 @@ internal static class CutScenarios
             left = running.Length;
             return running.Length > 0 && cluster.Agree(running);
         });
+        if (left != 4)
+        {
+            throw new FaultException($"one cut link left {left} of 5 nodes");
+        }
+
         RuntimeScenarios.Judge(cluster);
         cluster.Network.Heal();
         foreach (var node in cluster.All.Except(cluster.Running).ToList())

@@ -3,6 +3,7 @@ namespace ActorBroker.Faults.Runtime;
 /// <summary>
 /// The laws of what may exist once only, judged by the events of all nodes: instances of the singleton, and of each entity, are never active at
 /// the same time. An instance is active from its start to its stop or the end of its process, except while the process is paused.
+/// A minority keeps running behind a partition, where epochs fence it, so its instances count only until the partition starts.
 /// </summary>
 /// <param name="log">What happened.</param>
 /// <param name="graceAfterPause">How long an instance may go on existing in a process that was paused until others replaced it: it has to find out first.</param>
@@ -44,10 +45,11 @@ internal sealed class Lifetimes(EventLog log, TimeSpan graceAfterPause)
     private IEnumerable<string> LateAnswers()
     {
         var lives = Lives("singleton").ToDictionary(static life => life.Instance);
+        var isolated = events.Where(static e => e.Kind == "isolated").Select(static e => e.ProcessId).ToHashSet();
         foreach (var answer in events.Where(static e => e.Kind == "answer"))
         {
             var by = lives.GetValueOrDefault(answer.Words[1]);
-            if (by is null || RuntimeCluster.NodeOf(by.Instance) == answer.Node)
+            if (by is null || RuntimeCluster.NodeOf(by.Instance) == answer.Node || isolated.Contains(answer.ProcessId))
             {
                 continue;
             }
@@ -63,7 +65,7 @@ internal sealed class Lifetimes(EventLog log, TimeSpan graceAfterPause)
     {
         foreach (var start in events.Where(e => e.Kind == kind + "-start"))
         {
-            var end = events.Find(e => (e.Kind == kind + "-stop" && e.Words[1] == start.Words[1]) || (e.Kind is "kill" or "ended" && e.ProcessId == start.ProcessId));
+            var end = events.Find(e => (e.Kind == kind + "-stop" && e.Words[1] == start.Words[1]) || (e.Kind is "kill" or "ended" or "isolated" && e.ProcessId == start.ProcessId));
             yield return new Life(start.Words[0], start.Words[1], start.ProcessId, start.TimeUs, end?.TimeUs ?? long.MaxValue);
         }
     }

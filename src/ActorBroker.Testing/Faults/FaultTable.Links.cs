@@ -1,0 +1,15 @@
+namespace ActorBroker.Testing;
+
+/// <summary>Faults of single links.</summary>
+public sealed partial class FaultTable
+{
+    /// <summary>Cuts the link between two nodes until <see cref="Fault.Stop"/>. Each misses the other immediately.</summary>
+    internal Fault CutLink(int first, int second)
+    {
+        var fault = Cut(
+            $"the cut between nodes {first} and {second}", (one, other) => (one, other) == (first, second) || (other, one) == (first, second));
+        Miss(from: id => id == first, whom: id => id == second);
+        Miss(from: id => id == second, whom: id => id == first);
+        return fault;
+    }
+}
