@@ -1,9 +1,9 @@
 using System.CommandLine;
 using ActorBroker.Cli;
-using ActorBroker.Client;
 using ActorBroker.Configuration;
 using ActorBroker.Harness;
 using ActorBroker.Model.Configs;
+using ClientPropertyNames = ActorBroker.Client.ClientPropertyNames;
 
 namespace ActorBroker.Compatibility;
 
@@ -13,7 +13,7 @@ internal static class ProductNames
     public static IEnumerable<string> Commands()
     {
         var context = new CommandContext(static () => Stream.Null, TextWriter.Null, TextWriter.Null, false, false);
-        var root = (RootCommand)typeof(CommandLine).GetMethod("Root", (System.Reflection.BindingFlags)56)!.Invoke(null, [context])!;
+        var root = CommandLine.Root(context);
         var scripts = new DirectoryInfo(Path.Combine(Checkout.Root, "deploy", "bin")).EnumerateFiles();
         return root.Subcommands.SelectMany(Describe).Concat(scripts.Select(static script => $"bin/{script.Name}"));
     }
