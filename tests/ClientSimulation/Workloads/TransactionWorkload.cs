@@ -27,7 +27,7 @@ internal sealed class TransactionWorkload(SimulatedCluster cluster) : Workload
             {
                 records.AddRange(await producer.SendAsync(topics));
                 await (dice.Chance(0.05) ? runner.ReplaceAsync() : cluster.Loop.DelayAsync(dice.Pick(0, 0, 10, 500)));
-                records.AddRange(await producer.SendAsync(topics));
+                records.AddRange(dice.Chance(0.5) ? await producer.SendAsync(topics) : []);
                 return dice.Chance(0.75);
             });
             transactions.Add((outcome, records));
@@ -35,6 +35,9 @@ internal sealed class TransactionWorkload(SimulatedCluster cluster) : Workload
             {
                 committed++;
                 records.ForEach(record => record.MayBeMissing = false);
+                await cluster.Loop.DelayAsync(1); // Lets the continuations of completed deliveries run.
+                var missing = records.Find(record => !record.IsPromised);
+                cluster.Report.Check(missing is null, "atomicity", $"a commit succeeded although {missing?.Id} failed or is pending");
             }
         }
     }
