@@ -1,6 +1,6 @@
 using ActorBroker.Benchmarks;
 
-// One verb for each file; each prints its own table. Run: dotnet run -c Release --project tests/Benchmarks -- VERB
+// One verb for each file; each prints its own table. Run: dotnet run -c Release --project benchmarks -- VERB
 return args switch
 {
     ["actors", ..] => ActorsBenchmark.Run(),

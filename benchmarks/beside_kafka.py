@@ -5,7 +5,7 @@ A script gives its measures: functions of a running cluster and the options, whi
 import argparse, json, mmap, os, re, shutil, signal, statistics, subprocess, sys, tempfile, time
 
 here = os.path.dirname(os.path.realpath(__file__))
-root = os.path.realpath(os.path.join(here, "..", ".."))
+root = os.path.realpath(os.path.join(here, ".."))
 peers = os.environ.get("PEERS") or os.path.join(os.path.dirname(root), "shared", "peers")
 sys.path.insert(0, peers)
 import wire

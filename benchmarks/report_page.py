@@ -1,4 +1,4 @@
-"""Writes docs/performance.md and its plots from the figures of tests/Benchmarks/report."""
+"""Writes docs/performance.md and its plots from the figures of benchmarks/report."""
 import html, json, math, os, re, statistics
 
 import beside_kafka

@@ -1,4 +1,4 @@
-"""Measures of a running cluster for tests/Benchmarks/report: many partitions, many connections, small requests, cold readers, and a follower that has lost its logs. Each returns figures by their names."""
+"""Measures of a running cluster for benchmarks/report: many partitions, many connections, small requests, cold readers, and a follower that has lost its logs. Each returns figures by their names."""
 import contextlib, glob, multiprocessing, os, resource, select, shutil, signal, statistics, struct, tempfile, time
 
 import failovers

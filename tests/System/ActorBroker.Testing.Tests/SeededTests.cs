@@ -9,7 +9,7 @@ public sealed class SeededTests
     public async Task One_seed_gives_one_trace()
     {
         var first = await SeededRun.RunAsync(Shop, seed: 7, faultRate: 0.25);
-        for (var time = 0; time < 4; time++) // `tests/Benchmarks testing seeds` does it a thousand times
+        for (var time = 0; time < 4; time++) // `benchmarks testing seeds` does it a thousand times
         {
             Assert.Equal(first, await SeededRun.RunAsync(Shop, seed: 7, faultRate: 0.25));
         }

@@ -70,7 +70,7 @@ public sealed partial class TutorialTests
     [Fact]
     public void The_page_has_the_code_that_runs_here()
     {
-        var here = Plain(File.ReadAllText(Path.Combine(Checkout.Root, "tests/ActorBroker.Testing.Tests/TutorialTests.cs")));
+        var here = Plain(File.ReadAllText(Path.Combine(Checkout.Root, "tests/System/ActorBroker.Testing.Tests/TutorialTests.cs")));
 
         Assert.All(Block().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs/testing.md"))), block => Assert.Contains(Plain(block.Groups[1].Value), here));
     }

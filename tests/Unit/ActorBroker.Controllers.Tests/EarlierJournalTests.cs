@@ -35,7 +35,7 @@ public sealed class EarlierJournalTests
         Assert.True(new FileInfo(Directory.GetFiles(journal, "*.log").Single()).Length > 0);
     }
 
-    private static string Fixture => Path.Combine(Checkout.Root, "tests", "ActorBroker.Controllers.Tests", "Fixtures", "journal-0.1");
+    private static string Fixture => Path.Combine(Checkout.Root, "tests", "Unit", "ActorBroker.Controllers.Tests", "Fixtures", "journal-0.1");
 
     private static DirectoryInfo Copy()
     {

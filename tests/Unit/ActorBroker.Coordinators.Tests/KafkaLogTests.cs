@@ -69,7 +69,7 @@ public sealed class KafkaLogTests
     private static List<byte[]> Batches()
     {
         var batches = new List<byte[]>();
-        var bytes = File.ReadAllBytes(Path.Combine(Checkout.Root, "tests", "ActorBroker.Coordinators.Tests", "kafka-consumer-offsets.log"));
+        var bytes = File.ReadAllBytes(Path.Combine(Checkout.Root, "tests", "Unit", "ActorBroker.Coordinators.Tests", "kafka-consumer-offsets.log"));
         for (var at = 0; at < bytes.Length;)
         {
             Assert.True(BatchEntry.TryRead(bytes.AsSpan(at), out var entry, out _));

@@ -7,7 +7,7 @@ namespace ActorBroker.Protocol.Tests;
 internal static class SchemaFiles
 {
     public static IReadOnlyList<Message> Messages { get; } =
-        [.. Directory.EnumerateFiles(Path.Combine(Checkout.Root, "src", "ActorBroker.Protocol", "Schemas"), "*.abp", SearchOption.AllDirectories)
+        [.. Directory.EnumerateFiles(Path.Combine(Checkout.Root, "src", "Common", "ActorBroker.Protocol", "Schemas"), "*.abp", SearchOption.AllDirectories)
             .Where(path => Path.GetFileName(path) != "errors.abp")
             .Order(StringComparer.Ordinal)
             .SelectMany(path => new SchemaParser(path).Parse().Messages)];

@@ -5,7 +5,7 @@ namespace Architecture.Tests;
 /// <summary>What the documents name in code type, checked against the code: types and members, settings and metrics, options and verbs of the command line, files.</summary>
 public sealed partial class DocumentedNamesTests
 {
-    private static readonly string[] Folders = ["src", "tests", "hocon", "deploy", "tools"];
+    private static readonly string[] Folders = ["src", "tests", "hocon", "deploy", "tools", "benchmarks"];
 
     /// <summary>Of Akka.NET: the documents say that they are not here.</summary>
     private static readonly HashSet<string> Absent =
@@ -14,7 +14,7 @@ public sealed partial class DocumentedNamesTests
         "PersistenceSettings", "PersistentFSM", "PublishStatsInterval", "RepointableActorRef", "SplitBrainResolver", "TestBreaker", "UseLegacyHeartbeatMessage",
     ];
 
-    /// <summary>Names keys of Akka.NET, and tests/ActorBroker.AkkaSettings.Tests knows which there are.</summary>
+    /// <summary>Names keys of Akka.NET, and tests/Unit/ActorBroker.AkkaSettings.Tests knows which there are.</summary>
     private static readonly string AkkaPage = Path.Combine("docs", "akka.md");
 
     private static readonly Lazy<string> Source = new(ReadSource);
@@ -113,7 +113,7 @@ public sealed partial class DocumentedNamesTests
     [GeneratedRegex(@"[^A-Za-z0-9_./-]+")]
     private static partial Regex Separators();
 
-    [GeneratedRegex(@"^(src|tests|hocon|deploy|tools|docs)/[A-Za-z0-9_./-]+$")]
+    [GeneratedRegex(@"^(src|tests|hocon|deploy|tools|benchmarks|docs)/[A-Za-z0-9_./-]+$")]
     private static partial Regex FilePath();
 
     /// <summary>Without what all rooms have in common, as <c>Server/Network/Frame.cs</c>, or from the room on that a page is about.</summary>

@@ -34,7 +34,7 @@ public sealed partial class LogEventTests
         Assert.Empty(Sources().SelectMany(static source => Bare().Matches(source.Text).Select(match => $"{source.File}: {match.Value}")));
 
     private static IEnumerable<(string Room, string File, string Text)> Sources() =>
-        from room in Directory.GetDirectories(Path.Combine(Checkout.Root, "src"))
+        from room in SourceFile.ProjectFolders.Values
         from file in Directory.EnumerateFiles(room, "*.cs", SearchOption.AllDirectories)
         where !file.Contains($"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}")
         select (Path.GetFileName(room), Path.GetRelativePath(Checkout.Root, file), File.ReadAllText(file));

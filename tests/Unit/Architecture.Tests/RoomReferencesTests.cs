@@ -55,7 +55,7 @@ public sealed class RoomReferencesTests
     [Fact]
     public void Every_broker_project_is_in_the_table()
     {
-        var projects = Directory.GetDirectories(Path.Combine(Checkout.Root, "src"), "ActorBroker*").Select(Path.GetFileName);
+        var projects = SourceFile.ProjectFolders.Keys;
 
         Assert.Equal(Allowed.Keys.Select(ProjectName).Order(), projects.Order());
     }
@@ -78,7 +78,7 @@ public sealed class RoomReferencesTests
     [InlineData("Coordinators")]
     public void Only_the_edge_knows_error_codes_of_Kafka(string room)
     {
-        var files = Directory.GetFiles(Path.Combine(Checkout.Root, "src", ProjectName(room)), "*.cs", SearchOption.AllDirectories);
+        var files = Directory.GetFiles(SourceFile.ProjectFolders[ProjectName(room)], "*.cs", SearchOption.AllDirectories);
 
         Assert.All(files, static file => Assert.DoesNotContain("ErrorCode", File.ReadAllText(file), StringComparison.Ordinal));
     }
@@ -88,7 +88,7 @@ public sealed class RoomReferencesTests
     private static List<string> References(string room)
     {
         var name = ProjectName(room);
-        var project = XDocument.Load(Path.Combine(Checkout.Root, "src", name, name + ".csproj"));
+        var project = XDocument.Load(Path.Combine(SourceFile.ProjectFolders[name], name + ".csproj"));
         var rooms = project.Descendants("ProjectReference")
             .Where(reference => reference.Attribute("ReferenceOutputAssembly")?.Value != "false")
             .Select(reference => Path.GetFileNameWithoutExtension(reference.Attribute("Include")!.Value.Replace('\\', '/')))

@@ -6,7 +6,7 @@ namespace Architecture.Tests;
 public sealed partial class UnusedMemberTests
 {
     /// <summary>Called by codecs that the build makes from the schemas.</summary>
-    private static readonly HashSet<string> CalledByGeneratedCode = ["src/ActorBroker.Protocol/ProtocolReader.cs", "src/ActorBroker.Protocol/ProtocolWriter.cs"];
+    private static readonly HashSet<string> CalledByGeneratedCode = ["src/Common/ActorBroker.Protocol/ProtocolReader.cs", "src/Common/ActorBroker.Protocol/ProtocolWriter.cs"];
 
     private static readonly HashSet<string> UsedAllTheSame =
     [

@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Monitoring;
 /// <summary>What a node tells Prometheus, and who relies on its names.</summary>
 public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixture<MonitoredNode>
 {
-    private const string TableBegins = "<!-- From the code: ACTORBROKER_WRITE_DOCS=1 dotnet test tests/ActorBroker.Tests --filter MetricsTests writes it. -->\n";
+    private const string TableBegins = "<!-- From the code: ACTORBROKER_WRITE_DOCS=1 dotnet test tests/System/ActorBroker.Tests --filter MetricsTests writes it. -->\n";
 
     /// <summary>Those of Grafana's dashboard 721, which many use for Kafka.</summary>
     private static readonly string[] OfDashboard721 =
