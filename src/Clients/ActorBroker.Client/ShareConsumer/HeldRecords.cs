@@ -25,14 +25,14 @@ internal sealed class HeldRecords(bool acceptsByItself)
         set => lockMs = value;
     }
 
-    /// <summary>Whether no record waits for the user.</summary>
+    /// <summary>Gets whether no record is queued for the application or is being processed by it.</summary>
     public bool IsEmpty
     {
         get
         {
             lock (gate)
             {
-                return ready.Count == 0;
+                return ready.Count == 0 && inHand is null;
             }
         }
     }

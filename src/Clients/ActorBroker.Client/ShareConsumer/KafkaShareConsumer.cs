@@ -106,8 +106,7 @@ public sealed class KafkaShareConsumer : RecordConsumer
     private int Send()
     {
         // Requests that are under way end by themselves, so that no record gets lost on its way.
-        var wantsRecords = IsPolling && held.IsEmpty;
-        if (fetcher.Start(assigned, wantsRecords, Stopping) || (Cluster.IsStale && assigned.Count > 0))
+        if (fetcher.Start(assigned, IsPolling, Stopping) || (Cluster.IsStale && assigned.Count > 0))
         {
             Cluster.RequestRefresh();
         }

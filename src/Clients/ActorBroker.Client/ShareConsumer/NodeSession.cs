@@ -18,12 +18,23 @@ internal sealed class NodeSession(ClusterClient cluster, ShareConsumerOptions op
 
     private readonly HashSet<TopicIdPartition> known = [];
     private volatile BrokerConnection? connection;
+    private volatile bool isBusy;
     private int epoch = InitialEpoch;
 
     public int NodeId => nodeId;
 
     /// <summary>The request that is under way; one at a time.</summary>
     public Task Exchange { get; set; } = Task.CompletedTask;
+
+    /// <summary>
+    /// Gets or sets whether a request is in flight. It is cleared before the fetch loop is woken, whereas
+    /// <see cref="Exchange"/> completes afterwards.
+    /// </summary>
+    public bool IsBusy
+    {
+        get => isBusy;
+        set => isBusy = value;
+    }
 
     /// <summary>After an error: when to ask again, in milliseconds since the machine started.</summary>
     public long NotBefore { get; private set; }

@@ -9,9 +9,9 @@ internal sealed class ShareFetcher(ClusterClient cluster, ShareConsumerOptions o
     private readonly Dictionary<int, NodeSession> sessions = [];
 
     /// <summary>Starts the requests that are possible now, one for each node.</summary>
-    /// <param name="wantsRecords">Whether somebody waits for records.</param>
+    /// <param name="isPolling">Whether somebody waits for records.</param>
     /// <returns>Whether metadata should be loaded again because a partition has no leader.</returns>
-    public bool Start(IReadOnlyList<TopicPartition> assigned, bool wantsRecords, CancellationToken stopping)
+    public bool Start(IReadOnlyList<TopicPartition> assigned, bool isPolling, CancellationToken stopping)
     {
         var snapshot = cluster.Snapshot;
         var leaders = assigned.ToLookup(partition => snapshot.LeaderOf(partition.Topic, partition.Partition)?.NodeId ?? -1);
@@ -20,12 +20,17 @@ internal sealed class ShareFetcher(ClusterClient cluster, ShareConsumerOptions o
             sessions.Add(leader.Key, new NodeSession(cluster, options, held, leader.Key));
         }
 
-        foreach (var session in sessions.Values.Where(static session => session.Exchange.IsCompleted && session.NotBefore <= Environment.TickCount64))
+        // Select the sessions first. Otherwise a session that has just delivered records could start another long poll,
+        // and their acknowledgements would wait behind it.
+        var idle = sessions.Values.Where(static session => !session.IsBusy && session.NotBefore <= Environment.TickCount64).ToList();
+        var wantsRecords = isPolling && held.IsEmpty;
+        foreach (var session in idle)
         {
             ShareTarget[] wanted = [.. leaders[session.NodeId].Select(partition => new ShareTarget(partition, new TopicIdPartition(new TopicId(snapshot.Topics[partition.Topic].TopicId), partition.Partition)))];
             held.Release(record => record.Session == session && !wanted.Any(target => target.Id == record.Partition));
             if (held.HasUnsaid(session) || (wantsRecords && wanted.Length > 0))
             {
+                session.IsBusy = true;
                 session.Exchange = ExchangeAsync(session, wanted, wantsRecords, stopping);
             }
         }
@@ -77,6 +82,7 @@ internal sealed class ShareFetcher(ClusterClient cluster, ShareConsumerOptions o
             cluster.RequestRefresh(cluster.Snapshot.Brokers.GetValueOrDefault(session.NodeId));
         }
 
+        session.IsBusy = false;
         arrived();
     }
 }

@@ -103,6 +103,22 @@ public sealed class ConsumerProgressTests : RecoveryTest
         Assert.Throws<ArgumentException>(() => Consumer("max.poll.interval.ms=-1"));
     }
 
+    [Fact]
+    public async Task An_acknowledgement_does_not_wait_behind_a_long_poll()
+    {
+        await using var producer = Producer();
+        await using var consumer = (KafkaShareConsumer)await StartAsync("share", "group.id=g", "fetch.max.wait.ms=300000");
+
+        for (var i = 0; i < 50; i++)
+        {
+            await producer.ProduceAsync(RecordOf($"v{i}"));
+            var record = await consumer.ConsumeAsync().AsTask().WaitAsync(Eventually.Deadline);
+
+            Assert.Equal($"v{i}", record.ValueText);
+            await consumer.AcknowledgeAsync(record).WaitAsync(Eventually.Deadline);
+        }
+    }
+
     private async Task<RecordConsumer> StartAsync(string kind, params string[] settings)
     {
         if (kind == "share")
