@@ -145,12 +145,18 @@ internal sealed class ProgressLoad(string bootstrap, int partitions) : IDisposab
         await consumer.SubscribeAsync(DefaultTopic);
         await foreach (var record in consumer.ConsumeAllAsync(Stop))
         {
+            // One round trip per record is slower than the producers on a busy machine, and the meter would then measure
+            // the backlog of the other partitions.
+            _ = AcceptAsync(record);
+        }
+
+        async Task AcceptAsync(ConsumeResult record)
+        {
             try
             {
                 await consumer.AcknowledgeAsync(record, AcknowledgeType.Accept, Stop);
                 if (record.Partition.Partition == partition)
                 {
-                    await consumer.CommitAsync(Stop);
                     meter.RecordSuccess();
                 }
             }
