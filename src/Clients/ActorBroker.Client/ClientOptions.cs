@@ -137,10 +137,6 @@ public class ClientOptions
         AtLeast(1, ConnectTimeoutMs, nameof(ConnectTimeoutMs));
         AtLeast(0, RetryBackoffMs, nameof(RetryBackoffMs));
         AtLeast(0, ReconnectBackoffMs, nameof(ReconnectBackoffMs));
-        AtLeast(0, RetryBackoffMaxMs, nameof(RetryBackoffMaxMs));
-        AtLeast(0, ReconnectBackoffMaxMs, nameof(ReconnectBackoffMaxMs));
-        AtLeast(Timeout.Infinite, MetadataMaxAgeMs, nameof(MetadataMaxAgeMs));
-        AtLeast(Timeout.Infinite, MetadataMaxIdleMs, nameof(MetadataMaxIdleMs));
         AtLeast(1024, ReceiveMaxBytes, nameof(ReceiveMaxBytes));
     }
 
@@ -159,7 +155,7 @@ public class ClientOptions
 
     private TimeSpan Pause(int firstMs, int maxMs, int attempt)
     {
-        var exact = Math.Min(maxMs, firstMs * Math.Pow(2, Math.Min(attempt - 1, 20)));
+        var exact = Math.Min(maxMs < 0 ? firstMs : maxMs, firstMs * Math.Pow(2, Math.Min(attempt - 1, 20)));
         return TimeSpan.FromMilliseconds(Math.Min(int.MaxValue, exact * (0.8 + (0.4 * Random.NextDouble()))));
     }
 }

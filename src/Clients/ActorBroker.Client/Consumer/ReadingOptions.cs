@@ -48,8 +48,6 @@ public abstract class ReadingOptions : ClientOptions
 
     internal virtual void ValidateReading()
     {
-        AtLeast(1, MaxPollIntervalMs, nameof(MaxPollIntervalMs));
-        AtLeast(0, FetchMaxWaitMs, nameof(FetchMaxWaitMs));
         AtLeast(0, FetchMinBytes, nameof(FetchMinBytes));
         AtLeast(1, FetchMaxBytes, nameof(FetchMaxBytes));
     }

@@ -100,7 +100,26 @@ public sealed class ConsumerProgressTests : RecoveryTest
 
         Assert.Equal("v", (await consumed.WaitAsync(Eventually.Deadline))?.ValueText);
         Assert.Single((await admin.DescribeClusterAsync()).Brokers);
-        Assert.Throws<ArgumentException>(() => Consumer("max.poll.interval.ms=-1"));
+    }
+
+    [Fact]
+    public async Task Negative_durations_that_earlier_releases_accepted_still_work()
+    {
+        await ProduceAsync(0, "v");
+        await using var consumer = new KafkaConsumer(new ConsumerOptions
+        {
+            BootstrapServers = Kafka.BootstrapServers,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            MaxPollIntervalMs = -1,
+            FetchMaxWaitMs = -1,
+            RetryBackoffMaxMs = -1,
+            ReconnectBackoffMaxMs = -1,
+            MetadataMaxAgeMs = -2,
+        });
+
+        consumer.Assign(Partitions);
+
+        Assert.Equal("v", await NextAsync(consumer));
     }
 
     [Fact]
