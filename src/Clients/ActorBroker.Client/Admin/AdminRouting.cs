@@ -9,14 +9,20 @@ internal static class AdminRouting
     public static async Task<List<(BrokerAddress Node, BrokerConnection Connection)>> ConnectAllAsync(this ClusterClient cluster, CancellationToken cancellation)
     {
         var snapshot = await cluster.RetryAsync(cluster.RefreshAsync, cancellation).ConfigureAwait(false);
-        var connections = new List<(BrokerAddress, BrokerConnection)>();
-        foreach (var node in snapshot.Brokers.Values.Sorted(static (one, other) => one.NodeId.CompareTo(other.NodeId)))
-        {
-            connections.Add((node, await cluster.ConnectAsync(node, ConnectionPurpose.General, cancellation).ConfigureAwait(false)));
-        }
-
-        return connections;
+        return await cluster.ConnectAllAsync(snapshot, cancellation).ConfigureAwait(false);
     }
+
+    /// <summary>Runs an operation on the connections to all brokers. Each retry reloads the list of brokers.</summary>
+    public static Task<T> AtAllAsync<T>(
+        this ClusterClient cluster, Func<List<(BrokerAddress Node, BrokerConnection Connection)>, CancellationToken, Task<T>> operation,
+        CancellationToken cancellation) => cluster.RetryAsync(
+        async token =>
+        {
+            var snapshot = await cluster.RefreshAsync(token).ConfigureAwait(false);
+            var connections = await cluster.ConnectAllAsync(snapshot, token).ConfigureAwait(false);
+            return await operation(connections, token).ConfigureAwait(false);
+        },
+        cancellation);
 
     public static async Task<Dictionary<BrokerAddress, List<TopicPartition>>> ByLeaderAsync(this ClusterClient cluster, IEnumerable<TopicPartition> partitions, CancellationToken cancellation)
     {
@@ -102,4 +108,16 @@ internal static class AdminRouting
             return await operation(connection, token).ConfigureAwait(false);
         },
         cancellation);
+
+    private static async Task<List<(BrokerAddress Node, BrokerConnection Connection)>> ConnectAllAsync(
+        this ClusterClient cluster, ClusterSnapshot snapshot, CancellationToken cancellation)
+    {
+        var connections = new List<(BrokerAddress, BrokerConnection)>();
+        foreach (var node in snapshot.Brokers.Values.Sorted(static (one, other) => one.NodeId.CompareTo(other.NodeId)))
+        {
+            connections.Add((node, await cluster.ConnectAsync(node, ConnectionPurpose.General, cancellation).ConfigureAwait(false)));
+        }
+
+        return connections;
+    }
 }

@@ -7,24 +7,9 @@ namespace ActorBroker.Client;
 public sealed partial class KafkaAdmin
 {
     /// <summary>The groups of all brokers, optionally only those in some states, or of some types (<c>classic</c>, <c>consumer</c>, <c>share</c>, <c>streams</c>).</summary>
-    public async Task<IReadOnlyList<GroupListing>> ListGroupsAsync(
-        IReadOnlyCollection<string>? states = null, IReadOnlyCollection<string>? types = null, CancellationToken cancellation = default)
-    {
-        var groups = new Dictionary<string, GroupListing>();
-        foreach (var (_, connection) in await cluster.ConnectAllAsync(cancellation).ConfigureAwait(false))
-        {
-            var version = connection.Versions.Choose(ApiKey.ListGroups);
-            var request = new ListGroupsRequest { StatesFilter = states is null || version < 4 ? [] : [.. states], TypesFilter = types is null || version < 5 ? [] : [.. types] };
-            var response = await connection.SendAsync<ListGroupsResponse>(request, version, cancellation).ConfigureAwait(false);
-            KafkaException.ThrowIf(response.ErrorCode);
-            foreach (var group in response.Groups)
-            {
-                groups[group.GroupId] = new GroupListing(group.GroupId, group.ProtocolType, group.GroupState, group.GroupType);
-            }
-        }
-
-        return [.. groups.Values.SortedBy(static group => group.GroupId)];
-    }
+    public Task<IReadOnlyList<GroupListing>> ListGroupsAsync(
+        IReadOnlyCollection<string>? states = null, IReadOnlyCollection<string>? types = null, CancellationToken cancellation = default) =>
+        cluster.AtAllAsync((connections, token) => GroupLister.ListAsync(connections, states, types, token), cancellation);
 
     /// <summary>State and members of groups of all types. A group that does not exist is described as "Dead", as Kafka does.</summary>
     public async Task<IReadOnlyList<GroupDescription>> DescribeGroupsAsync(IEnumerable<string> groupIds, CancellationToken cancellation = default)

@@ -16,11 +16,11 @@ public sealed class TransactionAdmin
     public Task<IReadOnlyList<TransactionListing>> ListAsync(TransactionFilter? filter = null, CancellationToken cancellation = default)
     {
         var request = (filter ?? new TransactionFilter()).ToRequest();
-        return cluster.RetryAsync<IReadOnlyList<TransactionListing>>(
-            async token =>
+        return cluster.AtAllAsync<IReadOnlyList<TransactionListing>>(
+            async (connections, token) =>
             {
                 var found = new List<TransactionListing>();
-                foreach (var (node, connection) in await cluster.ConnectAllAsync(token).ConfigureAwait(false))
+                foreach (var (node, connection) in connections)
                 {
                     var response = await connection.SendAsync<ListTransactionsResponse>(request, token).ConfigureAwait(false);
                     KafkaException.ThrowIf(response.ErrorCode);
