@@ -31,9 +31,9 @@ internal static class CommandLine
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
     {
-        var result = Meant(args, context) is { } command ? Parse(command, args[1..]) : Parse(Root(context), args);
         try
         {
+            var result = Meant(args, context) is { } command ? Parse(command, args[1..]) : Parse(Root(context), args);
             if (result.Errors.Count == 0)
             {
                 return await Termination.RunAsync(result, new InvocationConfiguration { Output = context.Out, Error = context.Error, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
@@ -138,11 +138,16 @@ internal static class CommandLine
     }
 
     /// <summary>An action may be given as a word, too, as some of Kafka's tools have it: <c>features describe</c> is <c>features --describe</c>.</summary>
-    private static ParseResult Parse(Command root, string[] args)
+    private static ParseResult Parse(Command root, string[] args, int filesRead = 0)
     {
-        // Response files are off: the name of a group or a user may start with @.
+        // An option's value is never a response file: the name of a group or a user may start with @.
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = null };
         var result = root.Parse(args, parser);
+        if (result.UnmatchedTokens.FirstOrDefault(token => token is ['@', _, ..] && Array.IndexOf(args, token) >= 0) is { } responseFile)
+        {
+            return Parse(root, ResponseFile.Expand(args, responseFile, filesRead), filesRead + 1);
+        }
+
         if (result.UnmatchedTokens is [var word] && result.CommandResult.Command.Options.Any(option => option.Name == $"--{word}"))
         {
             for (var i = 0; i < args.Length; i++)

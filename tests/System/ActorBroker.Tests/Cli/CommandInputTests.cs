@@ -118,6 +118,23 @@ public sealed class CommandInputTests(RunningNode node) : IClassFixture<RunningN
     public async Task An_unknown_option_gets_a_hint(string line, string hint) => AssertRejected(hint, await CommandRun.Of(line.Split(' ')));
 
     [Fact]
+    public async Task A_response_file_is_expanded()
+    {
+        var file = Write($"# the test node\r\n--bootstrap-server {node.Address}\r\n\r\n--topic \"from-file\"");
+
+        Assert.Equal("Created topic from-file.\n", (await CommandRun.Of("topics", "--create", $"@{file}")).Out);
+    }
+
+    [Fact]
+    public async Task A_response_file_that_includes_itself_is_rejected()
+    {
+        var token = "@" + Write("");
+        Write($"\"{token}\"");
+
+        AssertRejected("includes itself", await node.Run("", "topics", "--list", token));
+    }
+
+    [Fact]
     public async Task Formatting_never_replaces_the_identity_of_a_directory()
     {
         var (file, id) = (Write($"log.dirs={directory.FullName}/data"), TopicId.NewRandom().ToString());
