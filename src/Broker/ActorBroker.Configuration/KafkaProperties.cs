@@ -94,12 +94,13 @@ internal static class KafkaProperties
 
     /// <summary>
     /// Returns whether a whole-number property has a fraction. HOCON would read <c>log.retention.hours=1.5</c> as
-    /// milliseconds, and <c>60.000</c> as 60.
+    /// milliseconds, and <c>60.000</c> as 60. <c>60000.0</c> is unambiguous if the unit is milliseconds or bytes.
     /// </summary>
     public static bool HasFraction(Property property) =>
         Find(property.Name, out _) is { } target && property.Name != CleanerRate
         && (target.Key.Kind is SettingKind.Duration or SettingKind.Size || Path.GetExtension(target.Key.Name) is ".ms" or ".bytes")
         && property.Value.AsSpan().ContainsAny(target.Factor == 1 ? "." : ".eE")
+        && !(target.Factor == 1 && property.Value is [.., '.', '0'] or [.., '.', '0', '0'])
         && double.TryParse(property.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
 
     /// <summary>Returns the names of a key in order of precedence. A mechanism's setting may have the mechanism as a prefix.</summary>

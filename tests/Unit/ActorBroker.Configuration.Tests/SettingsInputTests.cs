@@ -19,6 +19,10 @@ public sealed class SettingsInputTests : IDisposable
     public void Booleans_ignore_case() => Assert.False(files.Properties("delete.topic.enable=False").Options.Topics.DeleteEnabled);
 
     [Fact]
+    public void Milliseconds_may_have_a_zero_fraction() =>
+        Assert.Equal(90_000L, files.Properties("connections.max.idle.ms=90000.0").Options.Limits.ConnectionsMaxIdleMs);
+
+    [Fact]
     public void An_override_replaces_a_line_of_the_file()
     {
         files.Sources = new() { Overrides = ["num.partitions=4", "listeners=PLAINTEXT://a:1,QUORUM://a:2"] };
