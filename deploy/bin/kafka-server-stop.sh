@@ -14,11 +14,12 @@ for argument; do
 done
 
 # Prints the id and the command line of each actorbroker process. Container images often have no ps.
+# A node with crash-dump-directory is named exe, because it restarts itself through /proc/self/exe.
 processes() {
   local path pid name
   if [[ -r /proc/self/comm ]]; then
     for path in /proc/[0-9]*; do
-      if read -r name <"$path/comm" && [[ $name == actorbroker ]]; then
+      if read -r name <"$path/comm" && [[ $name == actorbroker || $name == exe ]]; then
         echo "${path#/proc/} $(tr '\0\n' '  ' <"$path/cmdline")"
       fi
     done 2>/dev/null

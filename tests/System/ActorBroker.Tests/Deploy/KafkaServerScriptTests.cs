@@ -25,11 +25,12 @@ public sealed class KafkaServerScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("TERM")]
-    [InlineData("HUP")]
-    public async Task A_node_is_formatted_started_and_stopped_gracefully(string signal)
+    [InlineData("TERM", false)]
+    [InlineData("HUP", false)]
+    [InlineData("TERM", true)]
+    public async Task A_node_is_formatted_started_and_stopped_gracefully(string signal, bool writesDumps)
     {
-        var file = Write(nodeId);
+        var file = Write(nodeId, writesDumps ? $"crash-dump-directory={directory.FullName}" : "");
         var id = (await Run("kafka-storage.sh", "random-uuid")).Out.Trim();
         Assert.Equal(0, (await Run("kafka-storage.sh", "format", "--standalone", "-t", id, "-c", file)).ExitCode);
         var node = await StartBroker(file);
