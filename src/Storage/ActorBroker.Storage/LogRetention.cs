@@ -65,7 +65,8 @@ internal sealed class LogRetention(
                 break;
             }
 
-            var isBelowStart = end <= offsets.Start && (!isActive || state.IsFull);
+            // The metadata journal keeps its active segment, which holds the space that is allocated for it.
+            var isBelowStart = end <= offsets.Start && (!isActive || (state.IsFull && !config.UsesReserve));
             var isTooMuch = excess - segment.Size >= 0 && excess > 0;
             if (!isBelowStart && !(deletes && (isTooMuch || IsExpired(segment, config, nowMs))))
             {

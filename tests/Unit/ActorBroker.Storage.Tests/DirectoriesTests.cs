@@ -67,6 +67,22 @@ public sealed partial class DirectoriesTests
         Assert.Null(manager.BeginMove(log, log.Directory.Path));
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_full_disk_frees_an_obsolete_active_segment_unless_the_log_uses_the_reserve(bool usesReserve, int deleted)
+    {
+        using var manager = Open(minFree: 1000);
+        var log = manager.GetOrCreate(Partition, Id, LogConfig.Default with { RetentionMs = -1, UsesReserve = usesReserve });
+        Assert.Equal(AppendStatus.Appended, log.Append(Batches.Plain(timestamp: nowMs), new LeaderEpoch(1), nowMs).Status);
+        log.SetHighWatermark(log.View.LogEndOffset);
+        log.SetLogStartOffset(log.View.LogEndOffset);
+        disk.FreeBytes = 999;
+        manager.Tick(nowMs);
+
+        Assert.Equal(deleted, log.ApplyRetention(nowMs).Segments);
+    }
+
     [Fact]
     public void A_full_disk_is_a_state_that_ends_by_itself()
     {
