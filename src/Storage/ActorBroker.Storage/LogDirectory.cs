@@ -176,6 +176,15 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
+    /// <summary>Lists the logs under the lock, so that a recreated log never gets its predecessor's offset.</summary>
+    internal void WriteCurrentLogStartOffsets(Func<IReadOnlyCollection<PartitionLog>> logs)
+    {
+        lock (checkpointGate)
+        {
+            WriteLogStartOffsets(logs());
+        }
+    }
+
     /// <summary>Replaces the checkpoint of high watermarks.</summary>
     internal void WriteHighWatermarks(IReadOnlyCollection<PartitionLog> logs) =>
         WriteCheckpoint(LogFileNames.HighWatermarkCheckpoint, [.. logs.Select(log => KeyValuePair.Create(log.Partition, log.View.HighWatermark))]);

@@ -301,7 +301,7 @@ public sealed class LogManager : IDisposable
     public void WriteRecoveryPoints() => WithDirectories(d => d.WriteRecoveryPoints(LogsOf(d)));
 
     /// <summary>Writes the log start offsets.</summary>
-    public void WriteLogStartOffsets() => WithDirectories(d => d.WriteLogStartOffsets(LogsOf(d)));
+    public void WriteLogStartOffsets() => WithDirectories(d => d.WriteCurrentLogStartOffsets(() => LogsOf(d)));
 
     /// <summary>Writes the high watermarks.</summary>
     public void WriteHighWatermarks() => WithDirectories(d => d.WriteHighWatermarks(LogsOf(d)));

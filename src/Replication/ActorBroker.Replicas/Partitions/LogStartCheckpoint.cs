@@ -13,7 +13,7 @@ internal static class LogStartCheckpoint
         var directory = replica.Logs.Directories.First(directory => directory.State == state);
         try
         {
-            state.Guard(() => directory.WriteLogStartOffsets([.. replica.Logs.Logs.Where(log => log.Directory == state)]));
+            state.Guard(() => directory.WriteCurrentLogStartOffsets(() => replica.Logs.Logs.Where(log => log.Directory == state).ToList()));
             return true;
         }
         catch (DiskFullException)
