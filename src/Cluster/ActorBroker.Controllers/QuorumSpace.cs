@@ -62,6 +62,8 @@ internal sealed class QuorumSpace(ControllerSetup setup, ActorSystem system)
         return state.Members.Except(state.Unreachable).Any(member => member.Address == address && member.Status == MemberStatus.Up);
     }
 
-    private static bool CanWait(ControllerCommand command) => command is CreateTopics or CreatePartitions or AlterConfigs or CreateAcls
+    /// <summary>A request without topics is the gateway's probe, which needs its reply in order.</summary>
+    private static bool CanWait(ControllerCommand command) => command
+        is CreateTopics { Topics.IsDefaultOrEmpty: false } or CreatePartitions or AlterConfigs or CreateAcls
         or AlterQuotas or AlterScram or CreateToken or RenewToken or AlterPartitionReassignments or UpdateFeatures;
 }
