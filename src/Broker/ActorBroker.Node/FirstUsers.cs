@@ -33,7 +33,7 @@ internal static class FirstUsers
                 case { Verdict.IsOk: true }:
                     NodeTrace.FirstUsersCreated(logger, string.Join(", ", options.FirstUsers.Keys));
                     return;
-                case { Verdict.Error: not MetadataError.NotController } refusal:
+                case { Verdict.Error: not (MetadataError.NotController or MetadataError.DiskFull) } refusal:
                     throw new IOException($"the cluster's first users cannot be created: {refusal.Verdict.Message}");
             }
 
