@@ -59,7 +59,7 @@ public sealed class SimShareQuestion(World world, SimNode node, SharePartitionKe
 
             new SimShareQuestion(world, node, key, request, reply =>
             {
-                if (reply.Error == CoordinatorError.None)
+                if (reply.Error is CoordinatorError.None or CoordinatorError.FencedStateEpoch)
                 {
                     begun.Add(partition);
                 }

@@ -3,6 +3,7 @@ using ActorBroker.Coordination.Assignors;
 using ActorBroker.Coordination.Explanations;
 using ActorBroker.Coordination.Groups;
 using ActorBroker.Coordination.ModernGroups;
+using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 
 namespace ActorBroker.Coordination.ShareGroups;
@@ -15,6 +16,12 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
     : HeartbeatGroup<ShareGroupLog>(groupId, ShareGroupLog.Empty, effects)
 {
     private readonly AddedPartitions added = new(topics);
+
+    /// <summary>
+    /// The state epoch of the first attempt to initialize each pending partition. Retries reuse it, because a late retry
+    /// with a higher epoch would erase acknowledgements. The next coordinator's epoch is never lower, so it is not stored.
+    /// </summary>
+    private readonly Dictionary<TopicIdPartition, int> stateEpochs = [];
 
     /// <summary>The partitions whose states are being made, and when that is tried again.</summary>
     private PartitionSet beginning = PartitionSet.Empty;
@@ -73,6 +80,14 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
     protected override void OnApplied()
     {
         progress = null;
+        foreach (var partition in stateEpochs.Keys)
+        {
+            if (!Log.States.Beginning.Contains(partition))
+            {
+                stateEpochs.Remove(partition);
+            }
+        }
+
         added.Observe(Log.States, isLoading: lastMs is null);
         if (lastMs is { } nowMs)
         {
@@ -219,7 +234,16 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
         if (fresh.Count > 0)
         {
             retryAtMs = nowMs + settings.InitializeRetryMs;
-            Effects.Start(new BeginShareStates(GroupId, Log.EpochOrFirst, fresh) { Added = fresh.Where(added.Contains) });
+            foreach (var partition in fresh)
+            {
+                stateEpochs.TryAdd(partition, Log.EpochOrFirst);
+            }
+
+            foreach (var attempt in fresh.GroupBy(partition => stateEpochs[partition]))
+            {
+                var partitions = PartitionSet.Of(attempt);
+                Effects.Start(new BeginShareStates(GroupId, attempt.Key, partitions) { Added = partitions.Where(added.Contains) });
+            }
         }
     }
 

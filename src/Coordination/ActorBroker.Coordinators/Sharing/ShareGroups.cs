@@ -20,7 +20,9 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
         {
             var initialize = new ShareStateRequest.Initialize(default, task.StateEpoch, task.StartOffsetOf(partition));
             var reply = await states.AskAsync(new SharePartitionKey(task.GroupId, partition), initialize).ConfigureAwait(false);
-            return (Partition: partition, IsBegun: reply.Error == CoordinatorError.None);
+
+            // A fenced attempt means that the state exists in a later epoch, for example after an offset reset.
+            return (Partition: partition, IsBegun: reply.Error is CoordinatorError.None or CoordinatorError.FencedStateEpoch);
         })).ConfigureAwait(false);
         group.Tell(new ShareStatesBegun(PartitionSet.Of(begun.Where(static result => result.IsBegun).Select(static result => result.Partition))), ActorRefs.NoSender);
     }

@@ -200,6 +200,35 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void A_retried_initialization_keeps_its_state_epoch()
+    {
+        Join("a");
+        var first = Assert.IsType<BeginShareStates>(Assert.Single(group.Tasks));
+        group.Tasks.Clear();
+        Join("b");
+        group.Advance(30_000);
+
+        Join("a");
+
+        Assert.True(Describe().Epoch > first.StateEpoch);
+        Assert.Equal(first.StateEpoch, Assert.IsType<BeginShareStates>(Assert.Single(group.Tasks)).StateEpoch);
+    }
+
+    [Fact]
+    public void Initialization_after_deleting_offsets_uses_a_higher_state_epoch()
+    {
+        Join("a");
+        var first = Assert.IsType<BeginShareStates>(Assert.Single(group.Tasks));
+        Begin();
+        Beat("a", -1);
+        group.Send(token => new ShareGroupRequest.EndStates(token, null));
+
+        Join("a");
+
+        Assert.True(Assert.IsType<BeginShareStates>(Assert.Single(group.Tasks)).StateEpoch > first.StateEpoch);
+    }
+
+    [Fact]
     public void Partitions_that_a_reset_omits_follow_the_reset_policy()
     {
         var id = topics.Find("t")!.Id;
