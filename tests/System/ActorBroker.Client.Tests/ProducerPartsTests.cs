@@ -158,6 +158,18 @@ public sealed class ProducerPartsTests
     }
 
     [Fact]
+    public void A_record_does_not_join_a_batch_that_is_about_to_expire()
+    {
+        var queue = Queue();
+        Append(queue, 1, now: 0);
+        Append(queue, 1, now: 1_000);
+        Append(queue, 1, now: Options.DeliveryTimeoutMs - 1);
+
+        Assert.Equal(2, Assert.Single(queue.TakeExpired(Options.DeliveryTimeoutMs)).Count);
+        Assert.False(queue.IsEmpty);
+    }
+
+    [Fact]
     public void What_is_abandoned_is_not_sent_again()
     {
         var queue = Queue();

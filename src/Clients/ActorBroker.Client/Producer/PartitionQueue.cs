@@ -53,7 +53,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         {
             ObjectDisposedException.ThrowIf(closed, typeof(KafkaProducer));
             var wake = false;
-            if (open is not null && (open.IsSealed || !open.HasRoom(recordBytes, options.BatchSizeBytes)))
+            if (open is not null && (open.IsSealed || IsStale(open, now) || !open.HasRoom(recordBytes, options.BatchSizeBytes)))
             {
                 open.IsSealed = true;
                 open = null;
@@ -271,6 +271,9 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             }
         }
     }
+
+    /// <summary>A batch expires as a whole, so a record that joined an old one would lose much of its delivery timeout.</summary>
+    private bool IsStale(ProducerBatch batch, long now) => now - batch.CreatedAt > Math.Max(lingerMs, options.DeliveryTimeoutMs / 10);
 
     private List<ProducerBatch> TakeUnsent()
     {

@@ -90,7 +90,10 @@ public sealed class ProducerOptions : ClientOptions
     /// <summary>How long producing may wait for metadata or for room in the buffer; -1 for as long as the caller waits.</summary>
     public int MaxBlockMs { get; init; } = 60_000;
 
-    /// <summary>After this time an undelivered record fails.</summary>
+    /// <summary>
+    /// After this time an undelivered record fails. It counts from the creation of the record's batch, which accepts
+    /// records for a tenth of this time or for the linger time, whichever is longer.
+    /// </summary>
     public int DeliveryTimeoutMs { get; init; } = 120_000;
 
     /// <summary>Requests to one broker that wait for their answers.</summary>
