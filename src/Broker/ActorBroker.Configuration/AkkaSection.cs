@@ -28,6 +28,24 @@ internal static class AkkaSection
         return $"{Name} {section}";
     }
 
+    /// <summary>Warns about settings of Akka.NET's split brain resolver, which the node's downing provider replaces.</summary>
+    public static void WarnAboutUnusedKeys(HoconObject settings, List<string> warnings)
+    {
+        if (Child(Child(Child(settings, Name), "cluster"), "split-brain-resolver") is not { } resolver)
+        {
+            return;
+        }
+
+        foreach (var (name, value) in resolver.Items.Where(static item => item.Key != "stable-after" && !item.Value.IsNull))
+        {
+            warnings.Add($"{SettingsReader.Place(value)}{Name}.cluster.split-brain-resolver.{name}: has no effect, "
+                + "because the node's downing provider reads only stable-after. Remove it.");
+        }
+    }
+
+    private static HoconObject? Child(HoconObject? parent, string name) =>
+        parent is not null && parent.Items.TryGetValue(name, out var child) ? child.Object : null;
+
     private static void Check(string path, HoconValue value, List<string> problems)
     {
         foreach (var (name, child) in value.Object?.Items ?? new Dictionary<string, HoconValue>())

@@ -80,6 +80,7 @@ public static class OptionsLoader
         }
 
         document.ReportUnused();
+        AkkaSection.WarnAboutUnusedKeys(settings, warnings);
         var read = new SettingsReader(settings, problems, warnings) { PropertyOf = document.PropertyOf };
         if (problems.Count == 0)
         {

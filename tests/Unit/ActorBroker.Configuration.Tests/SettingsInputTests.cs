@@ -65,6 +65,14 @@ public sealed class SettingsInputTests : IDisposable
         Assert.Contains(advice, Assert.Throws<OptionsException>(() => files.Hocon(text)).Message);
 
     [Fact]
+    public void Unused_split_brain_resolver_keys_get_a_warning()
+    {
+        var loaded = files.Hocon("akka.cluster.split-brain-resolver { stable-after = 2s, active-strategy = keep-oldest }");
+
+        Assert.Contains("split-brain-resolver.active-strategy: has no effect", Assert.Single(loaded.Warnings));
+    }
+
+    [Fact]
     public void A_key_without_the_prefix_may_be_a_variable()
     {
         var loaded = files.Hocon("node.id = 3\nspare = 1\nactorbroker.node = ${node}");
