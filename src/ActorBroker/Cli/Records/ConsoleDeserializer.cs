@@ -18,7 +18,9 @@ internal sealed class ConsoleDeserializer
     public ConsoleDeserializer(ConsoleProperties properties, string property)
     {
         this.property = property;
-        format = properties.Optional(property)?.Trim().Replace(Package, "") switch
+        var name = properties.Optional(property)?.Trim().Replace(Package, "");
+        IsRaw = name is null or "ByteArrayDeserializer" or "ByteBufferDeserializer";
+        format = name switch
         {
             null or "StringDeserializer" or "UUIDDeserializer" or "ByteArrayDeserializer" or "ByteBufferDeserializer" =>
                 static bytes => Encoding.UTF8.GetString(bytes.Span),
@@ -34,6 +36,9 @@ internal sealed class ConsoleDeserializer
                 + $"String, UUID, Bytes, Boolean, Short, Integer, Long, Float or Double, such as {Package}LongDeserializer."),
         };
     }
+
+    /// <summary>Gets whether bytes are printed unchanged, even if they are not valid UTF-8.</summary>
+    public bool IsRaw { get; }
 
     public static Option<string?> KeyOption() =>
         CommonOptions.Text("--key-deserializer", "class", "The standard Kafka deserializer for keys, such as LongDeserializer.");

@@ -44,7 +44,13 @@ internal sealed class RecordFormat(ConsoleProperties properties)
     };
 
     /// <summary>The enabled parts, in the order of kafka-console-consumer, with the end of the line.</summary>
-    public string Text(ConsumeResult record)
+    public string Text(ConsumeResult record) => Render(record, asBytes: false);
+
+    /// <summary>Returns the line in UTF-8, but with raw keys, values and headers unchanged.</summary>
+    public byte[] Bytes(ConsumeResult record) => Encoding.Latin1.GetBytes(Render(record, asBytes: true));
+
+    /// <summary>With <paramref name="asBytes"/>, each character of the result stands for one byte.</summary>
+    private string Render(ConsumeResult record, bool asBytes)
     {
         var parts = new List<string>(8);
         if (printsTimestamp)
@@ -75,19 +81,26 @@ internal sealed class RecordFormat(ConsoleProperties properties)
         if (printsHeaders)
         {
             parts.Add(record.Headers.Count == 0 ? "NO_HEADERS"
-                : string.Join(headersSeparator, record.Headers.Select(header => $"{header.Key}:{headers.Format(header.Value) ?? nullLiteral}")));
+                : string.Join(
+                    Literal(headersSeparator), record.Headers.Select(header => $"{Literal(header.Key)}:{Field(headers, header.Value)}")));
         }
 
         if (printsKey)
         {
-            parts.Add(keys.Format(record.Key) ?? nullLiteral);
+            parts.Add(Field(keys, record.Key));
         }
 
         if (printsValue)
         {
-            parts.Add(values.Format(record.Value) ?? nullLiteral);
+            parts.Add(Field(values, record.Value));
         }
 
-        return string.Join(keySeparator, parts) + lineSeparator;
+        return string.Join(Literal(keySeparator), parts) + Literal(lineSeparator);
+
+        string Literal(string text) => asBytes ? Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text)) : text;
+
+        string Field(ConsoleDeserializer deserializer, ReadOnlyMemory<byte>? bytes) => asBytes && deserializer.IsRaw && bytes is { } raw
+            ? Encoding.Latin1.GetString(raw.Span)
+            : Literal(deserializer.Format(bytes) ?? nullLiteral);
     }
 }

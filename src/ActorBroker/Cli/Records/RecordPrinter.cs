@@ -53,10 +53,19 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
         if (format is null)
         {
             context.JsonLine(RecordFormat.Describe(record));
+            return;
+        }
+
+        var text = format.Text(record);
+        if (text.Contains('\uFFFD') && context.Out is StreamWriter writer)
+        {
+            // Decoding may have replaced bytes that are not UTF-8.
+            writer.Flush();
+            writer.BaseStream.Write(format.Bytes(record));
         }
         else
         {
-            context.Out.Write(format.Text(record));
+            context.Out.Write(text);
         }
     }
 }
