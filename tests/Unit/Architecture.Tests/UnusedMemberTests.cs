@@ -10,7 +10,7 @@ public sealed partial class UnusedMemberTests
 
     private static readonly HashSet<string> UsedAllTheSame =
     [
-        "ActorType", "CleanUp", // Akka.NET calls them
+        "ActorType", "CleanUp", "DowningActorProps", // Akka.NET calls them
         "ControlLength", "NameLength", // of the kernel's structures
         "BindAsync", "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", "UnbindAsync", // Kestrel does
         "SeekToEnd", // for the client's users

@@ -158,7 +158,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         var up = state.Members.Where(static member => member.Status is MemberStatus.Up or MemberStatus.WeaklyUp).ToList();
         if (!up.Exists(state.Unreachable.Contains))
         {
-            Sender.Tell(new MemberList(self, [.. up.Select(static member => (MemberNode.NodeOf(member), member.Address))]), Self);
+            Sender.Tell(new UpMembers(self, [.. up.Select(static member => (MemberNode.NodeOf(member), member.Address))]), Self);
         }
     }
 

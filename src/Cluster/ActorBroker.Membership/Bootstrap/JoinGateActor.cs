@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Membership.Bootstrap;
 
 /// <summary>
-/// Pings the nodes of a <see cref="MemberList"/>, and notifies its parent when all of them have responded. A node that
+/// Pings the nodes of a <see cref="UpMembers"/>, and notifies its parent when all of them have responded. A node that
 /// joined across a cut link would only be removed again. While it waits, it reports the cut to the other members.
 /// </summary>
 internal sealed class JoinGateActor : HandlerActor
@@ -23,7 +23,7 @@ internal sealed class JoinGateActor : HandlerActor
     private readonly TimeSpan timeout;
     private readonly TimeProvider time;
     private readonly long startedAt;
-    private (MemberList List, Address Contact, TimeSpan At)? latest;
+    private (UpMembers List, Address Contact, TimeSpan At)? latest;
     private ImmutableArray<NodeId> logged = [];
     private TimeSpan reportedAt;
 
@@ -36,7 +36,7 @@ internal sealed class JoinGateActor : HandlerActor
         this.time = time;
         startedAt = time.GetTimestamp();
         pings = new PeerPings(timeout);
-        Receive<MemberList>(OnList);
+        Receive<UpMembers>(OnList);
         Receive<BootstrapAnswer>(OnAnswer);
     }
 
@@ -45,7 +45,7 @@ internal sealed class JoinGateActor : HandlerActor
     /// <summary>Sent to the parent: every member of the contact's cluster is reachable.</summary>
     internal sealed record Passed(NodeId Contact, Address Address);
 
-    private void OnList(MemberList list)
+    private void OnList(UpMembers list)
     {
         latest = (list, Sender.Path.Address, Now);
         pings.OnResponse(Sender.Path.Address, Now);

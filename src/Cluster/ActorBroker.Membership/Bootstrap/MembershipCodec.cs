@@ -15,7 +15,7 @@ internal static class MembershipCodec
     private const byte DowningRequestType = 1;
     private const byte DowningResponseType = 2;
     private const byte MemberListRequestType = 3;
-    private const byte MemberListType = 4;
+    private const byte UpMembersType = 4;
     private const byte JoinBlockedType = 5;
 
     public static byte[] Encode(MembershipMessage message)
@@ -38,8 +38,8 @@ internal static class MembershipCodec
             case MemberListRequest:
                 writer.Write(MemberListRequestType);
                 break;
-            case MemberList list:
-                writer.Write(MemberListType);
+            case UpMembers list:
+                writer.Write(UpMembersType);
                 writer.Write(list.From.Value);
                 WriteList(writer, list.Members, member => Write(writer, member.Node.Value, member.Address));
                 break;
@@ -66,7 +66,7 @@ internal static class MembershipCodec
                 DowningRequestType => new DowningRequest(reader.ReadInt32(), ReadIncarnation(reader), reader.ReadBoolean()),
                 DowningResponseType => new DowningResponse(ReadIncarnation(reader), reader.ReadBoolean()),
                 MemberListRequestType => new MemberListRequest(),
-                MemberListType => new MemberList(ReadNode(reader), ReadList(reader, static item => (ReadNode(item), ReadAddress(item)))),
+                UpMembersType => new UpMembers(ReadNode(reader), ReadList(reader, static item => (ReadNode(item), ReadAddress(item)))),
                 JoinBlockedType => new JoinBlocked(ReadNode(reader), ReadList(reader, ReadNode)),
                 var type => throw new SerializationException($"Unknown membership message type {type}"),
             };

@@ -20,7 +20,7 @@ internal sealed record DowningResponse(UniqueAddress Subject, bool IsGranted) : 
 internal sealed record MemberListRequest : MembershipMessage;
 
 /// <summary>The response to a <see cref="MemberListRequest"/>. It is withheld while a member is unreachable.</summary>
-internal sealed record MemberList(NodeId From, ImmutableArray<(NodeId Node, Address Address)> Members) : MembershipMessage;
+internal sealed record UpMembers(NodeId From, ImmutableArray<(NodeId Node, Address Address)> Members) : MembershipMessage;
 
 /// <summary>Reports that a node stays outside the cluster because it cannot reach some members.</summary>
 internal sealed record JoinBlocked(NodeId From, ImmutableArray<NodeId> Unreachable) : MembershipMessage;

@@ -15,7 +15,7 @@ public sealed class MembershipCodecTests
         (new DowningRequest(1, new UniqueAddress(Node, 2), IsSenior: true), "010100000002000000017001730168090001"),
         (new DowningResponse(new UniqueAddress(Node, 2), IsGranted: true), "0202000000017001730168090001"),
         (new MemberListRequest(), "03"),
-        (new MemberList(new NodeId(1), [(new NodeId(2), Node)]), "04010000000100020000000170017301680900"),
+        (new UpMembers(new NodeId(1), [(new NodeId(2), Node)]), "04010000000100020000000170017301680900"),
         (new JoinBlocked(new NodeId(1), [new NodeId(2)]), "0501000000010002000000"),
     ];
 
