@@ -17,7 +17,7 @@ sections have no such warm-up, and show ActorBroker only.
 
 CPU time and memory are those of the nodes. A result is the median of the rounds, followed by their range; a result
 without a range comes from one round. The raw data is in [results.json](performance/results.json). Transactions, groups
-and clients have [separate benchmarks](benchmarks.md)."""
+and clients have [separate benchmarks](internals/component-benchmarks.md)."""
 
 # The sections in which a ratio to Kafka is meaningful.
 COMPARED = {"node", "cluster", "recovery", "failover"}
@@ -67,7 +67,7 @@ Kafka did not keep up with 500 requests per second, so its latencies are queuein
 Consumers receive from the page cache and discard the records. *one* reads eight partitions of 64 KiB batches, and
 *four* is four such consumers. *small* has 16 KiB batches. *single* reads one partition in 1 MiB responses. *tail* is
 100 consumers at the end of one partition. *session* is a fetch session of 1,000 partitions that get one record each.""", """\
-Records are sent with sendfile(2), so nearly all CPU time is the kernel's ([profile](benchmarks.md#reading)). In *tail*,
+Records are sent with sendfile(2), so nearly all CPU time is the kernel's ([profile](internals/profiles.md#reading)). In *tail*,
 one Python thread receives for all 100 consumers."""),
     "cold": ("Reading cold data during writes", """\
 A consumer reads 1 GiB that is not in the page cache, while a producer sends 500 requests per second to another topic.""", ""),
@@ -75,21 +75,21 @@ A consumer reads 1 GiB that is not in the page cache, while a producer sends 500
 Requests of ten 1 KiB records are sent on a microsecond schedule, after 14 s of full load per node. The load generator
 of the first two sections waits in whole milliseconds, which adds half a millisecond for both brokers there.""", """\
 The three nodes share one disk and two cores, which are busy most of the time at that rate. With the logs in memory, p99
-is 7 to 19 ms ([profile](benchmarks.md#small-requests-to-three-nodes)). A server that does nothing but respond needs
-four fifths of one node's p50 ([profile](benchmarks.md#small-requests-to-one-node))."""),
+is 7 to 19 ms ([profile](internals/profiles.md#small-requests-to-three-nodes)). A server that does nothing but respond needs
+four fifths of one node's p50 ([profile](internals/profiles.md#small-requests-to-one-node))."""),
     "failover": ("Failover", """\
 The longest time between two acknowledgements for a producer that refreshes its metadata every 10 ms while it waits,
 with three nodes and acks=all. ActorBroker has 30 runs of each kind, and Kafka has three.""", """\
 A node counts as failed after one second without a response. An unresponsive controller costs half a second more,
-because its node is removed before a successor starts ([profile](benchmarks.md#a-silent-controller)). Flap detection is
+because its node is removed before a successor starts ([profile](internals/profiles.md#a-silent-controller)). Flap detection is
 off for this benchmark."""),
     "partitions": ("Many partitions", """\
 One node with 10,000 partitions, compared with the same node with 100. Batches of 16 KiB go to all partitions in turn,
 50 per request. The last two rows use three nodes with 10,000 replicas each, one of which is killed.""", """\
 With 10,000 partitions, each write and read reopens its file (`storage.max-open-files` is 2,000), and a response carries
 64 KiB per partition instead of 1 MiB. The Python load generator then uses more CPU time than the node
-([profile](benchmarks.md#many-partitions)). The pause is a collection of the young objects that the load left behind
-([profile](benchmarks.md#pauses-of-the-garbage-collector)). Start and failover are CPU-bound: on cores about twice as
+([profile](internals/profiles.md#many-partitions)). The pause is a collection of the young objects that the load left behind
+([profile](internals/profiles.md#pauses-of-the-garbage-collector)). Start and failover are CPU-bound: on cores about twice as
 fast (AMD EPYC) they take 2.2 s and 1.1 s."""),
     "connections": ("Many connections", """\
 One node. Each busy producer has one request with one 1 KiB record in flight. Memory is the growth of the resident set,
@@ -98,11 +98,11 @@ without the kernel's socket buffers.""", ""),
 One of three nodes returns without its 512 MiB in eight partitions, while a producer sends 200 requests per second to
 the other two. *Apart* approximates a separate machine: the follower has its logs in memory and the lowest priority.""", """\
 The follower catches up at full speed on the cores and the disk that all nodes share, which delays the producer
-([profile](benchmarks.md#catching-up)). `catch-up-bytes-per-second` limits the rate. The *apart* rounds vary too much to
+([profile](internals/profiles.md#catching-up)). `catch-up-bytes-per-second` limits the rate. The *apart* rounds vary too much to
 show that the goal is met."""),
     "tls": ("TLS", """\
 TLS 1.3 and plaintext on one node, with 64 KiB batches. In *produce* and *consume*, four clients encrypt and decrypt
 outside the measured time. In the other rows they do so on the node's two cores, and use about as much CPU time as it.""", """\
 Plaintext reads use sendfile(2) and never touch the data. The cipher alone costs as much as a whole plaintext read, so
-consuming over TLS misses its goal ([profile](benchmarks.md#tls))."""),
+consuming over TLS misses its goal ([profile](internals/profiles.md#tls))."""),
 }
