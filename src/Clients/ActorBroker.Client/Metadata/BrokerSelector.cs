@@ -24,6 +24,15 @@ internal sealed class BrokerSelector(IReadOnlyList<BrokerAddress> bootstrap, Ran
         }
     }
 
+    /// <summary>Renews a broker's penalty, so that it ranks behind brokers that failed earlier. Never improves its rank.</summary>
+    public void Suspect(BrokerAddress broker)
+    {
+        lock (gate)
+        {
+            Avoid(broker, penalties.Find(penalty => HaveSameEndpoint(penalty.Broker, broker)) is { IsUnresponsive: true, IsExpired: false });
+        }
+    }
+
     public bool IsAvoided(BrokerAddress broker) => RankOf(broker) > 0;
 
     /// <summary>Returns the known brokers in random order, then the bootstrap servers, then the avoided brokers.</summary>

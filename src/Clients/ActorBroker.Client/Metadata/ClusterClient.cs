@@ -30,7 +30,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         Options = options;
         AutoCreateTopics = autoCreateTopics;
         Selector = new BrokerSelector(options.Bootstrap, options.Random);
-        pool = new ConnectionPool(options, inTurn, figures);
+        pool = new ConnectionPool(options, inTurn, figures) { Selector = Selector };
         pusher = figures is not null && options.PushMetrics ? new MetricsPusher(this, figures) : null;
         this.inTurn = inTurn;
     }
@@ -137,9 +137,9 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     /// <param name="suspect">A broker whose error caused the refresh. Other brokers are asked first.</param>
     public void RequestRefresh(BrokerAddress? suspect = null)
     {
-        if (suspect is not null && !Selector.IsAvoided(suspect))
+        if (suspect is not null)
         {
-            Selector.Avoid(suspect);
+            Selector.Suspect(suspect);
         }
 
         lock (gate)

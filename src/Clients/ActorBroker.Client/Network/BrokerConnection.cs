@@ -54,6 +54,9 @@ internal sealed class BrokerConnection : IDisposable
     /// <summary>Where its requests are counted; null for nowhere.</summary>
     public OwnFigures? Figures { get; set; }
 
+    /// <summary>Gets or sets the selector to notify when the connection is lost with requests in flight.</summary>
+    public BrokerSelector? Selector { get; set; }
+
     public bool IsUsable => Volatile.Read(ref failure) is null;
 
     /// <summary>Tells which node it is, when the connection was opened to an address of which only that was known.</summary>
@@ -500,6 +503,11 @@ internal sealed class BrokerConnection : IDisposable
         if (!isClosed)
         {
             ClientTrace.Lost(options.Log, failure.Message);
+            if (waiting.Count > 0)
+            {
+                // An isolated broker disconnects its clients, but would direct them back to itself.
+                Selector?.Avoid(Address, isUnresponsive: true);
+            }
         }
 
         outgoing?.Writer.TryComplete();

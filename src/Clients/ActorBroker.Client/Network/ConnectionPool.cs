@@ -18,6 +18,9 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
 
+    /// <inheritdoc cref="BrokerConnection.Selector"/>
+    public BrokerSelector? Selector { get; init; }
+
     /// <summary>Gets a token that is cancelled when the pool is disposed.</summary>
     public CancellationToken Stopping => stopping.Token;
 
@@ -153,6 +156,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
             var connection = await BrokerConnection.OpenAsync(address, options, stopping.Token, inTurn).ConfigureAwait(false);
             slot.Failures = 0;
             connection.Figures = figures;
+            connection.Selector = Selector;
             figures?.CountConnection();
             if (options.LoggerFactory is not null)
             {

@@ -23,6 +23,20 @@ public sealed class IsolatedBrokerTests : RecoveryTest
     }
 
     [Fact]
+    public async Task A_broker_that_drops_a_request_ranks_behind_brokers_that_failed_earlier()
+    {
+        await using var cluster = new ClusterClient(ClientOptions.FromProperties(Properties()), autoCreateTopics: false);
+        var brokers = (await cluster.RefreshAsync(default)).Brokers;
+        cluster.Selector.Avoid(brokers[1], isUnresponsive: true);
+        cluster.Selector.Avoid(brokers[2], isUnresponsive: true);
+        Kafka.Faults.CloseConnection(ApiKey.FindCoordinator);
+
+        await Assert.ThrowsAsync<KafkaException>(() => cluster.FindCoordinatorAsync("id", CoordinatorKind.Transaction, default));
+
+        Assert.Equal(brokers[1].Port, (await cluster.ConnectAnyAsync(default)).Address.Port);
+    }
+
+    [Fact]
     public async Task Clients_that_bootstrapped_from_the_isolated_leader_find_its_successor()
     {
         var partition = new TopicPartition("replicated", 0);
