@@ -34,7 +34,7 @@ internal static class ProductNames
     }
 
     /// <summary>Metrics exist only in a running node. MetricsTests keeps the reference table equal to what a node exports.</summary>
-    public static IEnumerable<string> Metrics() => File.ReadLines(Path.Combine(Checkout.Root, "docs", "metrics.md"))
+    public static IEnumerable<string> Metrics() => File.ReadLines(Path.Combine(Checkout.Root, "docs", "reference", "metrics.md"))
         .SkipWhile(static line => !line.StartsWith("| metric | kind |", StringComparison.OrdinalIgnoreCase))
         .Where(static line => line.StartsWith("| `", StringComparison.Ordinal)).Select(static line => line.Split('`')[1]);
 

@@ -61,7 +61,7 @@ internal sealed class KafkaClusterSettings(SettingsDocument document)
             if (protocol?.UsesTls() == true)
             {
                 document.Problems.Add($"{property.Label}: {listener} uses TLS, but nodes communicate over the cluster port, "
-                    + "which is not encrypted. Set cluster.tls.mode with its keystore and truststore (docs/security.md).");
+                    + "which is not encrypted. Set cluster.tls.mode with its keystore and truststore (docs/operations/tls.md).");
             }
             else if (protocol?.UsesSasl() == true && options.Cluster.Cookie.Length == 0)
             {

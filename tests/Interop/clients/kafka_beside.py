@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Each of Kafka's command-line tools (../shared/peers/kafka/tool) is given the same commands against three nodes of ours and three of Apache Kafka, and has to print the same and to end with the same code.
 
-Compared are lines in any order, without what differs from one cluster to the next: ids, times, ports and directories. What differs on purpose stands in docs/kafka-tools.md, from where it is read. Both clusters are started here."""
+Compared are lines in any order, without what differs from one cluster to the next: ids, times, ports and directories. What differs on purpose stands in docs/reference/kafka-tools.md, from where it is read. Both clusters are started here."""
 import concurrent.futures, glob, json, os, random, re, shlex, shutil, subprocess, sys, tempfile, time
 
 from confluent_kafka import Consumer, Producer
@@ -12,7 +12,7 @@ from tools import Tools
 HERE = os.path.dirname(os.path.realpath(__file__))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(HERE)))
 KAFKA = os.environ["INTEROP_KAFKA"]
-MEANT = os.path.join(ROOT, "docs", "kafka-tools.md")
+MEANT = os.path.join(ROOT, "docs", "reference", "kafka-tools.md")
 SETTINGS = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS", "auto.create.topics.enable=false"]
 PATIENCE = ["akka.cluster.failure-detector.acceptable-heartbeat-pause=9s"]  # Kafka's: a node that stalls on a busy machine shall not be missing from one of the two answers.
 LOCAL = {"dump-log", "storage"}  # Tools that ask no cluster.

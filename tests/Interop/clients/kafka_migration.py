@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The way of docs/migrating.md with Apache Kafka itself: a cluster of it, in use, is stopped, `actorbroker storage import` makes directories of ours from its log directories, our nodes go on, and
+"""The way of docs/guides/migrating.md with Apache Kafka itself: a cluster of it, in use, is stopped, `actorbroker storage import` makes directories of ours from its log directories, our nodes go on, and
 `actorbroker storage export` brings all of it back."""
 import os, re, shutil, subprocess, tempfile
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Goes from plain text to TLS, logins and ACLs on a cluster that runs, as docs/migrating-to-tls.md says it, while clients write and read."""
+"""Goes from plain text to TLS, logins and ACLs on a cluster that runs, as docs/guides/migrating-to-tls.md says it, while clients write and read."""
 import os, re, subprocess
 
 from checks import await_condition, check, expect

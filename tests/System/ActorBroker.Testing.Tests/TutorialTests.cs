@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Testing.Tests;
 
-/// <summary>The code of docs/testing.md, in its order.</summary>
+/// <summary>The code of docs/guides/testing.md, in its order.</summary>
 [Collection(nameof(Alone))]
 public sealed partial class TutorialTests
 {
@@ -72,7 +72,7 @@ public sealed partial class TutorialTests
     {
         var here = Plain(File.ReadAllText(Path.Combine(Checkout.Root, "tests/System/ActorBroker.Testing.Tests/TutorialTests.cs")));
 
-        Assert.All(Block().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs/testing.md"))), block => Assert.Contains(Plain(block.Groups[1].Value), here));
+        Assert.All(Block().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs/guides/testing.md"))), block => Assert.Contains(Plain(block.Groups[1].Value), here));
     }
 
     private static string Plain(string code) => string.Join('\n', code.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));

@@ -41,7 +41,7 @@ public sealed partial class AkkaKeysTests
 
     private static IEnumerable<(string Key, string Value)> Rows() => Lines().Select(line => (line.Groups[1].Value, line.Groups[2].Value));
 
-    private static IEnumerable<Match> Lines() => Row().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs", "akka.md")));
+    private static IEnumerable<Match> Lines() => Row().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "akka.md")));
 
     [GeneratedRegex(@"^\| `(akka\.[^`]+)` \| ([^|]*?) \| ([^|]*?) \|\r?$", RegexOptions.Multiline)]
     private static partial Regex Row();

@@ -15,7 +15,7 @@ public sealed partial class DocumentedNamesTests
     ];
 
     /// <summary>Names keys of Akka.NET, and tests/Unit/ActorBroker.AkkaSettings.Tests knows which there are.</summary>
-    private static readonly string AkkaPage = Path.Combine("docs", "akka.md");
+    private static readonly string AkkaPage = Path.Combine("docs", "reference", "akka.md");
 
     private static readonly Lazy<string> Source = new(ReadSource);
     private static readonly Lazy<HashSet<string>> Words = new(() => [.. Word().Matches(Source.Value).Select(match => match.Value)]);
@@ -25,7 +25,8 @@ public sealed partial class DocumentedNamesTests
 
     /// <summary>All but the changelog and the decisions, which tell of what was.</summary>
     public static TheoryData<string> Pages => new(
-        Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md").Concat(Directory.GetFiles(Path.Combine(Checkout.Root, "docs", "formats"), "*.md"))
+        Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Where(static page => Path.GetFileName(Path.GetDirectoryName(page)) != "decisions")
             .Append(Path.Combine(Checkout.Root, "README.md")).Select(page => Path.GetRelativePath(Checkout.Root, page)).Order());
 
     [Theory]

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Architecture.Tests;
 
-/// <summary>The code speaks as docs/GLOSSARY.md does.</summary>
+/// <summary>The code speaks as docs/reference/glossary.md does.</summary>
 public sealed partial class GlossaryTests
 {
     /// <summary>Words for people alone.</summary>
@@ -14,7 +14,7 @@ public sealed partial class GlossaryTests
     private static readonly HashSet<string> Names = [.. NamesIn(SourceFile.Rooms)];
 
     public static TheoryData<string> Words => new(
-        Row().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs", "GLOSSARY.md"))).SelectMany(static row => row.Groups[1].Value.Split(", ")).Where(static word => word != "word"));
+        Row().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "glossary.md"))).SelectMany(static row => row.Groups[1].Value.Split(", ")).Where(static word => word != "word"));
 
     [Theory]
     [MemberData(nameof(Words))]

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Architecture.Tests;
 
-/// <summary>Every line of the log has an event id of its own, in the range of its room. The ranges stand in docs/operations.md.</summary>
+/// <summary>Every line of the log has an event id of its own, in the range of its room. The ranges stand in docs/reference/logging.md.</summary>
 public sealed partial class LogEventTests
 {
     private static readonly List<(string Room, string File, int Id)> Events = [.. Sources().SelectMany(
@@ -19,12 +19,12 @@ public sealed partial class LogEventTests
     [Fact]
     public void Each_id_is_in_the_range_of_its_room()
     {
-        var ranges = Range().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations.md")))
+        var ranges = Range().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "logging.md")))
             .ToDictionary(static match => match.Groups[3].Value, static match => (First: int.Parse(match.Groups[1].ValueSpan), Last: int.Parse(match.Groups[2].ValueSpan)));
 
         Assert.All(Events, entry =>
         {
-            Assert.True(ranges.TryGetValue(entry.Room, out var range), $"docs/operations.md has no event ids for {entry.Room}");
+            Assert.True(ranges.TryGetValue(entry.Room, out var range), $"docs/reference/logging.md has no event ids for {entry.Room}");
             Assert.InRange(entry.Id, range.First, range.Last);
         });
     }

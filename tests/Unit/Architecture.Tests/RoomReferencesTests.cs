@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace Architecture.Tests;
 
-/// <summary>The dependency table of docs/ARCHITECTURE.md, checked against the project files.</summary>
+/// <summary>The dependency table of docs/internals/architecture.md, checked against the project files.</summary>
 public sealed class RoomReferencesTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorBroker.Cli.Completion;
 
-/// <summary>The page docs/commands.md.</summary>
+/// <summary>The page docs/reference/commands.md.</summary>
 internal static class CommandPage
 {
     public static string Markdown(CommandEntry[] commands)
@@ -11,7 +11,7 @@ internal static class CommandPage
             # Commands
 
             All commands of `actorbroker` with their options, made from the declaration that parses them: `actorbroker completion markdown` prints this page. Names are those of Kafka's tools where there is one. An action may be
-            given as a word as well: `actorbroker topics list`. Exit codes are 0 when it is done, 1 when it failed, and 2 when the command line cannot be used. [operations.md](operations.md) shows what they are for.
+            given as a word as well: `actorbroker topics list`. Exit codes are 0 when it is done, 1 when it failed, and 2 when the command line cannot be used. [operations.md](../operations/running.md) shows what they are for.
 
             """);
         foreach (var command in commands)

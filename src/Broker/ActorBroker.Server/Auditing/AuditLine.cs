@@ -5,7 +5,7 @@ using ActorBroker.Server.Access;
 
 namespace ActorBroker.Server.Auditing;
 
-/// <summary>What happened, as a line of JSON: a format that others read. docs/security.md describes it.</summary>
+/// <summary>What happened, as a line of JSON: a format that others read. docs/operations/authorization.md describes it.</summary>
 internal static class AuditLine
 {
     /// <summary>Characters: many lines may wait for their target.</summary>

@@ -5,7 +5,7 @@ namespace ActorBroker.Model.Text;
 
 /// <summary>
 /// Reads the text files that users supply, in UTF-8, UTF-16, UTF-32 or Latin-1 and with a size limit. See
-/// docs/input.md. Every method throws <see cref="IOException"/> for a file that is unreadable, too large or not text.
+/// docs/reference/input.md. Every method throws <see cref="IOException"/> for a file that is unreadable, too large or not text.
 /// </summary>
 internal static class TextInput
 {

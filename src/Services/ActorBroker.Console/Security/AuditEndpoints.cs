@@ -75,7 +75,7 @@ internal static class AuditEndpoints
         return rows;
     }
 
-    /// <summary>docs/security.md describes the lines.</summary>
+    /// <summary>docs/operations/authorization.md describes the lines.</summary>
     /// <returns>Null for a line that is about no client, or is none of the node's.</returns>
     private static AuditRow? Parse(ReadOnlySpan<byte> line)
     {

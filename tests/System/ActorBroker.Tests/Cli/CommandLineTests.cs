@@ -77,7 +77,7 @@ public sealed class CommandLineTests
     {
         var run = await CommandRun.Of("completion", "markdown");
 
-        Assert.True(run.Out == File.ReadAllText(Path.Combine(Checkout.Root, "docs", "commands.md")), "docs/commands.md is out of date: write the output of \"actorbroker completion markdown\" to it.");
+        Assert.True(run.Out == File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "commands.md")), "docs/reference/commands.md is out of date: write the output of \"actorbroker completion markdown\" to it.");
     }
 
     [Fact]

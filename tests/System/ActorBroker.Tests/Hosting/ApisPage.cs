@@ -5,12 +5,12 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Tests.Hosting;
 
-/// <summary>docs/apis.md, which is written from what a node serves.</summary>
+/// <summary>docs/reference/apis.md, which is written from what a node serves.</summary>
 internal static class ApisPage
 {
     private const string Rewrite = "ACTORBROKER_WRITE_DOCS";
 
-    private static readonly string PagePath = Path.Combine(Checkout.Root, "docs", "apis.md");
+    private static readonly string PagePath = Path.Combine(Checkout.Root, "docs", "reference", "apis.md");
 
     /// <summary>An API as Kafka lists it.</summary>
     internal sealed record KafkaApi(short Key, string Name, short Oldest, short Newest);
@@ -33,7 +33,7 @@ internal static class ApisPage
             File.WriteAllText(PagePath, page);
         }
 
-        Assert.True(File.Exists(PagePath) && page == File.ReadAllText(PagePath), $"docs/apis.md is not what the code serves. To write it anew, run this test with {Rewrite}=1.");
+        Assert.True(File.Exists(PagePath) && page == File.ReadAllText(PagePath), $"docs/reference/apis.md is not what the code serves. To write it anew, run this test with {Rewrite}=1.");
     }
 
     private static string Write(IReadOnlyList<KafkaApi> kafka, IReadOnlyDictionary<short, ApiVersionsResponse.ApiVersion> served)
@@ -56,10 +56,10 @@ internal static class ApisPage
         var internals = ApiCatalog.Keys.Select(ApiCatalog.Get).Where(api => !served.ContainsKey((short)api.Key) && api.Listeners.HasFlag(ApiListeners.Controller)).Select(static api => api.Name);
         page.Append(CultureInfo.InvariantCulture, $"""
 
-            GetTelemetrySubscriptions and PushTelemetry are listed when there is somewhere for [clients' metrics](operations.md#what-clients-measure) to go, as with Kafka.
+            GetTelemetrySubscriptions and PushTelemetry are listed when there is somewhere for [clients' metrics](../operations/monitoring.md#client-metrics) to go, as with Kafka.
 
             Kafka's brokers and controllers have more among themselves: {string.Join(", ", internals)}. No client can use these, and ActorBroker has others in their place: its controllers are told of brokers,
-            their log directories and failed replicas by messages of their own ([ARCHITECTURE.md](ARCHITECTURE.md)).
+            their log directories and failed replicas by messages of their own ([ARCHITECTURE.md](../internals/architecture.md)).
 
             """);
         return page.ToString();

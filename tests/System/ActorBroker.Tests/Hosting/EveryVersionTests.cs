@@ -54,7 +54,7 @@ public sealed class EveryVersionTests(EverythingServed everything) : IClassFixtu
         Assert.Equal((ApiCatalog.Get(key).MinVersion, ApiCatalog.Get(key).MaxStableVersion), (api.MinVersion, api.MaxVersion));
     }
 
-    /// <summary>The table in docs/apis.md has Kafka's versions beside those that are served.</summary>
+    /// <summary>The table in docs/reference/apis.md has Kafka's versions beside those that are served.</summary>
     [Fact]
     public void The_documented_table_says_what_is_served_and_nothing_that_Kafka_lists_is_missing()
     {

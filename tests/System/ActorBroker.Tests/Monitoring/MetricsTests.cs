@@ -50,7 +50,7 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
     [Fact]
     public void The_table_of_metrics_is_that_of_the_code()
     {
-        var page = Path.Combine(Checkout.Root, "docs", "metrics.md");
+        var page = Path.Combine(Checkout.Root, "docs", "reference", "metrics.md");
         var text = File.ReadAllText(page);
         var begin = text.IndexOf(TableBegins, StringComparison.Ordinal) + TableBegins.Length;
         var table = "\n| metric | kind | what |\n|---|---|---|\n"

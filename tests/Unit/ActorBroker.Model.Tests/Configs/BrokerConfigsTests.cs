@@ -123,7 +123,7 @@ public sealed class BrokerConfigsTests
         Assert.All(BrokerConfigs.Describe(new BrokerOptions(), Nothing, Nothing).Where(config => !config.IsReadOnly), config => Assert.NotEqual("read-only", modes.GetValueOrDefault(config.Name)));
     }
 
-    /// <summary>What Kafka can change at run time and this broker cannot: docs/operations.md says why.</summary>
+    /// <summary>What Kafka can change at run time and this broker cannot: docs/operations/settings.md says why.</summary>
     private static readonly string[] Fixed =
     [
         "background.threads", "config.providers", "cordoned.log.dirs", "follower.fetch.last.tiered.offset.enable", "group.coordinator.cached.buffer.max.bytes", "listener.security.protocol.map", "listeners",
