@@ -54,7 +54,17 @@ public sealed class BrokerNode : IAsyncDisposable
     internal NodeParts? Parts => current?.Parts;
 
     /// <summary>Serves a client of this process, which needs no socket. Only after <see cref="Ready"/>.</summary>
-    internal void Serve(IByteTransport client) => current!.Host!.Serve(client);
+    internal void Serve(IByteTransport client)
+    {
+        if (current?.Host is { } host)
+        {
+            host.Serve(client);
+        }
+        else
+        {
+            client.Dispose(); // The node is rejoining its cluster.
+        }
+    }
 
     /// <summary>Starts a node and returns when it has opened its logs: from then on it waits for the others where it needs them.</summary>
     /// <exception cref="LogDirectoryException">A data directory cannot be used.</exception>

@@ -203,7 +203,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     public void Serve(IByteTransport transport)
     {
         var remote = new IPEndPoint(IPAddress.Loopback, 0);
-        if (connections.TryAdmit(remote.Address, listeners[0].Bound.Name, out _, out _))
+        if (!stopping.IsCancellationRequested && connections.TryAdmit(remote.Address, listeners[0].Bound.Name, out _, out _))
         {
             Begin(listeners[0], remote, info => new KafkaConnection(services, Wired(transport), info));
         }
