@@ -40,8 +40,9 @@ internal sealed class QuorumSpace(ControllerSetup setup, ActorSystem system)
             _ = heartbeat.IsFull ? fullBrokers.Add(heartbeat.Id) : fullBrokers.Remove(heartbeat.Id);
         }
 
+        // A node that has left the cluster no longer sees the other voters, and its successor will decide the command.
         var space = setup.Journal.Space;
-        if (!(space.IsExhausted || (space.IsLow && CanWait(command))) || CanOthersCommit)
+        if (isHandingOver || !(space.IsExhausted || (space.IsLow && CanWait(command))) || CanOthersCommit)
         {
             return null;
         }
