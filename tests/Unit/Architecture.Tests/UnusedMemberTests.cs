@@ -13,7 +13,6 @@ public sealed partial class UnusedMemberTests
         "ActorType", "CleanUp", "DowningActorProps", // Akka.NET calls them
         "ControlLength", "NameLength", // of the kernel's structures
         "BindAsync", "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", "UnbindAsync", // Kestrel does
-        "SeekToEnd", // for the client's users
     ];
 
     [Fact]
