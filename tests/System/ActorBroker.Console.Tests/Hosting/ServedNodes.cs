@@ -80,7 +80,13 @@ public class ServedNodes(int count = 1) : IAsyncLifetime
         await Eventually.Holds(
             async () =>
             {
-                Assert.False(nodes[id].Ended.IsCompleted, "the node ended");
+                if (nodes[id].Ended.IsCompleted)
+                {
+                    // Awaiting rethrows the exception of a node that ended without an exit code.
+                    var exitCode = await nodes[id].Ended;
+                    Assert.Fail($"Node {id} exited with code {exitCode} before it was ready. See the console output for the reason.");
+                }
+
                 try
                 {
                     return (await http.GetAsync("/health/ready")).StatusCode == HttpStatusCode.OK;
