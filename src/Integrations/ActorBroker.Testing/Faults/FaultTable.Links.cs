@@ -8,8 +8,8 @@ public sealed partial class FaultTable
     {
         var fault = Cut(
             $"the cut between nodes {first} and {second}", (one, other) => (one, other) == (first, second) || (other, one) == (first, second));
-        Miss(from: id => id == first, whom: id => id == second);
-        Miss(from: id => id == second, whom: id => id == first);
+        KeepMissing(fault, from: id => id == first, whom: id => id == second);
+        KeepMissing(fault, from: id => id == second, whom: id => id == first);
         return fault;
     }
 }

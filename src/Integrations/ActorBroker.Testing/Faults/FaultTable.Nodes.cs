@@ -18,7 +18,7 @@ public sealed partial class FaultTable
         var fault = Cut($"the pause of node {node}", (one, other) => one == node || other == node);
         if (isMissed)
         {
-            Miss(from: id => id != node, whom: id => id == node);
+            KeepMissing(fault, from: id => id != node, whom: id => id == node);
         }
 
         return fault;
@@ -39,8 +39,8 @@ public sealed partial class FaultTable
         var fault = Cut(
             $"the cut around {(count == 1 ? "node" : "nodes")} {string.Join(", ", nodes)}",
             (one, other) => one == ClusterWires.Clients || other == ClusterWires.Clients ? fromClients && (nodes.Contains(one) || nodes.Contains(other)) : nodes.Contains(one) != nodes.Contains(other));
-        Miss(from: nodes.Contains, whom: id => !nodes.Contains(id));
-        Miss(from: id => !nodes.Contains(id), whom: nodes.Contains);
+        KeepMissing(fault, from: nodes.Contains, whom: id => !nodes.Contains(id));
+        KeepMissing(fault, from: id => !nodes.Contains(id), whom: nodes.Contains);
         return fault;
     }
 
@@ -61,6 +61,30 @@ public sealed partial class FaultTable
         var fault = new Fault(null, new FaultScope(), Fault.Endless, what, default) { IsOfRequests = false };
         fault.Stopped = wires.Add(fault.Note, covers);
         return Add(fault);
+    }
+
+    /// <summary>
+    /// Marks nodes as unreachable until the fault stops. One mark is not enough: a heartbeat that was already queued can
+    /// undo it, and a node that has just joined may not know all members yet.
+    /// </summary>
+    private void KeepMissing(Fault fault, Func<int, bool> from, Func<int, bool> whom)
+    {
+        Miss(from, whom);
+        if (nodes().Count > 1)
+        {
+            var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
+            fault.Stopped = timer.Dispose + fault.Stopped;
+            _ = RepeatAsync(timer);
+        }
+
+        async Task RepeatAsync(PeriodicTimer timer)
+        {
+            using var _ = timer;
+            while (await timer.WaitForNextTickAsync().ConfigureAwait(false) && nodes().Any(static node => node.IsRunning))
+            {
+                Miss(from, whom);
+            }
+        }
     }
 
     private void Miss(Func<int, bool> from, Func<int, bool> whom)
