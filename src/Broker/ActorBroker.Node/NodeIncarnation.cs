@@ -146,6 +146,11 @@ internal sealed class NodeIncarnation : IDisposable
         {
             // Asked to stop while it was starting, or its actors ended.
         }
+        catch (Exception error) when (error is InvalidOperationException or AskTimeoutException
+            && CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
+        {
+            // The node was removed while it was starting, and a terminating system creates no actors. It rejoins.
+        }
         finally
         {
             status.Enter(NodePhase.Stopping);
