@@ -31,6 +31,8 @@ public sealed class CoordinatorDirectory
 
     internal void MarkLoaded(int partition, LeaderEpoch epoch) => loaded[partition] = epoch;
 
+    internal bool HasLoaded(int partition) => loaded.ContainsKey(partition);
+
     internal void MarkUnloaded(int partition) => loaded.TryRemove(partition, out _);
 
     internal void Show(string id, CoordinatorOverview overview, IActorRef owner) => entries[id] = new Entry(overview, owner);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Coordination;
+using ActorBroker.Coordination.Transactions;
 using ActorBroker.Engine;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
@@ -50,7 +51,7 @@ public class PartitionCoordinators<TRecord, TReply>(
     /// <summary>Passes a request on, or refuses it at once; either way it is completed exactly once.</summary>
     /// <param name="complete">Called on an actor's thread, or at once: must be short and must not throw.</param>
     public void Send<T>(string id, CoordinatorEvent.Request request, Action<T> complete)
-        where T : TReply => Send(new CoordinatorCall<TReply>(id, request, reply => complete((T)reply)));
+        where T : TReply => Send(new CoordinatorCall<TReply>(id, request, reply => complete((T)Redirect(request, reply))));
 
     /// <summary>Asks and awaits the reply.</summary>
     public Task<T> AskAsync<T>(string id, CoordinatorEvent.Request request)
@@ -70,6 +71,16 @@ public class PartitionCoordinators<TRecord, TReply>(
         }
     }
 
+    /// <summary>
+    /// Replaces the errors on which a client retries with the same coordinator. On an isolated node the pending work never
+    /// completes, and a client that is disconnected between two attempts simply reconnects.
+    /// </summary>
+    private TReply Redirect(CoordinatorEvent.Request request, TReply reply) =>
+        reply is TransactionReply { Error: CoordinatorError.ConcurrentTransactions or CoordinatorError.CoordinatorLoadInProgress }
+        && cluster.Connectivity.IsIsolated
+            ? setup.Kind.Refuse(request, CoordinatorError.CoordinatorNotAvailable)
+            : reply;
+
     private void Send(CoordinatorCall<TReply> call)
     {
         var partition = PartitionOf(call.Id);
@@ -85,6 +96,11 @@ public class PartitionCoordinators<TRecord, TReply>(
         {
             // Said at once: the coordinator hears of the change a moment later.
             call.Complete(setup.Kind.Refuse(call.Request, CoordinatorError.NotCoordinator));
+        }
+        else if (cluster.Connectivity.IsIsolated && !Directory.HasLoaded(partition))
+        {
+            // The load may wait for replicas that this node cannot reach.
+            call.Complete(setup.Kind.Refuse(call.Request, CoordinatorError.CoordinatorNotAvailable));
         }
         else if (byPartition.TryGetValue(partition, out var coordinator))
         {

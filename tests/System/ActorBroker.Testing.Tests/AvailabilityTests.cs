@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Testing.Tests;
 
@@ -98,6 +99,28 @@ public sealed class AvailabilityTests : IAsyncLifetime
         kafka.Faults.Partition([isolated.Id]);
 
         Assert.Equal(Confluent.Kafka.PersistenceStatus.Persisted, (await producer.ProduceAsync(partition, new() { Value = "after" })).Status);
+    }
+
+    [Fact]
+    public async Task An_isolated_coordinator_does_not_keep_producers_retrying_a_pending_transaction()
+    {
+        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = kafka.BootstrapServers, TransactionalId = "t" });
+        await producer.InitTransactionsAsync();
+        var coordinator = kafka.Nodes[(await kafka.Admin.DescribeTopicsAsync([TopicName.TransactionState]))[0].Partitions[0].Leader - 1];
+        var request = new InitProducerIdRequest { TransactionalId = "t", TransactionTimeoutMs = 60_000 };
+        using var pending = Connect(coordinator);
+
+        kafka.Faults.Partition([coordinator.Id]);
+        pending.Send(request, 4);
+        await Eventually.Holds(() => global::Xunit.Record.Exception(() => pending.ReceiveFrame()) is IOException);
+
+        ErrorCode? error = null;
+        await Eventually.Holds(() =>
+        {
+            using var returning = Connect(coordinator);
+            return global::Xunit.Record.Exception(() => error = returning.Call<InitProducerIdResponse>(request, 4).ErrorCode) is null;
+        });
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, error);
     }
 
     private static bool CanFetch(WireConnection connection, int partition, long offset)

@@ -54,7 +54,7 @@ internal sealed class BrokerConnection : IDisposable
     /// <summary>Where its requests are counted; null for nowhere.</summary>
     public OwnFigures? Figures { get; set; }
 
-    /// <summary>Gets or sets the selector to notify when the connection is lost with requests in flight.</summary>
+    /// <summary>Gets or sets the selector to notify when the connection is lost.</summary>
     public BrokerSelector? Selector { get; set; }
 
     public bool IsUsable => Volatile.Read(ref failure) is null;
@@ -503,11 +503,9 @@ internal sealed class BrokerConnection : IDisposable
         if (!isClosed)
         {
             ClientTrace.Lost(options.Log, failure.Message);
-            if (waiting.Count > 0)
-            {
-                // An isolated broker disconnects its clients, but would direct them back to itself.
-                Selector?.Avoid(Address, isUnresponsive: true);
-            }
+
+            // An isolated broker disconnects its clients, but would direct them back to itself.
+            Selector?.Avoid(Address, isUnresponsive: true);
         }
 
         outgoing?.Writer.TryComplete();
