@@ -13,6 +13,12 @@ internal sealed class ConsumerSession(ClusterClient cluster, ConsumerOptions opt
     /// <summary>What the coordinator knows the member to own; null when it has to be told everything.</summary>
     private IReadOnlyList<TopicIdPartition>? told;
 
+    /// <summary>
+    /// The number of heartbeats without a response. Such a request can reach the coordinator at any later time, and a new
+    /// assignment in its response is lost. The coordinator repeats an assignment only in response to a full heartbeat.
+    /// </summary>
+    private long unansweredHeartbeats;
+
     public override void SayAllAgain() => told = null;
 
     public override async Task<HeartbeatAnswer> HeartbeatAsync(TopicSubscription subscription, IReadOnlyList<TopicIdPartition> owned, CancellationToken cancellation)
@@ -21,6 +27,11 @@ internal sealed class ConsumerSession(ClusterClient cluster, ConsumerOptions opt
         var memberId = ChooseMemberId();
         var request = new ConsumerGroupHeartbeatRequest { GroupId = GroupId, MemberId = memberId, MemberEpoch = NextEpoch, InstanceId = options.GroupInstanceId };
         var version = connection.Versions.Choose(ApiKey.ConsumerGroupHeartbeat);
+        if (unansweredHeartbeats > 0)
+        {
+            SayAllAgain();
+        }
+
         if (told is null)
         {
             Introduce(request, subscription, version);
@@ -36,7 +47,9 @@ internal sealed class ConsumerSession(ClusterClient cluster, ConsumerOptions opt
         }
 
         told = null;
+        unansweredHeartbeats++;
         var response = await connection.SendAsync<ConsumerGroupHeartbeatResponse>(request, version, cancellation).ConfigureAwait(false);
+        unansweredHeartbeats--;
         KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage ?? "heartbeat of group " + GroupId);
         told = owned;
         Become(response.MemberId ?? memberId, response.MemberEpoch);
