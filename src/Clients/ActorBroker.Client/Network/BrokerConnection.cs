@@ -41,7 +41,7 @@ internal sealed class BrokerConnection : IDisposable
         this.turns = turns;
         outgoing = turns is null ? NewQueue() : null;
         receiver = new AnswerReceiver(stream, options.ReceiveMaxBytes, Answer);
-        login = options.Security?.Sasl is { } sasl ? new ConnectionLogin(sasl) : null;
+        login = options.Security?.Sasl is { } sasl ? new ConnectionLogin(sasl, options.RequestTimeoutMs) : null;
         this.options = options;
         Address = address;
         Versions = new ApiVersionTable(new ApiVersionsResponse());

@@ -5,7 +5,7 @@ using ActorBroker.Sasl;
 namespace ActorBroker.Client;
 
 /// <summary>Logs in on one connection, and again before the session that the broker gave it ends (KIP-368).</summary>
-internal sealed class ConnectionLogin(ClientSasl sasl)
+internal sealed class ConnectionLogin(ClientSasl sasl, int requestTimeoutMs)
 {
     private long renewAt = long.MaxValue;
 
@@ -15,14 +15,22 @@ internal sealed class ConnectionLogin(ClientSasl sasl)
     /// <exception cref="KafkaAuthenticationException">The broker refuses the login, or does not prove who it is.</exception>
     public async Task RunAsync(BrokerConnection connection, CancellationToken cancellation)
     {
+        var staleAt = long.MaxValue;
         try
         {
             var client = await CreateAsync(connection.Address.Host, cancellation).ConfigureAwait(false);
+            staleAt = Environment.TickCount64 + requestTimeoutMs;
             await AgreeAsync(connection, cancellation).ConfigureAwait(false);
             var lifetimeMs = await ExchangeAsync(client, connection, cancellation).ConfigureAwait(false);
 
             // Like Kafka's clients after 85 to 95 percent of the time, so that many do not come at once.
             renewAt = lifetimeMs > 0 ? Environment.TickCount64 + (long)(lifetimeMs * (0.85 + (0.1 * Random.Shared.NextDouble()))) : long.MaxValue;
+        }
+        catch (Exception problem) when (problem is KafkaAuthenticationException or SaslException && Environment.TickCount64 > staleAt)
+        {
+            // A token or ticket can expire while the process is paused. The next attempt gets a new one.
+            var message = $"the login at {connection.Address} failed after more than {requestTimeoutMs} ms: {problem.Message}";
+            throw new KafkaException(ErrorCode.NetworkException, message, problem);
         }
         catch (SaslException problem) when (problem.IsTransient)
         {
