@@ -29,9 +29,10 @@ internal sealed class EventStream(ConsoleRequest request, CancellationToken ende
         {
             await handle(request, new EventStream(request, ended.Token)).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        catch (Exception error) when (ended.IsCancellationRequested
+            && error is OperationCanceledException or ObjectDisposedException or Client.KafkaException)
         {
-            // The page is gone, or the console ends.
+            // The page is gone, the console stops, or the session has expired and closed its client during a request.
         }
     }
 }
