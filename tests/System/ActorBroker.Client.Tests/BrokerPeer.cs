@@ -18,6 +18,9 @@ public abstract class BrokerPeer
         };
         await using var admin = new KafkaAdmin(Options);
         (await admin.CreateTopicsAsync([topic]))[0].ThrowIfFailed();
+
+        // Kafka responds when its controller has committed the topic, which can be before its broker knows of it.
+        await Harness.Eventually.Holds(async () => (await admin.ListTopicsAsync()).Any(known => known.Name == topic.Name));
         return topic.Name;
     }
 }
