@@ -8,7 +8,12 @@ using ActorBroker.Model.Options;
 
 namespace ActorBroker.Monitoring.Tests;
 
+/// <summary>An exporter sends every meter of the process, including those that other tests overflow on purpose.</summary>
+[CollectionDefinition(nameof(ProcessWideMeters), DisableParallelization = true)]
+public sealed class ProcessWideMeters;
+
 /// <summary>Against a collector that answers, and one that does not.</summary>
+[Collection(nameof(ProcessWideMeters))]
 public sealed class OtlpExportTests : IDisposable
 {
     private readonly TcpListener collector = new(IPAddress.Loopback, 0);
