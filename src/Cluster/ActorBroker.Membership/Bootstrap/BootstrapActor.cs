@@ -246,6 +246,12 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private void OnQuarantined(ThisActorSystemQuarantinedEvent quarantined)
     {
         refused[quarantined.RemoteAddress] = Now;
+        if (HasMemberAt(quarantined.RemoteAddress))
+        {
+            // A quarantine is permanent, although heartbeats that a partition had delayed can make the member look reachable.
+            PromptFailureDetector.MarkEnded(cluster, quarantined.RemoteAddress);
+        }
+
         var stand = Reached().Where(address => !refused.TryGetValue(address, out var at) || Now - at > RefusalLimit).ToHashSet();
         if (IsMember && IsMinority(stand) && voters.FirstOrDefault(voter => AddressOf(voter) == quarantined.RemoteAddress) is { } other)
         {
