@@ -6,6 +6,9 @@ namespace ClientSimulation;
 /// <summary>A client's connection to a broker. It keeps the order of frames, as TCP does, and injects faults on the event loop.</summary>
 internal sealed class FaultyConnection : SequentialStream
 {
+    /// <summary>The default of <c>producer.id.expiration.ms</c>.</summary>
+    private const long ProducerIdExpirationMs = 24 * 60 * 60_000;
+
     private readonly SimulatedCluster cluster;
     private readonly ClientHost host;
     private readonly TestNode node;
@@ -97,7 +100,13 @@ internal sealed class FaultyConnection : SequentialStream
             if (exchange.Fault == RequestFault.LateRequest)
             {
                 CloseClientSide();
+                var sentAtMs = cluster.NowMs;
                 await cluster.Loop.DelayAsync(host.Dice.Next(3000));
+                if (cluster.NowMs - sentAtMs >= ProducerIdExpirationMs)
+                {
+                    // The clock jumped. Like Kafka, a broker cannot detect a duplicate after the producer's state has expired.
+                    exchange.Fault = RequestFault.LostRequest;
+                }
             }
 
             Forward(exchange);
