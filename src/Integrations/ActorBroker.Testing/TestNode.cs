@@ -57,6 +57,8 @@ public sealed class TestNode
 
     internal NodeParts? Parts => node?.Parts;
 
+    internal Akka.Actor.ActorSystem? Actors => Parts?.Start.System;
+
     /// <summary>What the node knows of its cluster; null before it does.</summary>
     internal ClusterImage? Image => Parts?.Broker.Cluster.Image;
 

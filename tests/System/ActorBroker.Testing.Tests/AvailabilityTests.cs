@@ -123,6 +123,18 @@ public sealed class AvailabilityTests : IAsyncLifetime
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, error);
     }
 
+    [Fact]
+    public async Task A_node_leaves_when_one_voter_quarantines_it_and_the_other_does_not_respond()
+    {
+        static Akka.Actor.Address AddressIn(TestNode node) => Akka.Cluster.Cluster.Get(node.Actors!).SelfAddress;
+        var actors = kafka.Nodes[2].Actors!;
+        kafka.Faults.Pause(3, isMissed: false);
+
+        actors.EventStream.Publish(new Akka.Remote.ThisActorSystemQuarantinedEvent(AddressIn(kafka.Nodes[2]), AddressIn(kafka.Nodes[0])));
+
+        await Eventually.Holds(() => Akka.Actor.CoordinatedShutdown.Get(actors).ShutdownReason is not null);
+    }
+
     private static bool CanFetch(WireConnection connection, int partition, long offset)
     {
         try

@@ -54,6 +54,9 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private readonly BootstrapBallot ballot;
     private readonly Dictionary<Address, (TimeSpan First, TimeSpan Last)> splitEvidence = [];
     private readonly Dictionary<Address, TimeSpan> refused = [];
+
+    /// <summary>The nodes that have responded since a voter quarantined this node; null while no check is in progress.</summary>
+    private (TimeSpan Since, HashSet<Address> Responders)? majorityCheck;
     private TimeSpan? joiningSince;
     private TimeSpan? earlierSince;
     private TimeSpan? memberAnsweredAt;
@@ -205,6 +208,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
         var address = Sender.Path.Address;
         memberAnsweredAt = Now;
+        majorityCheck?.Responders.Add(address);
         if (IsOutside)
         {
             OnMemberFound(answer);
@@ -256,6 +260,28 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         if (IsMember && IsMinority(stand) && voters.FirstOrDefault(voter => AddressOf(voter) == quarantined.RemoteAddress) is { } other)
         {
             Leave($"node {other.Id} has expelled it");
+        }
+        else if (IsMember && majorityCheck is null && voters.Any(voter => AddressOf(voter) == quarantined.RemoteAddress))
+        {
+            majorityCheck = (Now, [cluster.SelfAddress]);
+            AskVoters();
+        }
+    }
+
+    /// <summary>The other voters' quarantine notices may be lost, so only a fresh response shows that they accept this node.</summary>
+    private void CheckMajority(TimeSpan since, HashSet<Address> responders)
+    {
+        if (!IsMinority(responders))
+        {
+            majorityCheck = null;
+        }
+        else if (Now - since >= silenceLimit)
+        {
+            Leave("a controller node has expelled it, and no majority responds");
+        }
+        else
+        {
+            AskVoters();
         }
     }
 
@@ -344,6 +370,11 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     private void Watch()
     {
+        if (majorityCheck is { } check)
+        {
+            CheckMajority(check.Since, check.Responders);
+        }
+
         if (IsMinority(Reached()))
         {
             AskVoters();
