@@ -150,7 +150,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
             Context.System.EventStream.Publish(new JoinerSeen(asker));
         }
 
-        var supported = IsOutside ? ballot.Supported(Now) : NodeId.None;
+        var supported = IsOutside && !IsJoining ? ballot.CastVote(Now) : NodeId.None;
         Sender.Tell(new BootstrapAnswer(self, IsMember, hasEarlier, supported) { SupportsMembershipMessages = true }, Self);
     }
 

@@ -21,6 +21,7 @@ public sealed class BootstrapBallot
     private readonly Dictionary<NodeId, (NodeId Supported, TimeSpan At)> supports = [];
     private NodeId choice = NodeId.None;
     private TimeSpan chosenAt;
+    private (NodeId Candidate, TimeSpan At)? lastVote;
 
     /// <param name="startedAt">Nobody is supported before others had the time to be heard.</param>
     public BootstrapBallot(NodeId self, IEnumerable<NodeId> voters, TimeSpan startedAt)
@@ -66,6 +67,22 @@ public sealed class BootstrapBallot
         choice = alive.Min();
         chosenAt = now;
         return choice;
+    }
+
+    /// <summary>
+    /// Returns the vote to send to another node. After a change of choice, this voter abstains for as long as the previous
+    /// candidate may still count its vote, so that both candidates cannot start a cluster.
+    /// </summary>
+    internal NodeId CastVote(TimeSpan now)
+    {
+        var candidate = Supported(now);
+        if (lastVote is { } last && last.Candidate != candidate && now - last.At < Choice)
+        {
+            return NodeId.None;
+        }
+
+        lastVote = candidate == self || candidate == NodeId.None ? null : (candidate, now);
+        return candidate;
     }
 
     /// <summary>Whether this node is to begin the cluster.</summary>

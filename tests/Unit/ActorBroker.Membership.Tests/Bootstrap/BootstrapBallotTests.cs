@@ -54,6 +54,20 @@ public sealed class BootstrapBallotTests
     }
 
     [Fact]
+    public void A_voter_abstains_while_its_vote_for_another_candidate_may_still_count()
+    {
+        var third = Ballot(3);
+        third.OnHeard(new(2), At(1_000));
+        Assert.Equal(new NodeId(2), third.CastVote(At(1_000)));
+        Assert.Equal(new NodeId(2), third.CastVote(At(2_900)));
+
+        third.OnHeard(new(1), At(3_000));
+
+        Assert.Equal(NodeId.None, third.CastVote(At(3_100)));
+        Assert.Equal(new NodeId(1), third.CastVote(At(4_900)));
+    }
+
+    [Fact]
     public void Support_that_was_not_renewed_does_not_count()
     {
         var second = Ballot(2);
