@@ -34,7 +34,13 @@ internal static class Keeper
 
         await using var file = File.Create(release.Fixture);
         await using var compressed = new GZipStream(file, CompressionLevel.SmallestSize);
-        await TarFile.CreateFromDirectoryAsync(kept, compressed, includeBaseDirectory: false);
+        await using var archive = new TarWriter(compressed);
+
+        // TarFile.CreateFromDirectory leaves out hidden files, such as the commit log.
+        foreach (var path in Directory.GetFiles(kept, "*", SearchOption.AllDirectories))
+        {
+            await archive.WriteEntryAsync(path, Path.GetRelativePath(kept, path));
+        }
     }
 
     /// <summary>Unpacks the data of one of the <see cref="Clusters"/>.</summary>
