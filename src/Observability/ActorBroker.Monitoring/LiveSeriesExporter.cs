@@ -29,6 +29,12 @@ internal sealed class LiveSeriesExporter(OtlpExporterOptions options) : OtlpMetr
 
     public override ExportResult Export(in Batch<Metric> metrics)
     {
+        // The reader's thread starts before the provider is built. Values are cumulative, so skipping an export loses nothing.
+        if (metrics.Count == 0 || ParentProvider?.GetResource()?.Attributes.Any() != true)
+        {
+            return ExportResult.Success;
+        }
+
         var live = new List<Metric>();
         var replaced = new HashSet<ReplacementStream>();
         foreach (var metric in metrics)
