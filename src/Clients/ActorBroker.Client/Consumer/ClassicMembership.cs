@@ -92,13 +92,39 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
                 return;
             }
 
-            await session.HeartbeatAsync(stopping).ConfigureAwait(false);
+            await HeartbeatAsync(stopping).ConfigureAwait(false);
             if (hasForeign || await TopicsChangedAsync(stopping).ConfigureAwait(false))
             {
                 return;
             }
         }
     }
+
+    /// <summary>
+    /// Follows the group to its new coordinator for up to a session timeout. The generation stays valid there, whereas
+    /// joining again would rebalance the whole group and fail the commits in flight.
+    /// </summary>
+    private async Task HeartbeatAsync(CancellationToken stopping)
+    {
+        using var sessionTimeout = new CancellationTokenSource(options.SessionTimeoutMs);
+        for (var failures = 1; ; failures++)
+        {
+            try
+            {
+                await session.HeartbeatAsync(stopping).ConfigureAwait(false);
+                return;
+            }
+            catch (KafkaException error) when (!sessionTimeout.IsCancellationRequested
+                && (IsCoordinatorLost(error.Error) || error.Error == ErrorCode.CoordinatorLoadInProgress))
+            {
+                session.ForgetCoordinator();
+                await Task.Delay(options.RetryPause(failures), stopping).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static bool IsCoordinatorLost(ErrorCode error) => error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable
+        or ErrorCode.NetworkException or ErrorCode.RequestTimedOut or ErrorCode.BrokerNotAvailable;
 
     /// <summary>Only the leader shares out, so only it has to notice new partitions.</summary>
     private async Task<bool> TopicsChangedAsync(CancellationToken stopping)
@@ -131,7 +157,7 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
                     await owner.LoseAsync(owner.Assigned, stopping).ConfigureAwait(false);
                     session.ForgetGeneration();
                     return true;
-                case ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.NetworkException or ErrorCode.RequestTimedOut or ErrorCode.BrokerNotAvailable:
+                case var error when IsCoordinatorLost(error):
                     session.ForgetCoordinator();
                     break;
                 case var error when !error.IsRetriable():
