@@ -41,7 +41,7 @@ internal static class ConsoleBinder
         var rule = MaskingRule.TryParse(text);
         if (rule is null)
         {
-            read.Add(Masking, $"expected topic:field with a field as key, value, headers.name or value.name.name, found \"{text}\".");
+            read.Add(Masking, $"expected topic:field, where field is key, value, headers.name or value.name.name, found \"{text}\".");
         }
 
         return rule;
@@ -59,7 +59,7 @@ internal static class ConsoleBinder
             return address;
         }
 
-        read.Add(SchemaRegistry, "expected an address as http://host:port.");
+        read.Add(SchemaRegistry, "expected a URL such as http://host:port.");
         return null;
     }
 }

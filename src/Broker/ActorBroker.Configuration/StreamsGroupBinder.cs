@@ -16,7 +16,8 @@ internal static class StreamsGroupBinder
         };
         if (options.StandbyReplicas > options.MaxStandbyReplicas)
         {
-            read.Add("groups.streams.num-standby-replicas", $"{options.StandbyReplicas} is not between the limits for single groups, 0 and {options.MaxStandbyReplicas}.");
+            read.Add("groups.streams.num-standby-replicas",
+                $"{options.StandbyReplicas} is outside the range allowed for groups, 0 to {options.MaxStandbyReplicas}.");
         }
 
         return options;

@@ -3,7 +3,7 @@ namespace ActorBroker.Configuration;
 /// <summary>Classifies the properties that set nothing here. Most get a warning; one that security depends on stops the start.</summary>
 internal static class UnusedProperties
 {
-    public const string NoEffect = "this property of Kafka's has no effect here.";
+    public const string NoEffect = "this Kafka property has no effect here.";
 
     private const string Package = "org.apache.kafka.common.security.";
     private const string UseSystemTls = "TLS uses the operating system's library; see ssl.enabled.protocols and ssl.cipher.suites";

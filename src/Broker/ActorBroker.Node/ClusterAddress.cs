@@ -75,17 +75,19 @@ internal static class ClusterAddress
     private static string Explain(BrokerOptions options, SocketError error, string message)
     {
         var listener = options.Cluster.Listener;
-        var where = $"it cannot listen for the other nodes at {(listener.Host.Length == 0 ? "*" : "")}{listener}, which {SettingOf(options)} says";
+        var where = $"failed to listen for other nodes on {(listener.Host.Length == 0 ? "*" : "")}{listener}, set by {SettingOf(options)}";
         return error switch
         {
             SocketError.AddressAlreadyInUse =>
-                $"{where}: the port is in use by another process, perhaps by this node, started twice; stop that process, or give this node another port there",
+                $"{where}: the port is in use by another process, possibly a second instance of this node; stop that process, "
+                    + "or choose another port",
             SocketError.AddressNotAvailable =>
-                $"{where}: this machine has no such address; correct it, or listen at all of its addresses (cluster.listener=:{listener.Port})",
+                $"{where}: this machine has no such address; correct it, or listen on all interfaces (cluster.listener=:{listener.Port})",
             SocketError.AccessDenied =>
-                $"{where}: ports below 1024 need a privilege that this process does not have; choose a higher port",
+                $"{where}: ports below 1024 require elevated privileges; choose a higher port",
             SocketError.HostNotFound =>
-                $"{where}: the name {listener.Host} has no address ({message}); correct it, or listen at all addresses of this machine (cluster.listener=:{listener.Port})",
+                $"{where}: the host name {listener.Host} cannot be resolved ({message}); correct it, "
+                    + $"or listen on all interfaces (cluster.listener=:{listener.Port})",
             _ => $"{where}: {message}",
         };
     }

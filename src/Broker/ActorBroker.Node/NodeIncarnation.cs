@@ -165,7 +165,7 @@ internal sealed class NodeIncarnation : IDisposable
         var isStopped = stop.IsCancellationRequested;
         if (!isStopped && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
         {
-            throw new IOException("the node's actors stopped after a failure; the log says which and why");
+            throw new IOException("the node's actors stopped after a failure; see the log for the cause");
         }
 
         // A node that rejoins has not crashed: its logs need no recovery, and its replicas stay eligible.

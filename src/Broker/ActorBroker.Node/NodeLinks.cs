@@ -53,8 +53,11 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
         catch (SocketException e)
         {
             throw new ListenerException(
-                $"it cannot take links from the other nodes at {(links.Listener.Host.Length == 0 ? "*" : "")}{links.Listener}, which cluster.links.listener says (by default the port after that of cluster.listener): {e.Message}; "
-                + (e.SocketErrorCode == SocketError.AddressAlreadyInUse ? "stop the process that has the port, which may be this node, started twice, or choose another port there" : "correct it"),
+                $"failed to listen for links from other nodes on {(links.Listener.Host.Length == 0 ? "*" : "")}{links.Listener}, "
+                + $"set by cluster.links.listener (default: the cluster.listener port plus one): {e.Message}; "
+                + (e.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    ? "stop the process that uses the port (possibly a second instance of this node), or choose another port"
+                    : "correct it"),
                 e);
         }
     }

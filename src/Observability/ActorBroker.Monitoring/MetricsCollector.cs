@@ -59,7 +59,8 @@ public sealed class MetricsCollector : IDisposable
                 family.WriteTo(all);
             }
 
-            all.Append("# HELP actorbroker_metrics_incomplete_total Answers in which some figure was missing\n# TYPE actorbroker_metrics_incomplete_total counter\nactorbroker_metrics_incomplete_total "u8);
+            all.Append("# HELP actorbroker_metrics_incomplete_total Scrapes in which at least one metric was missing\n"u8
+                + "# TYPE actorbroker_metrics_incomplete_total counter\nactorbroker_metrics_incomplete_total "u8);
             all.Append(errors);
             all.Append("\n"u8);
             return all.Span.ToArray();

@@ -157,7 +157,7 @@ public sealed class MonitoringListener : IDisposable
                 var now = health();
                 return new Answer(now.IsReady ? "200 OK" : "503 Service Unavailable", Plain, Encoding.UTF8.GetBytes($"{now.Text}\n"));
             default:
-                return new Answer("404 Not Found", Plain, "there are /metrics, /health/live and /health/ready\n"u8.ToArray());
+                return new Answer("404 Not Found", Plain, "Not found. Use /metrics, /health/live or /health/ready.\n"u8.ToArray());
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed class NodeMonitoring : IDisposable
         catch (SocketException e)
         {
             collector.Dispose();
-            throw new ListenerException($"it cannot listen at {address}, which metrics.listener says: {e.Message}", e);
+            throw new ListenerException($"failed to listen on {address}, set by metrics.listener: {e.Message}", e);
         }
     }
 

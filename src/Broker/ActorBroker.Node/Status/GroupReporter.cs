@@ -32,8 +32,8 @@ internal sealed class GroupReporter(ClusterState cluster, GroupCoordinators grou
     private string? HasTo(MemberExplanation member) => member.Missing switch
     {
         MissingStep.None => null,
-        MissingStep.Join => "join again",
-        MissingStep.Assign => "share out the partitions",
+        MissingStep.Join => "rejoin",
+        MissingStep.Assign => "assign the partitions",
         MissingStep.Sync => "ask for its partitions",
         MissingStep.GiveUp => MemberReport.ToGiveUp(member.GivesUp.Select(NameOf)),
         MissingStep.Heartbeat => MemberReport.ToAsk,
@@ -49,14 +49,14 @@ internal sealed class GroupReporter(ClusterState cluster, GroupCoordinators grou
     {
         RebalanceCause.MemberJoined => "joined",
         RebalanceCause.MemberLeft => "left",
-        RebalanceCause.MemberSilent => "ran out of time: nothing was heard for a whole session",
-        RebalanceCause.MemberLate => "ran out of time: too late for a rebalance",
-        RebalanceCause.MemberFenced => "fenced: another client came with the same instance id",
+        RebalanceCause.MemberSilent => "timed out: no heartbeat within the session timeout",
+        RebalanceCause.MemberLate => "timed out: missed the rebalance timeout",
+        RebalanceCause.MemberFenced => "fenced: another client joined with the same instance id",
         RebalanceCause.MemberRemoved => "removed by an administrator",
-        RebalanceCause.MemberRefused => "refused: the group has as many members as it may have",
-        RebalanceCause.MemberChanged => "joined again with other topics, or as the leader",
-        RebalanceCause.TopicsChanged => "other topics or partitions",
-        RebalanceCause.CoordinatorStarted => "a new coordinator",
+        RebalanceCause.MemberRefused => "rejected: the group has reached its maximum size",
+        RebalanceCause.MemberChanged => "rejoined with a different subscription, or as the leader",
+        RebalanceCause.TopicsChanged => "topics or partitions changed",
+        RebalanceCause.CoordinatorStarted => "the coordinator changed",
         RebalanceCause.NotStored => "the assignment could not be stored",
         _ => cause.ToString(),
     };

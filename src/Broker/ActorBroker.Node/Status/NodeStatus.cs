@@ -167,12 +167,13 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     {
         try
         {
-            return JsonSerializer.Deserialize(question, NodeReportJson.Default.RightQuestion) is not { } asked ? RightReport.Of("the question is empty")
-                : rights?.Invoke(asked) ?? RightReport.Of("the node does not serve clients yet");
+            return JsonSerializer.Deserialize(question, NodeReportJson.Default.RightQuestion) is not { } asked
+                ? RightReport.Of("the request is empty")
+                : rights?.Invoke(asked) ?? RightReport.Of("the node is not serving clients yet");
         }
         catch (JsonException e)
         {
-            return RightReport.Of($"the question cannot be read: {e.Message}");
+            return RightReport.Of($"failed to parse the request: {e.Message}");
         }
     }
 
