@@ -269,7 +269,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         }
 
         var coordinator = response.Coordinators.Find(found => found.Key == key)
-            ?? throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"no coordinator was named for {key}");
+            ?? throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"no coordinator was found for {key}");
         KafkaException.ThrowIf(coordinator.ErrorCode, coordinator.ErrorMessage);
         return new BrokerAddress(coordinator.NodeId, coordinator.Host, coordinator.Port);
     }

@@ -173,7 +173,7 @@ internal sealed class BrokerConnection : IDisposable
         var response = Parse<ApiVersionsResponse>(frame, version);
         if (response.ErrorCode != ErrorCode.None)
         {
-            throw new KafkaException(response.ErrorCode, $"{Address} refused to tell its API versions");
+            throw new KafkaException(response.ErrorCode, $"{Address} rejected the ApiVersions request");
         }
 
         Versions = new ApiVersionTable(response);
@@ -199,7 +199,8 @@ internal sealed class BrokerConnection : IDisposable
         }
         catch (ProtocolException problem)
         {
-            var failure = new KafkaException(ErrorCode.NetworkException, $"{Address} sent a response that cannot be read: {problem.Message}", problem);
+            var failure = new KafkaException(ErrorCode.NetworkException,
+                $"{Address} sent a malformed response: {problem.Message}", problem);
             Fail(failure);
             throw failure;
         }
@@ -335,7 +336,7 @@ internal sealed class BrokerConnection : IDisposable
     }
 
     private KafkaException Silence(ApiKey key, Exception problem) =>
-        new(ErrorCode.RequestTimedOut, $"{Address} did not answer {key} in time", problem) { UnresponsiveBroker = Address };
+        new(ErrorCode.RequestTimedOut, $"{Address} did not respond to {key} in time", problem) { UnresponsiveBroker = Address };
 
     private ProtocolWriter Serialize(IApiRequest request, short version, int correlationId)
     {
@@ -348,7 +349,7 @@ internal sealed class BrokerConnection : IDisposable
         catch (ProtocolException problem)
         {
             writer.Dispose();
-            throw new KafkaException(ErrorCode.UnsupportedVersion, $"{Address} cannot be asked for this: {problem.Reason}", problem);
+            throw new KafkaException(ErrorCode.UnsupportedVersion, $"{Address} does not support this request: {problem.Reason}", problem);
         }
     }
 
@@ -472,7 +473,10 @@ internal sealed class BrokerConnection : IDisposable
     private static bool IsLoss(Exception problem) => problem is SocketException or ObjectDisposedException or IOException;
 
     private KafkaException Lost(Exception? problem) => IsRefusal(problem)
-        ? new KafkaAuthenticationException($"{Address} ended TLS{(options.Security?.Tls?.KeyStore is null ? "; it may want the client to have a certificate" : "")}: {problem!.GetBaseException().Message}", problem)
+        ? new KafkaAuthenticationException(
+            $"{Address} closed the TLS "
+            + $"session{(options.Security?.Tls?.KeyStore is null ? "; it may require a client certificate" : "")}: "
+            + $"{problem!.GetBaseException().Message}", problem)
         : new KafkaException(ErrorCode.NetworkException, $"the connection to {Address} was lost{(problem is null ? "" : ": " + problem.GetBaseException().Message)}{Hint}", problem);
 
     /// <summary>Since TLS 1.3 a client hears only after the handshake that its certificate was not accepted, or is missing: what it reads then is an alert.</summary>
@@ -481,8 +485,8 @@ internal sealed class BrokerConnection : IDisposable
 
     /// <summary>Listeners that want to be spoken to in another way say nothing that can be read, and close the connection.</summary>
     private string Hint =>
-        answers == 0 && options.Security?.Tls is null ? "; its listener may want TLS"
-        : answers == 1 && login is null ? "; its listener may want a login (SASL)"
+        answers == 0 && options.Security?.Tls is null ? "; its listener may require TLS"
+        : answers == 1 && login is null ? "; its listener may require SASL authentication"
         : "";
 
     private void Fail(Exception failure, bool isClosed = false)

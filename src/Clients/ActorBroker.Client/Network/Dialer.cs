@@ -124,7 +124,7 @@ internal static class Dialer
         catch (AuthenticationException problem)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw new KafkaAuthenticationException($"no TLS with {address}: {check.Refusal ?? Innermost(problem)}", problem);
+            throw new KafkaAuthenticationException($"TLS handshake with {address} failed: {check.Refusal ?? Innermost(problem)}", problem);
         }
         catch (Exception problem) when (problem is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
@@ -132,7 +132,8 @@ internal static class Dialer
             cancellation.ThrowIfCancellationRequested();
             throw new KafkaException(
                 ErrorCode.NetworkException,
-                $"{address} {(problem is OperationCanceledException ? "did not answer in time" : "closed the connection")} when it was to begin with TLS; its listener may be one for plain text",
+                $"{address} {(problem is OperationCanceledException ? "timed out" : "closed the connection")} during the TLS handshake; "
+                + "its listener may be plaintext",
                 problem);
         }
     }

@@ -1,9 +1,12 @@
 namespace ActorBroker.Client;
 
-/// <summary>The names of settings that clients take in <see cref="ClientOptions.FromProperties"/> and its like: those of Kafka's clients for Java, and librdkafka's where it has others.</summary>
+/// <summary>
+/// The property names accepted by <see cref="ClientOptions.FromProperties"/> and its counterparts: the Java client's
+/// names and their librdkafka aliases.
+/// </summary>
 public static class ClientPropertyNames
 {
-    /// <summary>Those of every client: for connecting and logging in.</summary>
+    /// <summary>Gets the connection and authentication properties common to all clients.</summary>
     public static IReadOnlySet<string> Connecting { get; } = new HashSet<string>
     {
         "bootstrap.servers", "bootstrap.timeout.ms", "client.id", "default.api.timeout.ms", "enable.metrics.push", "metadata.max.age.ms", "metadata.max.idle.ms", "receive.buffer.bytes", "reconnect.backoff.max.ms", "reconnect.backoff.ms", "request.timeout.ms",
@@ -15,7 +18,7 @@ public static class ClientPropertyNames
         "ssl.keystore.password", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password",
     };
 
-    /// <summary>Those of producers and consumers beside them.</summary>
+    /// <summary>Gets the additional properties of producers and consumers.</summary>
     public static IReadOnlySet<string> Records { get; } = new HashSet<string>
     {
         "acks", "allow.auto.create.topics", "auto.commit.interval.ms", "auto.offset.reset", "batch.size", "buffer.memory", "check.crcs", "client.rack", "compression.gzip.level", "compression.level", "compression.lz4.level", "compression.type", "compression.zstd.level", "delivery.timeout.ms",
@@ -24,7 +27,10 @@ public static class ClientPropertyNames
         "partition.assignment.strategy", "partitioner", "partitioner.ignore.keys", "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode", "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
     };
 
-    /// <summary>Those that change nothing here, so that settings of other clients can be taken over as they are.</summary>
+    /// <summary>
+    /// Gets the properties that have no effect, but are accepted so that configurations of other clients work
+    /// unchanged.
+    /// </summary>
     public static IReadOnlySet<string> WithoutEffect { get; } = new HashSet<string>
     {
         "auto.include.jmx.reporter", "client.dns.lookup", "connections.max.idle.ms", "exclude.internal.topics", "key.deserializer", "key.serializer",
@@ -62,7 +68,7 @@ public static class ClientPropertyNames
         ["topic.metadata.refresh.interval.ms"] = "metadata.max.age.ms",
     };
 
-    /// <summary>Which of these names is the most like another one, and by how many characters they differ.</summary>
+    /// <summary>Returns the known name that is closest to the given name, and their edit distance.</summary>
     public static (string Name, int Distance) Nearest(string name, IEnumerable<string> known) => known.Select(one => (Name: one, Distance: Distance(name, one))).MinBy(static one => one.Distance);
 
     /// <summary>How many characters have to be put in, taken out or replaced.</summary>

@@ -9,8 +9,12 @@ public static partial class BrokerConfigs
 
     private static readonly ListenerLimit[] ListenerLimits =
     [
-        new(".max.connections", "Connections to this listener.", static limits => limits.MaxConnectionsPerListener, static (limits, counts) => limits with { MaxConnectionsPerListener = counts }),
-        new($".{ConnectionRate}", "New connections a second to this listener.", static limits => limits.MaxConnectionCreationRatePerListener, static (limits, counts) => limits with { MaxConnectionCreationRatePerListener = counts }),
+        new(".max.connections", "The maximum number of connections to this listener.", static limits => limits.MaxConnectionsPerListener,
+            static (limits, counts) => limits with { MaxConnectionsPerListener = counts }),
+        new($".{ConnectionRate}", "The maximum number of new connections per second to this listener.",
+            static limits =>
+                limits.MaxConnectionCreationRatePerListener, static (limits, counts) =>
+                    limits with { MaxConnectionCreationRatePerListener = counts }),
     ];
 
     private static Dynamic? OfListener(string name)

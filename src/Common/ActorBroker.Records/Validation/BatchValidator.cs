@@ -112,7 +112,8 @@ public static class BatchValidator
         }
         if (!batch.CodecIsKnown || (batch.Codec == CompressionCodec.Zstd && !options.AllowsZstd))
         {
-            return ValidationResult.Fail(AppendError.UnsupportedCompressionType, $"The request's version does not know compression codec {(int)batch.Codec}.");
+            return ValidationResult.Fail(AppendError.UnsupportedCompressionType,
+                $"The request's version does not support compression codec {(int)batch.Codec}.");
         }
 
         if (batch.TimestampType == TimestampType.LogAppendTime)
