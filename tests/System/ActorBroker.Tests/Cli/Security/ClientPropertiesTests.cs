@@ -97,7 +97,10 @@ public sealed class ClientPropertiesTests : IDisposable
     [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.B required password=\"hush\"", "line 3: sasl.jaas.config cannot be used: expected a semicolon at the end.")]
     [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.B required password=\"hush;",
         "line 3: sasl.jaas.config cannot be used: a quoted value has no closing quote.")]
-    [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=a pasword=hush;", "line 3: sasl.jaas.config has the unknown option pasword; known are username, password.")]
+    [InlineData(
+        "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule "
+        + "required username=a pasword=hush;",
+        "line 3: sasl.jaas.config has the unknown option pasword; valid options are username, password.")]
     [InlineData("security.protocol=SASL_SSL\nsasl.jaas.config=" + Kerberos + " keyTab=a;", "line 2: sasl.jaas.config has keyTab, which needs useKeyTab=true.")]
     [InlineData("security.protocol=SASL_SSL\nsasl.kerberos.service.name=a\nsasl.jaas.config=" + Kerberos + " serviceName=b;",
         "line 2: sasl.kerberos.service.name does not match the serviceName in sasl.jaas.config.")]
