@@ -127,7 +127,7 @@ internal static class CommandLine
 
     public static RootCommand Root(CommandContext context)
     {
-        var root = new RootCommand("ActorBroker, a broker that Kafka's clients talk to. Without a command it starts a node.");
+        var root = new RootCommand("ActorBroker, a Kafka-compatible message broker. Run it without a command to start a node.");
         foreach (var name in Names)
         {
             root.Subcommands.Add(Build(name, context)!);
@@ -165,16 +165,28 @@ internal static class CommandLine
     /// <summary>Only for the help text: a start without a question for help never comes here.</summary>
     private static Command Start()
     {
-        var command = new Command(StartArguments.Verb, "Starts a node and runs it until it is asked to stop (SIGTERM, Ctrl+C). The default command.")
+        var command = new Command(StartArguments.Verb, "Start a node and run until SIGTERM or Ctrl+C. This is the default command.")
         {
-            new Option<string>("--config") { Description = "A HOCON file with settings; reference.conf describes all.", HelpName = "file" },
+            new Option<string>("--config")
+            {
+                Description = "A HOCON configuration file. See reference.conf for all settings.", HelpName = "file",
+            },
             new Option<string>("--data-dir") { Description = "Directory for the logs (storage.data-dirs).", HelpName = "directory" },
-            new Option<string[]>("--listener") { Description = "Where to listen (listeners), [NAME://]host:port. May be given several times.", HelpName = "address" },
-            new Option<string[]>("--set") { Description = "One setting, by our key or by Kafka's property name. May be given several times.", HelpName = "key=value" },
-            new Option<string>("--properties") { Description = "A server.properties file of Kafka's. The file may also be given without this option.", HelpName = "file" },
+            new Option<string[]>("--listener")
+            {
+                Description = "An address to listen on (listeners), as [NAME://]host:port. Can be repeated.", HelpName = "address",
+            },
+            new Option<string[]>("--set")
+            {
+                Description = "A setting, by its ActorBroker key or Kafka property name. Can be repeated.", HelpName = "key=value",
+            },
+            new Option<string>("--properties")
+            {
+                Description = "A Kafka server.properties file. It can also be passed as a positional argument.", HelpName = "file",
+            },
             new Option<string[]>("--override")
             {
-                Description = "Replace a property of that file, as in kafka-server-start.sh. May be given several times.",
+                Description = "Override a property in server.properties, as in kafka-server-start.sh. Can be repeated.",
                 HelpName = "name=value",
             },
         };

@@ -33,7 +33,8 @@ internal static class KafkaReleases
     {
         var found = Array.Find(Releases, known => known.Release == release);
         return found.Release is null
-            ? throw CommandException.Usage($"the features of release {release} are not known; known are {string.Join(", ", Releases.Select(static known => known.Release))}.")
+            ? throw CommandException.Usage(
+                $"unknown release {release}; expected one of {string.Join(", ", Releases.Select(static known => known.Release))}.")
             : [(Metadata, LastMetadataLevel(release)), .. Others.Zip(found.Levels)];
     }
 

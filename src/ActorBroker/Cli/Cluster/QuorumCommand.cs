@@ -11,17 +11,19 @@ internal sealed class QuorumCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<int?> add = CommonOptions.Number("--add", "Gives this controller node a vote. All nodes must have it in actorbroker.cluster.voters already.");
-    private readonly Option<int?> remove = CommonOptions.Number("--remove", "Takes this controller node's vote away. Take it from actorbroker.cluster.voters on all nodes afterwards.");
+    private readonly Option<int?> add = CommonOptions.Number(
+        "--add", "Add this controller as a voter. It must already be listed in actorbroker.cluster.voters on every node.");
+    private readonly Option<int?> remove = CommonOptions.Number(
+        "--remove", "Remove this controller from the voters. Afterwards, remove it from actorbroker.cluster.voters on every node.");
 
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows the quorum; what happens without --add and --remove.");
-    private readonly Option<bool> status = CommonOptions.Flag("--status", "Shows it as a whole.");
-    private readonly Option<bool> replication = CommonOptions.Flag("--replication", "Shows it node by node, with what each lacks.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show the quorum. This is the default action.");
+    private readonly Option<bool> status = CommonOptions.Flag("--status", "Show a summary of the quorum status.");
+    private readonly Option<bool> replication = CommonOptions.Flag("--replication", "Show the replication status and lag of each node.");
 
     public static Command Build(CommandContext context)
     {
         var self = new QuorumCommand(context);
-        var command = new Command("quorum", "Shows which nodes keep the metadata journal, and gives and takes votes.")
+        var command = new Command("quorum", "Show the metadata quorum, and add or remove voters.")
         {
             self.add, self.remove, self.describe, self.status, self.replication, self.access, self.json,
         };
@@ -34,19 +36,25 @@ internal sealed class QuorumCommand(CommandContext context)
         var (added, removed) = (arguments.GetValue(add), arguments.GetValue(remove));
         if (added is not null && removed is not null)
         {
-            throw CommandException.Usage("--add and --remove are two steps: do one, then the other.");
+            throw CommandException.Usage("--add and --remove cannot be used together. Run them one at a time.");
         }
 
         await using var admin = access.Admin(arguments);
         var quorum = await admin.DescribeQuorumAsync(cancellation);
         if (added is { } newcomer)
         {
-            await admin.AddVoterAsync(Find(quorum.Observers, newcomer, quorum.Voters.Any(one => one.NodeId == newcomer) ? "votes already." : "keeps no copy of the journal: start it as a controller, with itself among actorbroker.cluster.voters on all nodes."), cancellation);
+            await admin.AddVoterAsync(
+                Find(
+                    quorum.Observers, newcomer, quorum.Voters.Any(one => one.NodeId == newcomer)
+                        ? "is already a voter."
+                        : "does not replicate the metadata journal. Add it to actorbroker.cluster.voters on every node and start "
+                            + "it as a controller."),
+                cancellation);
         }
 
         if (removed is { } leaver)
         {
-            await admin.RemoveVoterAsync(Find(quorum.Voters, leaver, "has no vote."), cancellation);
+            await admin.RemoveVoterAsync(Find(quorum.Voters, leaver, "is not a voter."), cancellation);
         }
 
         var now = added is null && removed is null ? quorum : await admin.DescribeQuorumAsync(cancellation);
@@ -78,7 +86,7 @@ internal sealed class QuorumCommand(CommandContext context)
         }
 
         context.Table(
-            ["#NODE", "STANDING", "DIRECTORY", "#JOURNAL"],
+            ["#NODE", "ROLE", "DIRECTORY", "#JOURNAL"],
             quorum.Voters.Select(one => Row(one, one.NodeId == quorum.LeaderId ? "controller" : "voter")).Concat(quorum.Observers.Select(one => Row(one, "observer"))));
     }
 

@@ -16,43 +16,52 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists groups.");
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows offsets, lag, members or state of groups.");
-    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Deletes groups without members.");
-    private readonly Option<bool> deleteOffsets = CommonOptions.Flag("--delete-offsets", "Forgets a group's offsets of topics.");
-    private readonly Option<bool> resetOffsets = CommonOptions.Flag("--reset-offsets", "Sets the offsets of a group without members.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List groups.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show offsets, lag, members or state of groups.");
+    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Delete groups that have no active members.");
+    private readonly Option<bool> deleteOffsets = CommonOptions.Flag(
+        "--delete-offsets", "Delete a group's committed offsets for the given topics.");
+    private readonly Option<bool> resetOffsets = CommonOptions.Flag(
+        "--reset-offsets", "Reset the offsets of a group that has no active members.");
     private readonly Option<string[]> groups = CommonOptions.Texts("--group", "group", "The group.");
     private readonly Option<bool> allGroups = CommonOptions.Flag("--all-groups", "All groups.");
-    private readonly Option<bool> members = CommonOptions.Flag("--members", "With --describe: the members.");
-    private readonly Option<bool> offsets = CommonOptions.Flag("--offsets", "With --describe: the offsets; what is shown without one of these.");
+    private readonly Option<bool> members = CommonOptions.Flag("--members", "With --describe: show the members.");
+    private readonly Option<bool> offsets = CommonOptions.Flag(
+        "--offsets", "With --describe: show offsets and lag. This is the default view.");
     private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "With --describe --members: the assigned partitions, or tasks. With --describe --state: type and epochs.");
-    private readonly Option<bool> why = CommonOptions.Flag("--why", "With --describe: who has to do what before the group can get on, who waits for it, and the last rebalances.");
+    private readonly Option<bool> why = CommonOptions.Flag(
+        "--why", "With --describe: show which members are blocking the group, which are waiting, and the recent rebalances.");
     private readonly Option<string?> state = new("--state")
     {
-        Description = "With --list: the states, and only groups in those given. With --describe: state, coordinator and strategy.",
+        Description = "With --list: show each group's state, optionally filtered by these states. With --describe: show the state, "
+            + "coordinator and assignment strategy.",
         HelpName = "states",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> type = new("--type", "--group-type")
     {
-        Description = "With --list: the types, and only groups of those given: classic, consumer, share, streams.",
+        Description = "With --list: show each group's type, optionally filtered by these types: classic, consumer, share, streams.",
         HelpName = "types",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly NodeDirectories node = new();
     private readonly OffsetResetOptions reset = new();
-    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout", "ms", "For how long what may pass is tried again; 30000.");
+    private readonly Option<long?> timeout = CommonOptions.LongNumber(
+        "--timeout", "ms", "The timeout for each operation, including retries. Default: 30000.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
-    public static Command Build(CommandContext context) => Build(context, null, new Command("groups", "Lists, describes and deletes groups of all types, and moves their offsets."));
+    public static Command Build(CommandContext context) => Build(
+        context, null, new Command("groups", "List, describe and delete groups of any type, and reset their offsets."));
 
     /// <summary>As kafka-share-groups.</summary>
-    public static Command BuildForShareGroups(CommandContext context) => Build(context, ShareType, new Command("share-groups", "The same for share groups only."));
+    public static Command BuildForShareGroups(CommandContext context) => Build(
+        context, ShareType, new Command("share-groups", "List, describe and delete share groups, and reset their offsets."));
 
     /// <summary>As kafka-streams-groups.</summary>
-    public static Command BuildForStreamsGroups(CommandContext context) => Build(context, "streams", new Command("streams-groups", "The same for groups of Kafka Streams only."));
+    public static Command BuildForStreamsGroups(CommandContext context) => Build(
+        context, "streams", new Command("streams-groups", "List, describe and delete Kafka Streams groups, and reset their offsets."));
 
     private static Command Build(CommandContext context, string? onlyType, Command command)
     {
@@ -100,7 +109,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         var named = arguments.GetRequiredValue(groups);
         if (arguments.GetValue(allGroups) == named.Length > 0)
         {
-            throw CommandException.Usage("either --group or --all-groups is needed.");
+            throw CommandException.Usage("either --group or --all-groups is required.");
         }
 
         return named.Length > 0 ? named : [.. (await admin.ListGroupsAsync(types: onlyType is null ? null : [onlyType], cancellation: cancellation)).Select(group => group.GroupId)];
@@ -139,7 +148,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         var withState = arguments.GetResult(state) is not null;
         if ((withState ? 1 : 0) + (arguments.GetValue(members) ? 1 : 0) + (arguments.GetValue(offsets) ? 1 : 0) + (arguments.GetValue(why) ? 1 : 0) > 1)
         {
-            throw CommandException.Usage("--describe takes one of --members, --offsets, --state and --why.");
+            throw CommandException.Usage("--describe accepts only one of --members, --offsets, --state and --why.");
         }
 
         var exit = ExitCode.Ok;
@@ -303,7 +312,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     private async Task<int> DeleteAsync(KafkaAdmin admin, string[] ids, bool isSure, CancellationToken cancellation)
     {
-        await context.ConfirmAsync($"Delete {string.Join(", ", ids)} with all offsets?", isSure, cancellation);
+        await context.ConfirmAsync($"Delete {string.Join(", ", ids)}, including all committed offsets?", isSure, cancellation);
         var results = await admin.DeleteGroupsAsync(ids, cancellation);
         foreach (var failed in results.Where(result => !result.Succeeded))
         {
@@ -327,7 +336,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             throw CommandException.Usage("--delete-offsets needs one --group and --topic.");
         }
 
-        await context.ConfirmAsync($"Forget how far {ids[0]} is in {string.Join(", ", topics)}?", arguments.GetValue(yes), cancellation);
+        await context.ConfirmAsync(
+            $"Delete the offsets of group {ids[0]} for {string.Join(", ", topics)}?", arguments.GetValue(yes), cancellation);
         if ((await admin.DescribeGroupsAsync(ids, cancellation)).Single().Type == ShareType)
         {
             var forgotten = await admin.ShareGroups.DeleteOffsetsAsync(ids[0], topics, cancellation);

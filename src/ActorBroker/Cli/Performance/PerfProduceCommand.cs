@@ -10,23 +10,34 @@ namespace ActorBroker.Cli.Performance;
 internal sealed class PerfProduceCommand(CommandContext context)
 {
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--producer.config"], "--producer-props");
-    private readonly Option<bool> json = CommonOptions.Flag("--json", "Prints only the result, as JSON.");
+    private readonly Option<bool> json = CommonOptions.Flag("--json", "Print only the result, as JSON.");
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
-    private readonly Option<long?> records = CommonOptions.LongNumber("--num-records", "n", "How many records.");
-    private readonly Option<int?> size = CommonOptions.Number("--record-size", "Bytes of each record, with random letters.");
-    private readonly Option<string?> payloads = CommonOptions.Text("--payload-file", "file", "A file with records, of which each time one is chosen, instead of --record-size.");
-    private readonly Option<string?> delimiter = CommonOptions.Text("--payload-delimiter", "text", "What ends a record in that file; \\n.");
-    private readonly Option<bool> monotonic = CommonOptions.Flag("--payload-monotonic", "Records are their own numbers, instead of --record-size.");
-    private readonly Option<double?> throughput = new("--throughput") { Description = "Records a second at most; as many as possible unless given, or -1.", HelpName = "n" };
-    private readonly Option<long?> warmup = CommonOptions.LongNumber("--warmup-records", "n", "The first records, which do not count in the result.");
-    private readonly Option<int?> interval = CommonOptions.Number("--reporting-interval", "Milliseconds between two lines; 5000.");
-    private readonly Option<string?> transactionalId = CommonOptions.Text("--transactional-id", "id", "Produces in transactions.");
-    private readonly Option<long?> transactionMs = CommonOptions.LongNumber("--transaction-duration-ms", "ms", "How long each transaction is open; 3000.");
+    private readonly Option<long?> records = CommonOptions.LongNumber("--num-records", "n", "The number of records to produce.");
+    private readonly Option<int?> size = CommonOptions.Number(
+        "--record-size", "The size of each record, in bytes. Records contain random letters.");
+    private readonly Option<string?> payloads = CommonOptions.Text(
+        "--payload-file", "file", "A file of payloads to choose from at random, instead of --record-size.");
+    private readonly Option<string?> delimiter = CommonOptions.Text(
+        "--payload-delimiter", "text", "The delimiter between payloads in --payload-file. Default: \\n.");
+    private readonly Option<bool> monotonic = CommonOptions.Flag(
+        "--payload-monotonic", "Use increasing numbers as payloads, instead of --record-size.");
+    private readonly Option<double?> throughput = new("--throughput")
+    {
+        Description = "The maximum number of records per second. Default: -1 (unlimited).", HelpName = "n",
+    };
+    private readonly Option<long?> warmup = CommonOptions.LongNumber(
+        "--warmup-records", "n", "The number of initial records to exclude from the results.");
+    private readonly Option<int?> interval = CommonOptions.Number(
+        "--reporting-interval", "The interval between reports, in milliseconds. Default: 5000.");
+    private readonly Option<string?> transactionalId = CommonOptions.Text(
+        "--transactional-id", "id", "Produce in transactions, with this transactional id.");
+    private readonly Option<long?> transactionMs = CommonOptions.LongNumber(
+        "--transaction-duration-ms", "ms", "The duration of each transaction. Default: 3000.");
 
     public static Command Build(CommandContext context)
     {
         var self = new PerfProduceCommand(context);
-        var command = new Command("perf-produce", "Measures how fast records are taken.")
+        var command = new Command("perf-produce", "Measure producer throughput and latency.")
         {
             self.topic, self.records, self.size, self.payloads, self.delimiter, self.monotonic, self.throughput, self.warmup, self.interval, self.transactionalId, self.transactionMs, self.access, self.json,
         };
@@ -37,7 +48,7 @@ internal sealed class PerfProduceCommand(CommandContext context)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var name = CommonOptions.Required(arguments, topic);
-        var count = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is needed.");
+        var count = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is required.");
         var payload = Payload(arguments);
         var isTransactional = arguments.GetValue(transactionalId) is not null || arguments.GetValue(transactionMs) is not null;
         var settings = access.Settings(arguments).With("transactional.id", arguments.GetValue(transactionalId));
@@ -86,7 +97,7 @@ internal sealed class PerfProduceCommand(CommandContext context)
         var (bytes, file, isNumber) = (arguments.GetValue(size), arguments.GetValue(payloads), arguments.GetValue(monotonic));
         if ((bytes is null ? 0 : 1) + (file is null ? 0 : 1) + (isNumber ? 1 : 0) != 1)
         {
-            throw CommandException.Usage($"exactly one of {size.Name}, {payloads.Name}, {monotonic.Name} is needed.");
+            throw CommandException.Usage($"exactly one of {size.Name}, {payloads.Name}, {monotonic.Name} is required.");
         }
 
         if (isNumber)

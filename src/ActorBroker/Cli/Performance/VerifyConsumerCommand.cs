@@ -14,20 +14,30 @@ internal sealed class VerifyConsumerCommand(CommandContext context)
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--consumer.config"]);
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
     private readonly Option<string?> group = CommonOptions.Text("--group-id", "group", "The group.");
-    private readonly Option<string?> protocol = CommonOptions.Word("--group-protocol", "How the members and the coordinator speak; classic.", "classic", "consumer");
-    private readonly Option<string?> remoteAssignor = CommonOptions.Text("--group-remote-assignor", "name", "With the protocol consumer: how the coordinator shares out.");
-    private readonly Option<string?> instanceId = CommonOptions.Text("--group-instance-id", "id", "Makes this a static member.");
-    private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Ends after so many records; never unless given, or -1.");
-    private readonly Option<int?> sessionTimeout = CommonOptions.Number("--session-timeout", "Milliseconds without a word after which the member is taken for lost; 30000.");
-    private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "Prints each record as well.");
-    private readonly Option<bool> autoCommit = CommonOptions.Flag("--enable-autocommit", "Commits now and then, not after each piece.");
-    private readonly Option<string?> resetPolicy = CommonOptions.Word("--reset-policy", "Where to start without a committed offset; earliest.", "earliest", "latest", "none");
-    private readonly Option<string?> strategy = CommonOptions.Text("--assignment-strategy", "class", "With the protocol classic: how the members share out; org.apache.kafka.clients.consumer.RangeAssignor.");
+    private readonly Option<string?> protocol = CommonOptions.Word(
+        "--group-protocol", "The group protocol. Default: classic.", "classic", "consumer");
+    private readonly Option<string?> remoteAssignor = CommonOptions.Text(
+        "--group-remote-assignor", "name", "With the consumer protocol: the server-side partition assignor.");
+    private readonly Option<string?> instanceId = CommonOptions.Text(
+        "--group-instance-id", "id", "Join as a static member with this instance id.");
+    private readonly Option<long?> maxMessages = CommonOptions.LongNumber(
+        "--max-messages", "n", "Exit after this many records. Default: -1 (unlimited).");
+    private readonly Option<int?> sessionTimeout = CommonOptions.Number(
+        "--session-timeout", "The session timeout, in milliseconds. Default: 30000.");
+    private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "Print each record as well.");
+    private readonly Option<bool> autoCommit = CommonOptions.Flag(
+        "--enable-autocommit", "Commit offsets periodically instead of after each batch.");
+    private readonly Option<string?> resetPolicy = CommonOptions.Word(
+        "--reset-policy", "Where to start if there is no committed offset. Default: earliest.", "earliest", "latest", "none");
+    private readonly Option<string?> strategy = CommonOptions.Text(
+        "--assignment-strategy",
+        "class",
+        "With the classic protocol: the partition assignor. Default: org.apache.kafka.clients.consumer.RangeAssignor.");
 
     public static Command Build(CommandContext context)
     {
         var self = new VerifyConsumerCommand(context);
-        var command = new Command("verify-consumer", "Reads as a member of a group and prints what it gets and commits, as lines of JSON.")
+        var command = new Command("verify-consumer", "Consume as a group member, and print consumer events as JSON lines.")
         {
             self.topic, self.group, self.protocol, self.remoteAssignor, self.instanceId, self.maxMessages, self.sessionTimeout, self.verbose, self.autoCommit, self.resetPolicy, self.strategy, self.access,
         };
