@@ -45,7 +45,8 @@ internal sealed class QuorumCommand(CommandContext context)
         {
             await admin.AddVoterAsync(
                 Find(
-                    quorum.Observers, newcomer, quorum.Voters.Any(one => one.NodeId == newcomer)
+                    quorum.Observers, newcomer,
+                    quorum.Voters.Any(one => one.NodeId == newcomer)
                         ? "is already a voter."
                         : "does not replicate the metadata journal. Add it to actorbroker.cluster.voters on every node and start "
                             + "it as a controller."),

@@ -126,7 +126,10 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         var run = await node.Run("", "doctor", "--watch-ms", "1", "--data-dir", node.DataDirectory);
 
         Assert.Equal(1, run.ExitCode);
-        Assert.Contains("PROBLEM  Nobody can write to strict with acks=all: it has 1 replica(s), and min.insync.replicas is 2.\n         Lower the setting, or add replicas with actorbroker reassign.\n", run.Out);
+        Assert.Contains(
+            "PROBLEM  Writes to strict with acks=all are rejected: it has 1 replica(s), but min.insync.replicas is 2.\n         "
+            + "Lower the setting, or add replicas with actorbroker reassign.\n",
+            run.Out);
     }
 
     [Fact]

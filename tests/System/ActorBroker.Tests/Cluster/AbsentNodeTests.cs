@@ -80,7 +80,7 @@ public sealed class AbsentNodeTests
         Assert.Single(Names(broker.Directory, "*-stray"));
         Assert.Equal(2, Names(broker.Directory, "*-delete").Length);
         var status = await CommandRun.Of("status", "--data-dir", broker.Directory);
-        Assert.Contains("look, then delete them", status.Out, StringComparison.Ordinal);
+        Assert.Contains("inspect them, then delete them", status.Out, StringComparison.Ordinal);
         Assert.Contains("700", status.Out, StringComparison.Ordinal);
     }
 
