@@ -33,7 +33,7 @@ public sealed class TransactionCommandsTests : IAsyncLifetime
         Assert.Equal(["idle"], await Listed("--producer-id", $"{idle.ProducerId}"));
         Assert.Equal(["idle"], await Listed("--transactional-id-pattern", "i.*"));
         Assert.Empty(await Listed("--duration-filter", "3600000"));
-        Assert.Equal(new CommandRun(2, "", "actorbroker: transactions have no state Odd\n"), await Run("--list", "--state", "Odd,Empty"));
+        Assert.Equal(new CommandRun(2, "", "actorbroker: Unknown transaction state: Odd\n"), await Run("--list", "--state", "Odd,Empty"));
 
         Assert.Matches($@"\npay +1 +{producer.ProducerId} +{producer.Epoch}  Ongoing +60000  20[0-9T:.-]+Z +[0-9]+  orders-0\n$", (await Run("--describe", "--transactional-id", "pay")).Out);
         Assert.Matches(@"\nidle .* Empty +60000  - +-  -\n$", (await Run("--describe", "--transactional-id", "idle")).Out);
