@@ -49,7 +49,8 @@ public sealed partial class Broker
             {
                 TReply reply => new(reply, ErrorCode.None, null),
                 VerdictReply refused => new(null, refused.Verdict.ToErrorCode(), refused.Verdict.Message),
-                var other => new(null, ErrorCode.UnknownServerError, $"The controller answered a {command.GetType().Name} with a {other.GetType().Name}."),
+                var other => new(null, ErrorCode.UnknownServerError,
+                    $"The controller responded to a {command.GetType().Name} with an unexpected {other.GetType().Name}."),
             };
         }
         catch (ControllerUnreachableException e)
@@ -59,7 +60,8 @@ public sealed partial class Broker
         }
         catch (AskTimeoutException)
         {
-            return new(null, ErrorCode.RequestTimedOut, $"The controller did not answer within {wait.TotalMilliseconds:F0} ms. Try again.");
+            return new(null, ErrorCode.RequestTimedOut,
+                $"The controller did not respond within {wait.TotalMilliseconds:F0} ms. Try again.");
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -228,7 +230,8 @@ public sealed partial class Broker
         }
 
         var setting = topic.Verdict.Error == MetadataError.InvalidReplicationFactor ? InternalTopics.ReplicationSettingOf(topic.Name) : null;
-        var reason = $"{topic.Name} cannot be made: {topic.Verdict.Message}{(setting is null ? "" : $" {setting} says how many it is to have.")}";
+        var reason =
+            $"{topic.Name} cannot be created: {topic.Verdict.Message}{(setting is null ? "" : $" {setting} sets its replication factor.")}";
         if (refusals.GetValueOrDefault(topic.Name) != reason)
         {
             refusals[topic.Name] = reason;

@@ -71,14 +71,14 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         var type = obj.GetType();
         return Known.GetValueOrDefault(type.Name) == type && Json.GetTypeInfo(type) is { } info
             ? JsonSerializer.SerializeToUtf8Bytes(obj, info)
-            : throw new ArgumentException($"{type.Name} is no controller command or reply of the wire", nameof(obj));
+            : throw new ArgumentException($"{type.Name} is not a serializable controller command or reply", nameof(obj));
     }
 
     internal static object Decode(byte[] bytes, string manifest)
     {
         if (!Known.TryGetValue(manifest, out var type) || Json.GetTypeInfo(type) is not { } info)
         {
-            throw new SerializationException($"'{manifest}' is no controller command or reply that this version knows");
+            throw new SerializationException($"'{manifest}' is not a controller command or reply that this version supports");
         }
 
         try

@@ -42,7 +42,9 @@ internal sealed class EncryptedTransport : LinkTransport
         }
         catch (Exception error) when (transport.below.IsPlain || error is TlsHandshakeException)
         {
-            throw new LinkProtocolException(transport.below.IsPlain ? "it takes no encrypted links, and this node makes no others: see actorbroker.cluster.tls.mode of both" : error.Message);
+            throw new LinkProtocolException(transport.below.IsPlain
+                ? "it does not accept encrypted links, which this node requires: check actorbroker.cluster.tls.mode on both nodes"
+                : error.Message);
         }
     }
 

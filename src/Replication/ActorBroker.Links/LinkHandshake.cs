@@ -41,7 +41,7 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
     private const byte ProofKind = (byte)'V';
     private const byte AcceptedKind = (byte)'O';
     private const byte RefusalKind = (byte)'X';
-    private const string OtherCookie = "its cookie is another one: give all nodes the same actorbroker.cluster.cookie";
+    private const string OtherCookie = "its cookie does not match: give all nodes the same actorbroker.cluster.cookie";
 
     private bool? IsFirstSpoken => isFirstSpoken is null ? false : isFirstSpoken();
 
@@ -118,12 +118,15 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
         clock.Bound();
         if (socket.Receive(first, SocketFlags.Peek) == 0)
         {
-            throw new IOException("the connection ended in the handshake");
+            throw new IOException("the connection closed during the handshake");
         }
 
         return first[0] == PeerTls.FirstByte
             ? Encrypt(socket, clock, isDialler: false)
-            : (new LinkTransport(socket), options.Tls!.TakesPlain ? null : "it is not encrypted, and links of this cluster must be (actorbroker.cluster.tls)");
+            : (new LinkTransport(socket),
+                options.Tls!.TakesPlain
+                    ? null
+                    : "it is not encrypted, but this cluster requires encrypted links (actorbroker.cluster.tls)");
     }
 
     private static int ChallengeBytes(short version) => version == First ? IdentityBytes + ProofBytes : IdentityBytes;
@@ -144,7 +147,7 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
     {
         if (BinaryPrimitives.ReadUInt32LittleEndian(hello) != Magic)
         {
-            throw wire.Refuse("it does not speak the protocol of links");
+            throw wire.Refuse("it does not use the link protocol");
         }
 
         var version = BinaryPrimitives.ReadInt16LittleEndian(hello.AsSpan(4));
@@ -159,23 +162,27 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
 
         if (cluster != options.ClusterId)
         {
-            throw wire.Refuse($"it is of the cluster '{cluster}', and this node of '{options.ClusterId}'");
+            throw wire.Refuse($"it belongs to cluster '{cluster}', but this node belongs to '{options.ClusterId}'");
         }
 
         if (wanted != options.Node)
         {
-            throw wire.Refuse($"it looks for node {wanted}, and this is node {options.Node}");
+            throw wire.Refuse($"it expects node {wanted}, but this is node {options.Node}");
         }
 
-        return peer.Node == options.Node ? throw wire.Refuse($"another process says that it is node {options.Node}, which is this one") : (peer, version);
+        return peer.Node == options.Node
+            ? throw wire.Refuse($"another process claims to be node {options.Node}, which is this node's id")
+            : (peer, version);
     }
 
     private string? ProblemOf(short version) => (version, IsFirstSpoken) switch
     {
         (Second, _) or (First, true) => null,
-        (First, false) => "it runs version 0.1.0 of ActorBroker, which this cluster has left for good: start the version there that the other nodes have",
-        (First, null) => throw new IOException("this node is starting, and does not know the cluster yet"), // nothing is said of it: the other end tries again
-        _ => $"it speaks version {version} of the protocol of links, and this node version {Second}",
+        (First, false) =>
+            "it runs version 0.1.0 of ActorBroker, which this cluster no longer supports: upgrade it to the version that the other "
+            + "nodes run",
+        (First, null) => throw new IOException("this node is starting and has no cluster metadata yet"), // nothing is said of it: the other end tries again
+        _ => $"it uses version {version} of the link protocol, but this node uses version {Second}",
     };
 
     private void WriteIdentity(Span<byte> bytes)
@@ -224,20 +231,21 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
                 {
                     // The whole record is read, or closing would take away what is said here.
                     Fill(new byte[BinaryPrimitives.ReadUInt16BigEndian(head.AsSpan(3))]);
-                    throw Refuse("it is encrypted, and this node takes no such links: see actorbroker.cluster.tls.mode of both");
+                    throw Refuse(
+                        "it is encrypted, but this node does not accept encrypted links: check actorbroker.cluster.tls.mode on both nodes");
                 }
 
-                throw new LinkProtocolException("it does not speak the protocol of links");
+                throw new LinkProtocolException("it does not use the link protocol");
             }
 
             var body = new byte[length];
             Fill(body);
             if (head[4] == RefusalKind)
             {
-                throw new LinkRefusedException(Peer, $"the other end refuses it: {Encoding.UTF8.GetString(body)}");
+                throw new LinkRefusedException(Peer, $"the peer rejected it: {Encoding.UTF8.GetString(body)}");
             }
 
-            return head[4] == kind && length >= least && length <= most ? body : throw Refuse("it does not speak the protocol of links");
+            return head[4] == kind && length >= least && length <= most ? body : throw Refuse("it does not use the link protocol");
         }
 
         /// <summary>Tells the other end; it may hear it or not.</summary>
@@ -279,7 +287,7 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
                 var received = transport.Receive(bytes);
                 if (received == 0)
                 {
-                    throw new IOException("the connection ended in the handshake");
+                    throw new IOException("the connection closed during the handshake");
                 }
 
                 bytes = bytes[received..];

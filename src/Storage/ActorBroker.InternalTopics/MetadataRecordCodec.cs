@@ -85,7 +85,7 @@ public static class MetadataRecordCodec
         var frame = reader.ReadUVarint();
         if (frame != FrameVersion)
         {
-            throw new ProtocolException($"metadata record of frame version {frame}; this broker knows {FrameVersion}");
+            throw new ProtocolException($"metadata record of frame version {frame}; this broker supports {FrameVersion}");
         }
 
         var type = (int)reader.ReadUVarint();

@@ -30,12 +30,16 @@ internal static class ImageTranslation
         {
             if (Feature.All.FirstOrDefault(feature => feature.Name == name) is { } feature ? level > feature.MaxLevel : level > 0)
             {
-                throw new MigrationException($"the cluster has {name} at level {level}, which this version does not know: a newer Kafka than 4.3 has it so");
+                throw new MigrationException(
+                    $"the cluster has {name} at level {level}, which this version does not support: it was set by a Kafka version "
+                    + "newer than 4.3");
             }
         }
 
         notes.AddRange(image.Configs.Where(static resource => resource.Key.Type == ConfigResourceType.Topic && resource.Value.GetValueOrDefault(TopicConfigNames.RemoteStorageEnable) == "true")
-            .Select(static resource => $"topic {resource.Key.Name}: records that are only in remote storage (remote.storage.enable) stay there, and nobody reads them here"));
+            .Select(static resource =>
+                $"topic {resource.Key.Name}: records that are only in remote storage (remote.storage.enable) are not migrated and "
+                + "cannot be read here"));
         return image with
         {
             Features = image.Features.Where(static level => IsChosen(level.Key)).ToImmutableSortedDictionary().SetItem(MetadataVersion, Feature.MetadataVersion.MaxLevel),
@@ -53,7 +57,10 @@ internal static class ImageTranslation
             notes.Add($"{resource.Type.ToString().ToLowerInvariant()} {resource.Name}: Kafka has no {string.Join(", ", settings.Keys.Where(OursAlone.Contains))}");
         }
 
-        notes.AddRange(image.Acls.ById.Values.Where(static acl => acl.Host.Contains('/')).Select(static acl => $"ACL of {acl.Principal} on {acl.ResourceType} {acl.ResourceName}: Kafka knows no ranges of addresses, and {acl.Host} fits nobody there"));
+        notes.AddRange(
+            image.Acls.ById.Values.Where(static acl => acl.Host.Contains('/')).Select(static acl =>
+                $"ACL of {acl.Principal} on {acl.ResourceType} {acl.ResourceName}: Kafka does not support address ranges, so "
+                + $"{acl.Host} matches no client there"));
         return image with { IsFirstReleaseShutOut = false, Configs = configs, Features = Feature.All.Where(static feature => feature.Name != QuorumVersion).ToImmutableSortedDictionary(static feature => feature.Name, feature => LevelIn(image, feature)) };
     }
 

@@ -27,7 +27,7 @@ internal sealed class MetadataReplay
     {
         if (!JournalRecords.IsWholeSnapshot(bytes.Span))
         {
-            throw new InvalidDataException("it does not reach from a header to a footer");
+            throw new InvalidDataException("it is missing its header or footer");
         }
 
         Read(bytes, Offset.Zero);
@@ -44,7 +44,8 @@ internal sealed class MetadataReplay
         {
             if (description.BaseOffset > from)
             {
-                throw new InvalidDataException($"there are records at offset {description.BaseOffset}, but none from {from} on");
+                throw new InvalidDataException(
+                    $"there are records at offset {description.BaseOffset}, but those starting at {from} are missing");
             }
         }
 
@@ -156,7 +157,8 @@ internal sealed class MetadataReplay
         var type = (int)reader.ReadUVarint();
         var version = (short)reader.ReadUVarint();
         var record = MetadataRecordCatalog.Create(type)
-            ?? throw new ProtocolException($"it is of type {type}, which this version does not know: a newer Kafka than 4.3 wrote it");
+            ?? throw new ProtocolException(
+                $"it is of type {type}, which this version does not support: it was written by a Kafka version newer than 4.3");
         record.Read(ref reader, version);
         return record;
     }

@@ -39,7 +39,7 @@ internal sealed record StoredMetadata(ClusterImage Image, JournalPosition End)
         }
 
         return replay.End == JournalPosition.Beginning
-            ? throw new MigrationException($"{directory} is empty: no cluster was ever here")
+            ? throw new MigrationException($"{directory} is empty: it contains no cluster metadata")
             : new StoredMetadata(replay.Image with { Version = replay.End.Offset.Value }, replay.End);
 
         void Read(string name, Action<ReadOnlyMemory<byte>> read)

@@ -164,7 +164,7 @@ def log_in(wire, context):
 def users():
     for node, (principal, user) in enumerate([("alice", "alice"), ("Carol/OPS", "carol-ops"), ("bob", "bob")]):
         equal(log_in(Wire(NODES.plain_port + node).begin(), client(principal)), (0, b""), "end of the login of " + principal)
-        NODES.await_line("User:%s has logged in with GSSAPI" % user)
+        NODES.await_line("User:%s authenticated with GSSAPI" % user)
 
 
 def old_clients():
@@ -184,7 +184,7 @@ def refused(token, reason, *before):
         equal(wire.authenticate(t)[0], 0, "error of an earlier token")
     equal((wire.authenticate(token) or [None])[0], SASL_AUTHENTICATION_FAILED, "error")
     equal(wire.receive(), None, "what follows a refusal")
-    NODES.await_line("the login failed", reason)
+    NODES.await_line("closed, authentication failed", reason)
 
 
 def garbage():
@@ -203,7 +203,7 @@ def other_protection():
     context.step(wire.authenticate(context.step())[1])
     wire.authenticate(b"")
     equal(wire.authenticate(context.wrap(b"\4\0\1\0", True).message)[0], SASL_AUTHENTICATION_FAILED, "error")
-    NODES.await_line("the login failed", "which was not offered")
+    NODES.await_line("closed, authentication failed", "which was not offered")
 
 
 def replay():
@@ -211,7 +211,7 @@ def replay():
     token = client().step()
     equal(Wire(NODES.plain_port).begin().authenticate(token)[0], 0, "error of the first time")
     equal(Wire(NODES.plain_port).begin().authenticate(token), None, "answer to the second time")
-    NODES.await_line("the login failed", "replay")
+    NODES.await_line("closed, authentication failed", "replay")
 
 
 def new_keys():

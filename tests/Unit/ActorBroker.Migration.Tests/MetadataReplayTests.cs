@@ -50,7 +50,7 @@ public sealed class MetadataReplayTests
 
         var error = Assert.Throws<InvalidDataException>(() => replay.ReadSegment(Batch([1, 99, 0])));
 
-        Assert.Contains("of type 99, which this version does not know", error.Message, StringComparison.Ordinal);
+        Assert.Contains("of type 99, which this version does not support", error.Message, StringComparison.Ordinal);
     }
 
     private static MetadataReplay Replay(params ITypedRecord[] records)

@@ -49,8 +49,10 @@ internal static class AuditedChanges
         Of<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(static (request, response) => [new AuditedChange($"group {request.GroupId}", $"offsets deleted: {string.Join(", ", request.Topics.Select(static topic => topic.TopicName))}", response.ErrorCode)]),
         Of<UpdateFeaturesRequest, UpdateFeaturesResponse>(static (request, response) => request.ValidateOnly ? [] : request.FeatureUpdates.Select(update => new AuditedChange($"feature {update.Feature}", $"level {update.MaxVersionLevel}", response.ErrorCode))),
         Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(static (request, response) => [new AuditedChange($"broker {request.BrokerId}", "unregistered", response.ErrorCode)]),
-        Of<AddRaftVoterRequest, AddRaftVoterResponse>(static (request, response) => [new AuditedChange($"controller {request.VoterId}", "given a vote", response.ErrorCode)]),
-        Of<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(static (request, response) => [new AuditedChange($"controller {request.VoterId}", "its vote taken away", response.ErrorCode)]),
+        Of<AddRaftVoterRequest, AddRaftVoterResponse>(static (request, response) =>
+            [new AuditedChange($"controller {request.VoterId}", "added as a voter", response.ErrorCode)]),
+        Of<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(static (request, response) =>
+            [new AuditedChange($"controller {request.VoterId}", "removed as a voter", response.ErrorCode)]),
         Of<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(static (_, response) => response.Results.SelectMany(static topic =>
             topic.Partitions.Select(partition => new AuditedChange($"replica {topic.TopicName}-{partition.PartitionIndex}", "moved to another directory", partition.ErrorCode)))),
     }.ToFrozenDictionary(static teller => teller.Key, static teller => teller.Value);

@@ -85,7 +85,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         logins = rules.Logins;
         if (listeners.FirstOrDefault(listener => listener.Protocol.UsesSasl() && !logins.ContainsKey(listener.Name)) is { } open)
         {
-            throw new ArgumentException($"clients of the listener {open.Name} have to log in, and there is no mechanism for it", nameof(rules));
+            throw new ArgumentException($"listener {open.Name} requires authentication, but no SASL mechanism is enabled", nameof(rules));
         }
 
         options = listeners;
@@ -145,7 +145,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
                 }
                 else if (options.Protocol.UsesTls())
                 {
-                    throw new ListenerException($"listener {options.Name}: its connections are to be encrypted, and it has no settings for that");
+                    throw new ListenerException($"listener {options.Name} requires TLS, but has no TLS settings");
                 }
             }
         }

@@ -44,7 +44,10 @@ internal static class AclDecisions
                 chars += acl.ResourceName.Length + acl.Principal.Length + acl.Host.Length;
                 if (++count > MostDeleted || (chars > MostDeletedChars && count > 1))
                 {
-                    return new VerdictReply(new Verdict(MetadataError.InvalidRequest, $"The filters pick more ACLs than one request may delete, which is {MostDeleted}, or fewer with long names. Nothing was deleted."));
+                    return new VerdictReply(
+                        new Verdict(MetadataError.InvalidRequest,
+                            $"The filters match more ACLs than one request may delete ({MostDeleted}, or fewer with long names). "
+                            + "Nothing was deleted."));
                 }
             }
 

@@ -58,7 +58,7 @@ internal sealed record StreamsGroupLog : IGroupLogState<StreamsGroupLog>
         StreamsGroupRecord.Current => this,
         StreamsGroupRecord.Target { Value: { } tasks } target => this with { Targets = Targets.SetItem(target.MemberId, tasks) },
         StreamsGroupRecord.Target target => this with { Targets = Targets.Remove(target.MemberId) },
-        _ => throw new ArgumentException("It is no record of a streams group.", nameof(record)),
+        _ => throw new ArgumentException("Not a streams group record.", nameof(record)),
     };
 
     private StreamsMember Find(string memberId) => Members.GetValueOrDefault(memberId) ?? new StreamsMember(memberId, StreamsMemberDetails.None, CurrentTasks.None);

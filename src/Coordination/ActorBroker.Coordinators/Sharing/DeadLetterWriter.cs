@@ -83,9 +83,10 @@ internal sealed class DeadLetterWriter(
     }
 
     private string? ProblemOf(DeadLetterConfig config) =>
-        !config.Topic.StartsWith(config.TopicPrefix, StringComparison.Ordinal) ? $"its name does not begin with '{config.TopicPrefix}' (errors.deadletterqueue.topic.name.prefix)"
+        !config.Topic.StartsWith(config.TopicPrefix, StringComparison.Ordinal)
+            ? $"its name does not start with '{config.TopicPrefix}' (errors.deadletterqueue.topic.name.prefix)"
         : cluster.Image.FindTopic(config.Topic) is null ? "there is no such topic"
-        : !AllowsDeadLetters(config.Topic) ? $"it does not allow that ({TopicConfigNames.DeadLetterQueueGroupEnable})"
+        : !AllowsDeadLetters(config.Topic) ? $"it does not accept dead letters ({TopicConfigNames.DeadLetterQueueGroupEnable})"
         : null;
 
     private bool AllowsDeadLetters(string topic) =>

@@ -88,7 +88,7 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
         }
         if (scanner.IsBroken)
         {
-            throw new IOException($"{log.Path}: no whole batch at position {scanner.NextPosition}");
+            throw new IOException($"{log.Path}: no complete batch at position {scanner.NextPosition}");
         }
 
         return null;
@@ -139,7 +139,7 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
             var length = log.Read(bytes.AsSpan(0, size), position);
             if (!BatchEntry.TryRead(bytes.AsSpan(0, length), out var entry, out _))
             {
-                throw new IOException($"{log.Path}: no whole batch at position {position}");
+                throw new IOException($"{log.Path}: no complete batch at position {position}");
             }
 
             var problem = search(entry, target, out var found);

@@ -263,7 +263,7 @@ public class ShareGroupTests
     public void It_is_explained_who_was_not_told_yet_and_what_cannot_be_read()
     {
         Join("a");
-        Assert.StartsWith("What the group has read of t-0, t-1 cannot be kept yet", Explain().Obstacle);
+        Assert.StartsWith("The group's share state for t-0, t-1 cannot be stored yet", Explain().Obstacle);
         Begin();
         group.Advance(5_000);
         Join("b");

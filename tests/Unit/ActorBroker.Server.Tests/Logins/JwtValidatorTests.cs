@@ -137,7 +137,7 @@ public sealed class JwtValidatorTests : IDisposable
         Assert.NotNull((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
         await File.WriteAllTextAsync(file, """{"error":"busy"}""");
         time.Advance(TimeSpan.FromSeconds(1));
-        await log.SaysAsync("1 keys are known from before");
+        await log.SaysAsync("1 keys remain cached");
 
         Publish();
         time.Advance(TimeSpan.FromSeconds(1));
@@ -179,7 +179,7 @@ public sealed class JwtValidatorTests : IDisposable
         time.Advance(TimeSpan.FromSeconds(2));
 
         Assert.NotNull((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
-        await log.SaysAsync("1 keys are known from before");
+        await log.SaysAsync("1 keys remain cached");
         Assert.NotNull((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
     }
 

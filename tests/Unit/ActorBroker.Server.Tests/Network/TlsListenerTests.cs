@@ -74,7 +74,7 @@ public sealed class TlsListenerTests : IDisposable
         Assert.Equal("User:ALICE", await Principal(certificates.Issue("CN=alice, O=Example")));
         Assert.Equal("User:ANONYMOUS", await Principal(null));
         await IsRefused(server, certificates.Issue("CN=alice"));
-        await server.Log.SaysAsync("no rule makes a user of the name in its certificate, CN=alice");
+        await server.Log.SaysAsync("no rule maps the certificate name CN=alice");
 
         async Task<string?> Principal(X509Certificate2? certificate)
         {
@@ -118,7 +118,7 @@ public sealed class TlsListenerTests : IDisposable
 
         await Assert.ThrowsAnyAsync<IOException>(() => TestClient.ConnectAsync(server.Address, tls: certificates.ClientOptions()));
 
-        await server.Log.SaysAsync("it speaks TLS to a listener without TLS");
+        await server.Log.SaysAsync("the client uses TLS on a listener without TLS");
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class TlsListenerTests : IDisposable
         using var last = await TestClient.ConnectAsync(server.Address, tls: certificates.ClientOptions());
 
         Assert.Equal(("CN=server", "CN=renewed", "CN=renewed"), (before.ServerCertificate, after.ServerCertificate, last.ServerCertificate));
-        await server.Log.SaysAsync("the files for TLS changed and cannot be used");
+        await server.Log.SaysAsync("failed to load the changed TLS files");
         await before.SendAsync(TestClient.Echo("still here", 2));
         Assert.Equal("still here", await before.ReceiveEchoAsync());
     }
@@ -218,7 +218,7 @@ public sealed class TlsListenerTests : IDisposable
     {
         var problem = Assert.Throws<ListenerException>(() => new TestServer(listener: TlsListeners.Create(certificates) with { Tls = null }));
 
-        Assert.Contains("to be encrypted", problem.Message);
+        Assert.Contains("requires TLS", problem.Message);
     }
 
     [Theory]
@@ -245,7 +245,7 @@ public sealed class TlsListenerTests : IDisposable
     {
         var problem = Assert.Throws<ArgumentException>(() => new TestServer(listener: TlsListeners.Create(certificates) with { Protocol = protocol }));
 
-        Assert.Contains("clients of the listener SSL have to log in, and there is no mechanism for it", problem.Message);
+        Assert.Contains("listener SSL requires authentication, but no SASL mechanism is enabled", problem.Message);
     }
 
     /// <summary>With TLS 1.3 the client learns of it only after its side of the handshake.</summary>
