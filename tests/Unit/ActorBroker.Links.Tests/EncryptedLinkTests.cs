@@ -21,11 +21,11 @@ public sealed class EncryptedLinkTests
         var two = nodes.Start(2, options => options with { Tls = nodes.Certificates.Stranger(flaw) });
 
         one.SetPeers((two.Id, two.Address));
-        await Hears(one, "the link to node 2", "the certificate CN=stranger is refused");
-        await Hears(two, "a link from 127.0.0.1", "the peer rejected it: the certificate CN=stranger is refused");
+        await Hears(one, "the link to node 2", "the certificate CN=stranger was rejected");
+        await Hears(two, "a link from 127.0.0.1", "the peer rejected it: the certificate CN=stranger was rejected");
         two.SetPeers((one.Id, one.Address));
-        await Hears(two, "the link to node 1", "the peer rejected it: the certificate CN=stranger is refused");
-        await Hears(one, "a link from 127.0.0.1", "the certificate CN=stranger is refused");
+        await Hears(two, "the link to node 1", "the peer rejected it: the certificate CN=stranger was rejected");
+        await Hears(one, "a link from 127.0.0.1", "the certificate CN=stranger was rejected");
 
         Assert.Empty(one.Receiver.Heard<LinkUp>());
         Assert.Empty(two.Receiver.Heard<LinkUp>());
@@ -44,8 +44,8 @@ public sealed class EncryptedLinkTests
 
         var answer = new MemoryStream();
         await stream.CopyToAsync(answer).WaitAsync(Eventually.Deadline);
-        Assert.Contains("Xit shows no certificate", Encoding.UTF8.GetString(answer.ToArray()));
-        await Hears(one, "a link from 127.0.0.1", "it shows no certificate");
+        Assert.Contains("Xthe peer presented no certificate", Encoding.UTF8.GetString(answer.ToArray()));
+        await Hears(one, "a link from 127.0.0.1", "the peer presented no certificate");
     }
 
     [Theory]

@@ -61,7 +61,7 @@ public sealed class LoginTests
         await client.SendRaw(LoginServer.PlainOf("bob", "guess"));
 
         await client.IsClosedByServerAsync();
-        await server.Server.Log.SaysAsync("unknown user or wrong password of 'bob'");
+        await server.Server.Log.SaysAsync("unknown user or wrong password for 'bob'");
     }
 
     public static TheoryData<string, byte[]> TooEarly => new()

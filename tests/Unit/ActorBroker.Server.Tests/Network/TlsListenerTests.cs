@@ -41,10 +41,10 @@ public sealed class TlsListenerTests : IDisposable
 
     [Theory]
     [InlineData("none", "it has no certificate")]
-    [InlineData("expired", "CN=alice) is refused")]
-    [InlineData("foreign", "CN=alice) is refused")]
-    [InlineData("self-signed", "CN=alice) is refused")]
-    [InlineData("withdrawn", "was withdrawn")]
+    [InlineData("expired", "CN=alice) was rejected")]
+    [InlineData("foreign", "CN=alice) was rejected")]
+    [InlineData("self-signed", "CN=alice) was rejected")]
+    [InlineData("withdrawn", "was revoked")]
     public async Task Without_a_good_certificate_nobody_gets_in_where_one_is_required(string kind, string reason)
     {
         using var foreign = new TestCertificates();
@@ -108,7 +108,7 @@ public sealed class TlsListenerTests : IDisposable
         await client.SendAsync(TestClient.Echo("hello", 1));
 
         await client.IsClosedByServerAsync();
-        await server.Log.SaysAsync("it speaks without TLS to a listener with TLS");
+        await server.Log.SaysAsync("it sent plaintext to a TLS listener");
     }
 
     [Fact]
@@ -194,7 +194,8 @@ public sealed class TlsListenerTests : IDisposable
 
         var problem = Assert.Throws<ListenerException>(() => new TestServer(listener: broken));
 
-        Assert.Equal("listener SSL: tls.keystore.location (Kafka: ssl.keystore.location): there is no file /nowhere/server.pem", problem.Message);
+        Assert.Equal(
+            "listener SSL: tls.keystore.location (Kafka: ssl.keystore.location): file /nowhere/server.pem does not exist", problem.Message);
     }
 
     [Fact]
