@@ -49,7 +49,7 @@ public sealed class BadNodeTests : IAsyncLifetime
     {
         await using var guest = Guest(5, "actorbroker.cluster.listener=nosuch.invalid:9093");
 
-        await guest.Says("nosuch.invalid:9093", "as cluster.listener says, has no address yet", "the node waits");
+        await guest.Says("nosuch.invalid:9093", "cannot resolve the cluster listener", "set by cluster.listener", "retrying for up to");
 
         await guest.StopAsync();
     }
