@@ -5,32 +5,26 @@ import os, re, shutil, subprocess, tempfile
 
 from checks import RECORDS, check, equal, expect
 from genuine import Kafka, tool
-from secured import PROGRAM, ROOT
+from launcher import Launcher
+from secured import PROGRAM
 
 SECURITY = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 PARTITIONS = 4
 OUR_DEFAULT = "flush.mode=group-commit"  # of hocon/cluster.conf; listed with each topic, as all static settings of brokers are
 
 
-class Ours:
+class Ours(Launcher):
     """Nodes of ours at the ports that a cluster of Kafka had."""
 
     def __init__(self, kafka):
-        self.kafka, self.dir = kafka, tempfile.mkdtemp(prefix="interop-migrated.")
-
-    def data(self, node):
-        return os.path.join(self.dir, "data-%d" % node)
-
-    def launch(self, verb, *arguments):
-        subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), verb, "--dir", self.dir, *arguments], check=True, stdout=subprocess.DEVNULL)
+        super().__init__(tempfile.mkdtemp(prefix="interop-migrated."), kafka.port, kafka.nodes, SECURITY)
 
     def __enter__(self):
-        sets = [word for name, value in SECURITY.items() for word in ("--set", "%s=%s" % (name, value))]
-        self.launch("start", "--nodes", str(self.kafka.nodes), "--port", str(self.kafka.port), *sets)
+        self.start()
         return self
 
     def __exit__(self, *_):
-        self.launch("stop")
+        self.stop()
 
     def remove(self):
         shutil.rmtree(self.dir, ignore_errors=True)

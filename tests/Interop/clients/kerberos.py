@@ -37,7 +37,7 @@ class KerberosNodes(Nodes):
         self.bootstrap = self.addresses().replace("127.0.0.1", "localhost")
 
     def logs(self):
-        for i in range(self.count):
+        for i in range(self.nodes):
             with open(os.path.join(self.dir, "%d.log" % (i + 1))) as log:
                 yield from log
 
