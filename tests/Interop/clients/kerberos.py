@@ -150,7 +150,7 @@ def ours():
     write_and_read("ours", ([PROGRAM, "produce", *place, "--command-config", by_key("alice")], {}),
                    ([PROGRAM, "consume", *place, "--command-config", ticket, "--from-beginning", "--max-messages", str(COUNT)], cache))
     said = run(PROGRAM, "topics", "--bootstrap-server", NODES.bootstrap, "--list", "--command-config", access("tickets", "useTicketCache=true"), code=1)
-    expect("gets no ticket for kafka/localhost" in said, "who has no ticket is told: " + said)
+    expect("failed to obtain a ticket for kafka/localhost" in said, "who has no ticket is told: " + said)
 
 
 def log_in(wire, context):
@@ -189,13 +189,13 @@ def refused(token, reason, *before):
 
 def garbage():
     good = client().step()
-    refused(b"", "there is no ticket")
-    refused(b"\x60" + os.urandom(400), "Kerberos refuses the ticket")
-    refused(os.urandom(100_000), "Kerberos refuses the ticket")
+    refused(b"", "the client sent no ticket")
+    refused(b"\x60" + os.urandom(400), "Kerberos rejected the ticket")
+    refused(os.urandom(100_000), "Kerberos rejected the ticket")
     refused(good[:-20] + bytes(20), "Decrypt integrity check failed")
-    refused(good[:200], "Kerberos refuses the ticket")
-    refused(b"more", "did not wait for what protects the connection", client().step())
-    refused(b"no signature", "Kerberos refuses alice@", client().step(), b"")
+    refused(good[:200], "Kerberos rejected the ticket")
+    refused(b"more", "did not wait for the security layer offer", client().step())
+    refused(b"no signature", "Kerberos rejected alice@", client().step(), b"")
 
 
 def other_protection():
@@ -228,7 +228,7 @@ def foreign_realm():
     try:
         other.add("kafka/localhost", "server.keytab")
         other.add("alice", "clients.keytab")
-        refused(other.ticket("alice", "clients.keytab"), "Kerberos refuses the ticket")
+        refused(other.ticket("alice", "clients.keytab"), "Kerberos rejected the ticket")
     finally:
         other.stop()
 
@@ -272,7 +272,7 @@ def main():
                 check("a replayed ticket is refused", replay)
                 check("new keys need no restart", new_keys)
                 check("a ticket of a foreign realm is refused", foreign_realm)
-                check("a ticket for another service is refused", refused, client(service="http").step(), "Kerberos refuses the ticket")
+                check("a ticket for another service is refused", refused, client(service="http").step(), "Kerberos rejected the ticket")
                 check("an expired ticket is refused", refused, expired, "expired")
                 check("a silent client does not stay", silent_client)
         finally:
