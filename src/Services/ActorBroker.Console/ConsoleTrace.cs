@@ -9,6 +9,6 @@ internal static partial class ConsoleTrace
     [LoggerMessage(7000, LogLevel.Error, "{Method} {Path} failed")]
     public static partial void Failed(ILogger logger, string method, string path, Exception error);
 
-    [LoggerMessage(7001, LogLevel.Debug, "a browser at {Address} did not get in: {Reason}")]
+    [LoggerMessage(7001, LogLevel.Debug, "TLS handshake with the console client at {Address} failed: {Reason}")]
     public static partial void NotEncrypted(ILogger logger, EndPoint? address, string reason);
 }

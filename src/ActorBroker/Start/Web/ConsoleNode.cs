@@ -36,9 +36,9 @@ internal sealed class ConsoleNode(BrokerOptions options, Func<BrokerNode?> find)
         }
     }
 
-    public (bool IsReady, string Text) Health => Started is not { } started ? (false, "the node is starting: it opens its logs")
-        : started.Ended.IsCompleted ? (false, "the node has ended")
-        : Access is null ? (false, "the node is starting: it joins its cluster") : (true, "the node serves clients");
+    public (bool IsReady, string Text) Health => Started is not { } started ? (false, "the node is starting: opening logs")
+        : started.Ended.IsCompleted ? (false, "the node has stopped")
+        : Access is null ? (false, "the node is starting: joining the cluster") : (true, "the node is ready");
 
     public string? AuditTopic => options.Audit.Topic;
 
@@ -62,7 +62,7 @@ internal sealed class ConsoleNode(BrokerOptions options, Func<BrokerNode?> find)
         Started is { } self ? self.MakeTokenAsync(principal, lifetimeMs) : Task.FromResult<(string Id, string Password)?>(null);
 
     public (RightAnswer? Answer, string? Problem) Explain(string principal, string? host, string operation, string resourceType, string? resourceName) =>
-        Started?.ExplainRight(new RightQuestion(principal, host, operation, resourceType, resourceName)) is not { } report ? (null, "the node does not serve clients yet")
+        Started?.ExplainRight(new RightQuestion(principal, host, operation, resourceType, resourceName)) is not { } report ? (null, "the node is not ready yet")
         : report.Problem is { } problem ? (null, problem)
         : (new RightAnswer(report.IsAllowed, report.Reason, report.Rule is { } rule ? ConsoleNodes.Of(rule) : null, report.Command), null);
 

@@ -6,18 +6,18 @@ namespace ActorBroker.Start.Web;
 /// <summary>What the program has to say of the console's start. Ids: 904.</summary>
 internal static partial class WebTrace
 {
-    [LoggerMessage(904, LogLevel.Warning, "there is no console: {Address} cannot be listened at (console.listener): {Reason}")]
+    [LoggerMessage(904, LogLevel.Warning, "The console is disabled: failed to listen on {Address} (console.listener): {Reason}")]
     public static partial void NoConsole(ILogger logger, HostPort address, string reason);
 
-    [LoggerMessage(905, LogLevel.Warning, "the console is reachable from this machine only, at {Url}, since nobody has to log in at this node's listeners")]
+    [LoggerMessage(905, LogLevel.Warning, "The console listens only on loopback, at {Url}, because this node's listeners do not require authentication")]
     public static partial void ConsoleIsLocal(ILogger logger, string url);
 
-    [LoggerMessage(906, LogLevel.Warning, "the console goes on with the certificate that it had: {Reason}")]
+    [LoggerMessage(906, LogLevel.Warning, "Failed to reload the console's certificate; keeping the previous certificate: {Reason}")]
     public static partial void ConsoleCertificate(ILogger logger, string reason);
 
-    [LoggerMessage(908, LogLevel.Warning, "the console cannot be shown")]
+    [LoggerMessage(908, LogLevel.Warning, "The console's web server failed")]
     public static partial void ConsoleFailed(ILogger logger, Exception reason);
 
-    [LoggerMessage(907, LogLevel.Warning, "passwords go to the console at {Url} in plain text: console.tls = true encrypts them")]
+    [LoggerMessage(907, LogLevel.Warning, "The console at {Url} receives passwords unencrypted. Set console.tls = true")]
     public static partial void ConsoleInPlainText(ILogger logger, string url);
 }

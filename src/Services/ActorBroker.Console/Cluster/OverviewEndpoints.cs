@@ -10,8 +10,8 @@ internal static class OverviewEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/overview", "How the cluster is, and what to do about it.", static () => ClusterJson.Default.Overview, static request => request.Overview().GetAsync());
-        routes.Events("/events", "Server-sent events: overview when it has changed, rates about every two seconds.", SendAsync);
+        routes.Get("/overview", "Returns the cluster's health and recommended actions.", static () => ClusterJson.Default.Overview, static request => request.Overview().GetAsync());
+        routes.Events("/events", "Streams server-sent events: overview on every change, and rates about every two seconds.", SendAsync);
     }
 
     private static async Task SendAsync(ConsoleRequest request, EventStream stream)

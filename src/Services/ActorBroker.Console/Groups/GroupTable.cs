@@ -55,8 +55,8 @@ internal static class GroupTable
             .Concat(offsets.Select(static offset => offset.Partition.Topic)).Distinct().Order(StringComparer.Ordinal),
     ];
 
-    private static string Sentence(GroupWaits member) => $"{member.Member.ClientId} ({member.Member.MemberId}) has to "
-        + (member.GivesUp.Count > 0 ? $"give up {string.Join(", ", member.GivesUp.Take(MaxWaitsFor))}{(member.GivesUp.Count > MaxWaitsFor ? ", …" : "")}" : "ask for its new partitions");
+    private static string Sentence(GroupWaits member) => $"{member.Member.ClientId} ({member.Member.MemberId}) must "
+        + (member.GivesUp.Count > 0 ? $"revoke {string.Join(", ", member.GivesUp.Take(MaxWaitsFor))}{(member.GivesUp.Count > MaxWaitsFor ? ", …" : "")}" : "request its new assignment");
 
     private static IReadOnlyList<Place> Places(IReadOnlyList<TopicPartition> partitions) => [.. partitions.Select(static one => new Place(one.Topic, one.Partition))];
 

@@ -19,14 +19,14 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
     public CancellationToken Cancellation => http.RequestAborted;
 
     /// <summary>Who asks. Everything goes through the clients of this user, so that the cluster decides what may be seen and done.</summary>
-    public ConsoleUser User => user ?? throw new InvalidOperationException("this endpoint is open to who has not logged in");
+    public ConsoleUser User => user ?? throw new InvalidOperationException("An anonymous endpoint has no user.");
 
     /// <summary>A value in the path, decoded.</summary>
     public string Route(string name) => values.First(value => value.StartsWith(name + "=", StringComparison.Ordinal))[(name.Length + 1)..];
 
     /// <summary>A number in the path.</summary>
     /// <exception cref="ProblemException">It is none.</exception>
-    public int RouteNumber(string name) => int.TryParse(Route(name), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw ProblemException.BadInput($"{name} is a number");
+    public int RouteNumber(string name) => int.TryParse(Route(name), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw ProblemException.BadInput($"'{name}' must be a non-negative integer.");
 
     /// <summary>Null when it was not given.</summary>
     public string? Query(string name) => http.Request.Query.TryGetValue(name, out var given) ? given.ToString() : null;
@@ -38,14 +38,14 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
     public int QueryNumber(string name, int fallback, int least, int most) =>
         Query(name) is not { } text ? fallback
         : int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most ? number
-        : throw ProblemException.BadInput($"{name} is a number from {least} to {most}");
+        : throw ProblemException.BadInput($"'{name}' must be an integer between {least} and {most}.");
 
     /// <exception cref="ProblemException">The console is in read-only mode.</exception>
     public void EnsureMayChange()
     {
         if (services.Options.ReadOnly)
         {
-            throw new ProblemException(403, "READ_ONLY", "this console only shows", "console.read-only = false lets it change things");
+            throw new ProblemException(403, "READ_ONLY", "The console is read-only.", "Set console.read-only = false to allow changes.");
         }
     }
 
@@ -56,12 +56,12 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
         if (!services.Node.MayDescribe(User.Principal, type, name))
         {
             var what = type == AclResourceType.Cluster ? "the cluster" : $"{type.ToString().ToLowerInvariant()} {name}";
-            throw new ProblemException(403, $"{type.ToString().ToUpperInvariant()}_AUTHORIZATION_FAILED", $"{User.Principal ?? "who has not logged in"} may not describe {what}");
+            throw new ProblemException(403, $"{type.ToString().ToUpperInvariant()}_AUTHORIZATION_FAILED", $"{User.Principal ?? "An anonymous user"} is not authorized to describe {what}.");
         }
     }
 
     /// <exception cref="JsonException">The body is something else.</exception>
-    public async Task<T> ReadAsync<T>(JsonTypeInfo<T> type) => await JsonSerializer.DeserializeAsync(http.Request.Body, type, Cancellation).ConfigureAwait(false) ?? throw new JsonException("it is null");
+    public async Task<T> ReadAsync<T>(JsonTypeInfo<T> type) => await JsonSerializer.DeserializeAsync(http.Request.Body, type, Cancellation).ConfigureAwait(false) ?? throw new JsonException("The body must not be null.");
 
     public Task AnswerAsync<T>(T value, JsonTypeInfo<T> type) => AnswerAsync(http, value, type);
 

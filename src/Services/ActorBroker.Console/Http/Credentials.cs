@@ -31,7 +31,7 @@ internal static class Credentials
 
         if (login is not { User.Length: > 0, Password: not null })
         {
-            throw ProblemException.BadInput(HasTokens(access.Mechanisms) ? "a login has user and password, or token" : "a login has user and password");
+            throw ProblemException.BadInput(HasTokens(access.Mechanisms) ? "Specify either a user and password, or a token." : "Specify a user and password.");
         }
 
         foreach (var mechanism in PasswordMechanisms.Intersect(access.Mechanisms))
@@ -54,7 +54,7 @@ internal static class Credentials
     public static async Task<ConsoleUser> LogInAsync(IConsoleNode node, ConsoleAccess access, string principal, long lifetimeMs, CancellationToken cancellation)
     {
         var (id, password) = await node.MakeTokenAsync(principal, lifetimeMs).ConfigureAwait(false)
-            ?? throw new ProblemException(400, "DELEGATION_TOKEN_AUTH_DISABLED", "the cluster makes no tokens for logins by certificate", "delegation-tokens.secret-key, the same on all nodes, allows it");
+            ?? throw new ProblemException(400, "DELEGATION_TOKEN_AUTH_DISABLED", "Certificate login requires delegation tokens, which are disabled.", "Set delegation-tokens.secret-key to the same value on all nodes.");
         var mechanism = PasswordMechanisms.Intersect(access.Mechanisms).First(static name => name != "PLAIN");
         var sasl = new ClientSasl { Mechanism = mechanism, UserName = id, Password = password, IsDelegationToken = true };
         for (var tries = 0; tries < TokenTries; tries++)
@@ -71,7 +71,7 @@ internal static class Credentials
         throw Refused();
     }
 
-    private static ProblemException Refused() => new(401, "SASL_AUTHENTICATION_FAILED", "the cluster refused this login");
+    private static ProblemException Refused() => new(401, "SASL_AUTHENTICATION_FAILED", "Login failed: the cluster rejected the credentials.");
 
     /// <returns>Null when the cluster refused.</returns>
     private static async Task<ConsoleUser?> TryAsync(ConsoleAccess access, string principal, ClientSasl sasl, CancellationToken cancellation)
@@ -105,7 +105,7 @@ internal static class Credentials
         }
         catch (Exception e) when (e is FormatException or JsonException or IndexOutOfRangeException or KeyNotFoundException or InvalidOperationException or ArgumentException)
         {
-            throw ProblemException.BadInput("this is no JSON Web Token");
+            throw ProblemException.BadInput("The token is not a valid JSON Web Token.");
         }
     }
 }

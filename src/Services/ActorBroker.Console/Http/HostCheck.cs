@@ -25,7 +25,7 @@ internal sealed class HostCheck(IPEndPoint address, IReadOnlyList<string> names)
     {
         context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
         context.Response.ContentType = "text/plain; charset=utf-8";
-        return context.Response.Body.WriteAsync("The console does not answer to this name. Use its address, or add the name to console.hosts.\n"u8.ToArray(), context.RequestAborted).AsTask();
+        return context.Response.Body.WriteAsync("This host name is not allowed. Use the console's IP address, or add the name to console.hosts.\n"u8.ToArray(), context.RequestAborted).AsTask();
     }
 
     /// <summary>A browser leaves out the port that belongs to the scheme.</summary>

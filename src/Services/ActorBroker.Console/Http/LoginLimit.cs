@@ -28,7 +28,7 @@ internal sealed class LoginLimit(TimeProvider time)
             var before = tries.GetValueOrDefault(address);
             if (before >= OfAddress || all >= OfAll)
             {
-                throw new ProblemException(429, "TOO_MANY_LOGINS", "too many logins failed; try again in a minute");
+                throw new ProblemException(429, "TOO_MANY_LOGINS", "Too many failed logins. Try again in a minute.");
             }
 
             tries[address] = before + 1;

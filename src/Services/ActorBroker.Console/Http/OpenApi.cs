@@ -15,7 +15,7 @@ internal static class OpenApi
     public static void Map(RouteTable routes)
     {
         var document = new Lazy<byte[]>(() => Encoding.UTF8.GetBytes(Describe(routes.Routes).ToJsonString()));
-        routes.Open(new Route("GET", "/openapi.json", "What this API has.", RouteKind.Reads, null, null, request => AnswerAsync(request, document.Value)) { IsOpen = true });
+        routes.Open(new Route("GET", "/openapi.json", "Returns the OpenAPI document.", RouteKind.Reads, null, null, request => AnswerAsync(request, document.Value)) { IsOpen = true });
     }
 
     private static Task AnswerAsync(ConsoleRequest request, byte[] document)
@@ -45,7 +45,7 @@ internal static class OpenApi
 
     private static JsonObject Operation(Route route)
     {
-        var answer = new JsonObject { ["description"] = route.Answer is null ? "A stream or a file" : "The answer" };
+        var answer = new JsonObject { ["description"] = route.Answer is null ? "An event stream or a file" : "Success" };
         if (route.Answer is not null)
         {
             answer["content"] = Content(route.Answer());

@@ -24,7 +24,7 @@ internal sealed class ProblemException(int status, string error, string message,
     public static ProblemException Conflict(string message, string? hint = null) => new(409, "CONFLICT", message, hint);
 
     /// <param name="health">What the node does, in words.</param>
-    public static ProblemException NotServing(string health) => new(503, "NOT_SERVING", health, "with many partitions a start takes a while; any other node of the cluster shows the same console");
+    public static ProblemException NotServing(string health) => new(503, "NOT_SERVING", health, "Startup can take a while with many partitions. You can use the console on any other node.");
 
     /// <summary>For an error of a single item, which the client returns and does not throw.</summary>
     public static void ThrowIf(ErrorCode error, string? message)

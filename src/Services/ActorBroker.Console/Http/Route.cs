@@ -59,7 +59,7 @@ internal sealed record Route(string Method, string Template, string Summary, Rou
     {
         if (names.FirstOrDefault(name => !QueryNames.Contains(name)) is { } unknown)
         {
-            throw ProblemException.BadInput($"there is no parameter '{unknown}' here", QueryNames.Count == 0 ? null : $"there are {string.Join(", ", QueryNames)}");
+            throw ProblemException.BadInput($"Unknown query parameter '{unknown}'.", QueryNames.Count == 0 ? null : $"Valid parameters: {string.Join(", ", QueryNames)}.");
         }
     }
 

@@ -84,16 +84,16 @@ internal sealed class RouteTable
             case KafkaException refused:
                 return ProblemException.Of(refused);
             case JsonException json:
-                return ProblemException.BadInput($"the request is no JSON of the form that is expected here: {json.Message}");
+                return ProblemException.BadInput($"Invalid JSON request body: {json.Message}");
             case BadHttpRequestException bad:
                 return new ProblemException(bad.StatusCode, "BAD_INPUT", bad.Message);
             case OperationCanceledException when context.RequestAborted.IsCancellationRequested:
                 return null;
             case OperationCanceledException:
-                return new ProblemException(502, "REQUEST_TIMED_OUT", "the cluster did not answer in time");
+                return new ProblemException(502, "REQUEST_TIMED_OUT", "The request to the cluster timed out.");
             default:
                 ConsoleTrace.Failed(logger, context.Request.Method, context.Request.Path, error);
-                return new ProblemException(500, "UNKNOWN_SERVER_ERROR", "the console failed; the node's log says why");
+                return new ProblemException(500, "UNKNOWN_SERVER_ERROR", "Internal console error. See the node's log for details.");
         }
     }
 
@@ -115,7 +115,7 @@ internal sealed class RouteTable
             others.Add(route.Method);
         }
 
-        throw others.Count == 0 ? ProblemException.NotFound("there is nothing at this path; /api/v1/openapi.json lists what there is")
-            : new ProblemException(405, "METHOD_NOT_ALLOWED", $"this path has {string.Join(", ", others.Distinct())}");
+        throw others.Count == 0 ? ProblemException.NotFound("Unknown API path. See /api/v1/openapi.json for the available routes.")
+            : new ProblemException(405, "METHOD_NOT_ALLOWED", $"Method not allowed. This path supports {string.Join(", ", others.Distinct())}.");
     }
 }

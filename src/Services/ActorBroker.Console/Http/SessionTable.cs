@@ -38,12 +38,12 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         var session = Find(request);
         if (session is null && access.Mechanisms.Count > 0)
         {
-            throw new ProblemException(401, "LOGIN_REQUIRED", "log in first");
+            throw new ProblemException(401, "LOGIN_REQUIRED", "Log in to continue.");
         }
 
         if (isChange && !IsSame(request.Headers[CsrfHeader].ToString(), session?.Csrf ?? openCsrf))
         {
-            throw new ProblemException(403, "CSRF", $"a request that changes something carries the header {CsrfHeader}", "GET /api/v1/session has its value in csrf");
+            throw new ProblemException(403, "CSRF", $"The {CsrfHeader} header is missing or invalid.", "Use the csrf field returned by GET /api/v1/session.");
         }
 
         return session?.User ?? Anybody(access);
@@ -59,7 +59,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         string[] ways = [.. Credentials.HasPasswords(mechanisms) ? ["password"] : Array.Empty<string>(), .. Credentials.HasTokens(mechanisms) ? ["token"] : Array.Empty<string>(), .. asksForCertificates && access.TakesDelegationTokens ? ["certificate"] : Array.Empty<string>()];
         return new SessionInfo(
             session?.User.Principal, ways, mechanisms.Count > 0, options.ReadOnly, session?.Csrf ?? openCsrf, node.Version, node.ClusterId, node.NodeId,
-            mechanisms.Count == 0 ? "Nobody has to log in here, so the console can be reached from this machine only." : null,
+            mechanisms.Count == 0 ? "Authentication is disabled, so the console is only reachable from this machine." : null,
             routes);
     }
 
@@ -70,7 +70,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         var access = Access();
         if (access.Mechanisms.Count == 0)
         {
-            throw ProblemException.BadInput("nobody needs to log in here");
+            throw ProblemException.BadInput("Authentication is disabled; no login is needed.");
         }
 
         var from = http.Connection.RemoteIpAddress?.ToString() ?? "";
@@ -105,7 +105,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         await EndOldAsync().ConfigureAwait(false);
         if (sessions.Count >= options.MaxSessions)
         {
-            throw new ProblemException(429, "TOO_MANY_SESSIONS", $"{options.MaxSessions} users have logged in already", "console.max-sessions allows more");
+            throw new ProblemException(429, "TOO_MANY_SESSIONS", $"The limit of {options.MaxSessions} sessions has been reached.", "Try again later, or increase console.max-sessions.");
         }
     }
 
@@ -141,7 +141,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
     {
         if (!IsSame(request.Headers[CsrfHeader].ToString(), Find(request)?.Csrf ?? openCsrf))
         {
-            throw new ProblemException(403, "CSRF", $"this request carries the header {CsrfHeader}", "GET /api/v1/session has its value in csrf");
+            throw new ProblemException(403, "CSRF", $"This request requires the {CsrfHeader} header.", "Use the csrf field returned by GET /api/v1/session.");
         }
     }
 

@@ -7,8 +7,8 @@ internal static class SessionEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Open(new Route("GET", "/session", "Who is logged in, how one may log in, and what this API has.", RouteKind.Reads, null, static () => FrameJson.Default.SessionInfo, request => AnswerAsync(request, routes)) { IsOpen = true });
-        routes.Open(new Route("POST", "/session", "Logs in with user and password, or with token.", RouteKind.Reads, static () => FrameJson.Default.Login, static () => FrameJson.Default.SessionInfo, request => LogInAsync(request, routes)) { IsOpen = true });
+        routes.Open(new Route("GET", "/session", "Returns the current user, the login methods, the CSRF token and the available routes.", RouteKind.Reads, null, static () => FrameJson.Default.SessionInfo, request => AnswerAsync(request, routes)) { IsOpen = true });
+        routes.Open(new Route("POST", "/session", "Logs in with a user and password, or with a token.", RouteKind.Reads, static () => FrameJson.Default.Login, static () => FrameJson.Default.SessionInfo, request => LogInAsync(request, routes)) { IsOpen = true });
         routes.Open(new Route("DELETE", "/session", "Logs out.", RouteKind.Reads, null, static () => FrameJson.Default.SessionInfo, request => LogOutAsync(request, routes)) { IsOpen = true });
     }
 

@@ -49,16 +49,16 @@ public sealed class FilterExpressionTests
     [InlineData("value.a = 1", 8, "'=='")]
     [InlineData("value == ", 9, "found the end")]
     [InlineData("vallue == 1", 0, "expected key")]
-    [InlineData("value == \"open", 9, "no end")]
+    [InlineData("value == \"open", 9, "unterminated string")]
     [InlineData("(value == 1", 11, "expected ')'")]
     [InlineData("value == 1 partition", 11, "'and', 'or' or the end")]
-    [InlineData("value matches \"(a\"", 14, "regular expression is wrong")]
-    [InlineData("value matches \"(a)\\1\"", 14, "references back")]
+    [InlineData("value matches \"(a\"", 14, "invalid regular expression")]
+    [InlineData("value matches \"(a)\\1\"", 14, "backreferences")]
     [InlineData("value matches \"((a{100}){100}){100}\"", 14, "too large")]
-    [InlineData("time > \"yesterday\"", 7, "no time")]
-    [InlineData("headers[trace] == 1", 8, "name of a header")]
-    [InlineData("17", 2, "says nothing")]
-    [InlineData("value contains 17", 15, "a text in quotes")]
+    [InlineData("time > \"yesterday\"", 7, "not a valid time")]
+    [InlineData("headers[trace] == 1", 8, "header name")]
+    [InlineData("size > 1 and 17", 15, "expected a comparison")]
+    [InlineData("value contains 17", 15, "a quoted string")]
     public void What_is_wrong_is_said_with_its_place(string filter, int position, string message)
     {
         var problem = Assert.Throws<FilterException>(() => FilterExpression.Parse(filter));

@@ -30,7 +30,7 @@ public sealed class FilterExpression
         }
 
         return filter.Length <= MaxLength ? new FilterExpression(new FilterParser(FilterWords.Read(filter)).Parse())
-            : throw new FilterException($"a filter has at most {MaxLength} characters", MaxLength);
+            : throw new FilterException($"the filter exceeds the limit of {MaxLength} characters", MaxLength);
     }
 
     public bool Takes(ConsumeResult record) => condition is null || condition.Holds(record);

@@ -51,7 +51,7 @@ internal static class AvroFormat
         }
     }
 
-    private static T Choose<T>(List<T> choices, long index) => index >= 0 && index < choices.Count ? choices[(int)index] : throw new FormatException($"the schema has no choice {index}");
+    private static T Choose<T>(List<T> choices, long index) => index >= 0 && index < choices.Count ? choices[(int)index] : throw new FormatException($"index {index} is out of range for the schema");
 
     private static void WriteRecord(ref ByteReader reader, AvroSchema schema, StructureWriter writer)
     {

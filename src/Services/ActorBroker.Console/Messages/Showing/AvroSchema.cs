@@ -55,7 +55,7 @@ internal sealed class AvroSchema
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException or KeyNotFoundException or ArgumentException)
         {
-            throw new FormatException($"the schema cannot be read: {problem.Message}");
+            throw new FormatException($"invalid schema: {problem.Message}");
         }
     }
 

@@ -13,7 +13,7 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
     public readonly int Left => left.Length;
 
     /// <summary>The next byte, which stays.</summary>
-    public readonly byte Next => left.IsEmpty ? throw new FormatException("the value ends too early") : left[0];
+    public readonly byte Next => left.IsEmpty ? throw new FormatException("the value is truncated") : left[0];
 
     public byte Byte() => Take(1)[0];
 
@@ -21,7 +21,7 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
     {
         if (count < 0 || count > left.Length)
         {
-            throw new FormatException("the value ends too early");
+            throw new FormatException("the value is truncated");
         }
 
         var taken = left[..(int)count];
@@ -58,7 +58,7 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
             }
         }
 
-        throw new FormatException("a number has too many bytes");
+        throw new FormatException("a varint is too long");
     }
 
     /// <summary>A <see cref="Varint"/> whose lowest bit is the sign, as Avro writes.</summary>

@@ -82,7 +82,7 @@ internal static class MessagePackFormat
                 WriteMap(ref reader, (long)reader.Unsigned(2 << (kind - 0xde)), writer);
                 break;
             default:
-                throw new FormatException("0xc1 has no meaning in MessagePack");
+                throw new FormatException("0xc1 is not a valid MessagePack type");
         }
     }
 
@@ -114,7 +114,7 @@ internal static class MessagePackFormat
     {
         if (IsStructure(reader.Next))
         {
-            throw new FormatException("maps and arrays are no keys");
+            throw new FormatException("maps and arrays are not supported as keys");
         }
 
         using var key = new StructureWriter();

@@ -26,7 +26,7 @@ internal static class ProtobufFormat
     /// <returns>Null when the schema has no such type.</returns>
     public static ProtobufType? ReadType(ref ByteReader reader, ProtobufSchema? schema)
     {
-        var path = new int[reader.ZigZag() is >= 0 and <= ProtobufParser.MaxDepth and var count ? count : throw new FormatException("types do not stand so deep in each other")];
+        var path = new int[reader.ZigZag() is >= 0 and <= ProtobufParser.MaxDepth and var count ? count : throw new FormatException("types are nested too deeply")];
         for (var i = 0; i < path.Length; i++)
         {
             path[i] = (int)Math.Clamp(reader.ZigZag(), -1, int.MaxValue);
@@ -38,7 +38,7 @@ internal static class ProtobufFormat
     /// <param name="type">Null for none that is known.</param>
     /// <exception cref="FormatException">These bytes are something else.</exception>
     public static void WriteMessage(ReadOnlySpan<byte> message, ProtobufType? type, StructureWriter writer) =>
-        WriteFields(message, TryReadFields(message) ?? throw new FormatException("this is no message of Protobuf"), type, writer);
+        WriteFields(message, TryReadFields(message) ?? throw new FormatException("not a valid Protobuf message"), type, writer);
 
     private static void WriteFields(ReadOnlySpan<byte> message, List<Field> fields, ProtobufType? type, StructureWriter writer)
     {
@@ -79,7 +79,7 @@ internal static class ProtobufFormat
         foreach (var entry in entries.TakeWhile(_ => !writer.IsFull))
         {
             var bytes = entry.Of(message);
-            var fields = TryReadFields(bytes) ?? throw new FormatException("an entry of a map is damaged");
+            var fields = TryReadFields(bytes) ?? throw new FormatException("a map entry is malformed");
             writer.Name(fields.FindLast(static field => field.Number == 1) is { Number: 1 } key ? KeyOf(key.Of(bytes), key.Type, type.Fields[1]) : "");
             if (fields.FindLast(static field => field.Number == 2) is { Number: 2 } value)
             {
@@ -247,7 +247,7 @@ internal static class ProtobufFormat
                     WireType.Fixed64 => reader.Take(8).Length,
                     WireType.Fixed32 => reader.Take(4).Length,
                     WireType.Bytes => reader.Take(length).Length,
-                    _ => throw new FormatException("Protobuf has no such type"),
+                    _ => throw new FormatException("unknown Protobuf type"),
                 };
                 fields.Add(new Field((int)(tag >> 3), type, start, message.Length - reader.Left - start));
             }

@@ -55,7 +55,7 @@ internal sealed class ProtobufParser(string text, Dictionary<string, ProtobufTyp
         var message = new ProtobufType(FullName(scope, Next()));
         types.TryAdd(message.Name, message);
         Expect("{");
-        ReadFields(message, depth < MaxDepth ? depth + 1 : throw new FormatException("messages stand too deep in each other"));
+        ReadFields(message, depth < MaxDepth ? depth + 1 : throw new FormatException("messages are nested too deeply"));
         return message;
     }
 
@@ -74,7 +74,7 @@ internal sealed class ProtobufParser(string text, Dictionary<string, ProtobufTyp
                 case "oneof":
                     Next();
                     Expect("{");
-                    ReadFields(message, depth < MaxDepth ? depth + 1 : throw new FormatException("messages stand too deep in each other"));
+                    ReadFields(message, depth < MaxDepth ? depth + 1 : throw new FormatException("messages are nested too deeply"));
                     break;
                 case "extend":
                     SkipBlock();
@@ -156,7 +156,7 @@ internal sealed class ProtobufParser(string text, Dictionary<string, ProtobufTyp
         }
     }
 
-    private FormatException Unexpected() => new(token.Length == 0 ? "the schema ends too early" : $"'{token}' makes no sense in the schema");
+    private FormatException Unexpected() => new(token.Length == 0 ? "unexpected end of the schema" : $"unexpected '{token}' in the schema");
 
     /// <summary>To the next semicolon that stands in no brackets.</summary>
     private void SkipStatement()

@@ -87,7 +87,7 @@ internal sealed class StructureWriter : IDisposable
     {
         if (++depth > MaxDepth)
         {
-            throw new FormatException($"structures stand more than {MaxDepth} deep in each other");
+            throw new FormatException($"the value is nested more than {MaxDepth} levels deep");
         }
     }
 }
