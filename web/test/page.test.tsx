@@ -33,11 +33,11 @@ it("asks a node that is starting until it serves", async () => {
     const serving = fetch;
     let turns = 0;
     vi.stubGlobal("fetch", async (url: string, given: RequestInit) =>
-        turns++ === 0 ? new Response(JSON.stringify({ error: "NOT_SERVING", message: "the node is starting: it opens its logs" }), { status: 503 }) : serving(url, given));
+        turns++ === 0 ? new Response(JSON.stringify({ error: "NOT_SERVING", message: "the node is starting: opening logs" }), { status: 503 }) : serving(url, given));
     go("/topics");
     render(<App />);
 
-    await screen.findByText("the node is starting: it opens its logs");
+    await screen.findByText("the node is starting: opening logs");
     await screen.findByRole("heading", { level: 1 });
     expect(screen.queryByRole("alert")).toBeNull();
 });

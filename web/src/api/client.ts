@@ -56,7 +56,7 @@ async function send<T>(method: string, path: string, body: unknown, abort: Abort
             throw error;
         }
 
-        throw new ApiError(0, { error: "NO_ANSWER", message: "This node does not answer.", hint: "It may be starting again. The page asks on; any other node of the cluster shows the same console." });
+        throw new ApiError(0, { error: "NO_ANSWER", message: "This node is not responding.", hint: "It may be restarting. Try again, or use the console on another node." });
     }
 
     const text = await answer.text();
@@ -81,7 +81,7 @@ function readProblem(text: string, status: number): Problem {
         // Not ours: a proxy in between, perhaps.
     }
 
-    return { error: `HTTP ${status}`, message: `The node answered with status ${status}.` };
+    return { error: `HTTP ${status}`, message: `The node returned HTTP status ${status}.` };
 }
 
 /** Asks who is logged in and which routes there are. */
