@@ -67,6 +67,30 @@ public sealed class FilterExpressionTests
         Assert.Contains(message, problem.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("porto", true)]
+    [InlineData("ORDER-17", true)]
+    [InlineData("17", true)]
+    [InlineData(" ann@example.org ", true)]
+    [InlineData("not found", true)]
+    [InlineData("O'Brien", true)]
+    [InlineData("zürich", true)]
+    [InlineData("Málaga", true)]
+    [InlineData("\"porto\" and partition == 2", true)]
+    [InlineData("not \"porto\"", false)]
+    [InlineData("Ghent", false)]
+    [InlineData("traced", false)]
+    public void Plain_text_searches_keys_and_values(string filter, bool matches)
+    {
+        var record = SomeRecord.With(@"Porto ann@example.org Not Found O'Brien ZÜRICH M\u00E1laga", "order-17", ("h", "traced"));
+
+        Assert.Equal(matches, FilterExpression.Parse(filter).Takes(record));
+    }
+
+    [Fact]
+    public void A_search_finds_text_across_decoding_windows() => Assert.All(Enumerable.Range(32_755, 60), static padding =>
+        Assert.True(FilterExpression.Parse("zürich").Takes(SomeRecord.With(new string('x', padding) + "Zürich"))));
+
     [Fact]
     public void Deep_nesting_and_long_filters_are_refused()
     {

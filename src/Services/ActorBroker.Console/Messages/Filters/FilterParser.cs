@@ -94,7 +94,9 @@ internal sealed class FilterParser(List<FilterToken> tokens)
 
         if (Comparing(word) is not { } comparison)
         {
-            return left is Field ? new PresenceCondition(left) : throw new FilterException($"expected a comparison operator after {start}", word.Position);
+            return left is Field ? new PresenceCondition(left)
+                : left is Literal { Kind: FilterKind.Text } text ? new SearchCondition(text.Text)
+                : throw new FilterException($"expected a comparison operator after {start}", word.Position);
         }
 
         position++;
