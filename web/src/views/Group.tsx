@@ -31,10 +31,12 @@ export function Group({ name }: { name: string }): JSX.Element {
 }
 
 function Details({ group }: { group: Answer }): JSX.Element {
+    const uncommitted = group.type === "share" ? 0 : group.offsets.filter((row) => row.committed === null).length;
+    const note = uncommitted > 0 && `${plural(uncommitted, "uncommitted partition")}, with lag counted from the earliest offset`;
     return (
         <>
             <GroupHead group={group} />
-            <Section title="Offsets">
+            <Section title="Offsets" aside={note}>
                 <Table label="Offsets" rows={group.offsets} columns={offsets} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has no subscriptions or committed offsets.</p>} />
             </Section>
             <Members group={group} />
@@ -59,7 +61,7 @@ export function GroupHead({ group }: { group: Answer }): JSX.Element {
                 ...(group.groupEpoch === null ? [] : [{ name: "Epoch", value: group.assignmentEpoch === group.groupEpoch ? group.groupEpoch : `${group.groupEpoch} (assigned: ${group.assignmentEpoch ?? none})` }]),
             ]} />
             {group.why.length > 0 && <ul class="why" aria-label="Why the group is not stable">{group.why.map((reason) => <li key={reason}>{reason}</li>)}</ul>}
-            {has("GET", "/history") && (group.type !== "share" || measured) && <Chart title="Lag" history={history.data} unit="records" lines={[{ subject, metric: "lag", name: "lag" }]} />}
+            {has("GET", "/history") && (group.type !== "share" || measured) && <Chart title={group.type === "share" ? "Lag" : "Lag of committed partitions"} history={history.data} unit="records" lines={[{ subject, metric: "lag", name: "lag" }]} />}
         </>
     );
 }
@@ -67,7 +69,8 @@ export function GroupHead({ group }: { group: Answer }): JSX.Element {
 const offsets: Column<Answer["offsets"][number]>[] = [
     { id: "topic", head: "Topic", value: (one) => one.topic, title: (one) => one.topic, cell: (one) => <a href={route("topics", one.topic)}>{one.topic}</a> },
     { id: "partition", head: "Part.", width: 4.5, number: true, value: (one) => one.partition, cell: (one) => one.partition },
-    { id: "committed", head: "Committed", width: 7.5, from: "medium", number: true, value: (one) => one.committed, cell: (one) => count(one.committed) },
+    { id: "committed", head: "Committed", width: 7.5, from: "medium", number: true, value: (one) => one.committed,
+        cell: (one) => (one.committed === null ? <Tag>none</Tag> : count(one.committed)) },
     { id: "end", head: "End", width: 7.5, from: "medium", number: true, value: (one) => one.end, cell: (one) => count(one.end) },
     { id: "lag", head: "Lag", width: 7, number: true, value: (one) => one.lag, cell: (one) => count(one.lag) },
     { id: "member", head: "Member", from: "wide", value: (one) => one.member, title: (one) => one.member ?? "", cell: (one) => one.member ?? <span class="muted">unassigned</span> },

@@ -38,10 +38,12 @@ internal static class GroupEndpoints
     public static async Task<GroupDetails> DetailsAsync(ConsoleRequest request, SurveyedGroup group)
     {
         var story = TellAsync(request, group.Description);
-        var topics = group.Offsets.Select(static one => one.Partition.Topic).Concat(group.Description.Members.SelectMany(static member => member.Assignment.Select(static one => one.Topic))).Distinct().ToList();
+        var topics = GroupLag.TopicsOf(group);
         var described = topics.Count == 0 ? [] : await request.User.Admin.DescribeTopicsAsync(topics, request.Cancellation).ConfigureAwait(false);
         var ends = await request.User.Admin.Survey.OffsetsAsync(described, OffsetSpec.Latest, cancellation: request.Cancellation).ConfigureAwait(false);
-        return GroupTable.Details(group, ends, await story.ConfigureAwait(false));
+        var picture = new ClusterPicture(described) { Ends = ends };
+        var lags = await GroupLag.MeasureAsync(request.User.Admin, [group], picture, request.Cancellation).ConfigureAwait(false);
+        return GroupTable.Details(lags[0], ends, await story.ConfigureAwait(false));
     }
 
     private static Task<GroupStory?> TellAsync(ConsoleRequest request, GroupDescription group) => request.Services.Node.TellGroupAsync(group.GroupId, group.Coordinator.NodeId, request.Cancellation);
@@ -51,7 +53,13 @@ internal static class GroupEndpoints
         var picture = await request.Watch().LookAsync(request.Cancellation).ConfigureAwait(false);
 
         // The first picture comes with the topics alone.
-        var groups = picture.Groups ?? [.. (await request.User.Admin.Survey.GroupsAsync(cancellation: request.Cancellation).ConfigureAwait(false)).Select(group => GroupLag.Of(group, picture.Ends ?? new Dictionary<TopicPartition, long>()))];
+        var groups = picture.Groups;
+        if (groups is null)
+        {
+            var surveyed = await request.User.Admin.Survey.GroupsAsync(cancellation: request.Cancellation).ConfigureAwait(false);
+            groups = await GroupLag.MeasureAsync(request.User.Admin, surveyed, picture, request.Cancellation).ConfigureAwait(false);
+        }
+
         return [.. groups.Select(GroupTable.Row)];
     }
 

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace ActorBroker.WebConsole.Groups;
 
 /// <summary>A group in the list of all.</summary>
-/// <param name="Lag">Records that came after what it has committed; null when it has committed nothing.</param>
+/// <param name="Lag">The total lag, including uncommitted partitions; null if unknown.</param>
 /// <param name="Coordinator">A node id.</param>
 public record GroupRow(string Group, string Type, string State, int Members, IReadOnlyList<string> Topics, long? Lag, int Coordinator, string Protocol);
 
