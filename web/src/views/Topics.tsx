@@ -8,6 +8,7 @@ import { bytes, count, duration, none, plural, rate } from "../ui/format";
 import { ActionDialog, Field, Page, Show, Tag } from "../ui/parts";
 import { type Column, matcher, Search, Table } from "../ui/Table";
 import { Topic } from "./Topic";
+import { type Setting, TopicSettings, toConfigs } from "./TopicSettings";
 
 /** All topics, or one. */
 export const Topics = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <Topic key={parts.value[1]} name={parts.value[1]} />);
@@ -38,7 +39,7 @@ function List(): JSX.Element {
                         empty={all.length > 0 ? <p>No matching topics.</p> : <><p><strong>There are no topics yet.</strong></p><p>Create a topic here, or produce a record if automatic topic creation is enabled.</p>{create}</>} />
                 )}
             </Show>
-            {creates && <Create onClose={() => setCreates(false)} />}
+            {creates && <Create example={loaded.data?.[0]?.name} onClose={() => setCreates(false)} />}
         </Page>
     );
 }
@@ -76,14 +77,16 @@ const columns: Column<TopicRow>[] = [
 
 const kept: [string, string][] = [["", "broker default"], ["3600000", "1 hour"], ["86400000", "1 day"], ["604800000", "7 days"], ["2592000000", "30 days"], ["-1", "forever"]];
 
-function Create({ onClose }: { onClose: () => void }): JSX.Element {
+function Create({ example, onClose }: { example: string | undefined; onClose: () => void }): JSX.Element {
     const [name, setName] = useState("");
     const [partitions, setPartitions] = useState("");
     const [replicas, setReplicas] = useState("");
     const [retentionMs, setRetentionMs] = useState("");
     const [compacted, setCompacted] = useState(false);
+    const [settings, setSettings] = useState<Setting[]>([]);
     const work = async () => {
-        const configs: Record<string, string> = { ...(retentionMs === "" ? {} : { "retention.ms": retentionMs }), ...(compacted ? { "cleanup.policy": "compact" } : {}) };
+        const preset = compacted ? { name: "cleanup.policy", value: "compact" } : { name: "retention.ms", value: retentionMs };
+        const configs = toConfigs(preset.value === "" ? settings : [preset, ...settings]);
         await request("POST", "/topics", { name, configs, ...(partitions === "" ? {} : { partitions: Number(partitions) }), ...(replicas === "" ? {} : { replicationFactor: Number(replicas) }) });
         go(route("topics", name));
     };
@@ -101,6 +104,7 @@ function Create({ onClose }: { onClose: () => void }): JSX.Element {
                 <select value={retentionMs} disabled={compacted} onChange={(event) => setRetentionMs(event.currentTarget.value)}>{kept.map(([value, text]) => <option key={value} value={value}>{text}</option>)}</select>
             </Field>
             <label class="check"><input type="checkbox" checked={compacted} onChange={(event) => setCompacted(event.currentTarget.checked)} />Compact (retain the latest record for each key)</label>
+            <TopicSettings settings={settings} example={example} onChange={setSettings} />
             {partitions !== "" && replicas !== "" && <p class="muted">The topic will have {plural(copies, "replica")} in total.</p>}
         </ActionDialog>
     );
