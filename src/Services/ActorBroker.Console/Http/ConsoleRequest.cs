@@ -40,6 +40,12 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
         : int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most ? number
         : throw ProblemException.BadInput($"'{name}' must be an integer between {least} and {most}.");
 
+    /// <summary>Returns a Boolean parameter. A parameter without a value is true.</summary>
+    /// <exception cref="ProblemException">The value is neither true nor false.</exception>
+    public bool QueryFlag(string name) => Query(name) is { } text
+        && (text.Length == 0
+                || (bool.TryParse(text, out var flag) ? flag : throw ProblemException.BadInput($"'{name}' must be true or false.")));
+
     /// <exception cref="ProblemException">The console is in read-only mode.</exception>
     public void EnsureMayChange()
     {

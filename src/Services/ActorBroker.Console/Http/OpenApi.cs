@@ -62,6 +62,11 @@ internal static class OpenApi
         {
             operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = Content(route.Body()) };
         }
+        else if (route.UploadTypes.Count > 0)
+        {
+            var types = route.UploadTypes.Select(static type => KeyValuePair.Create<string, JsonNode?>(type, new JsonObject()));
+            operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = new JsonObject(types) };
+        }
 
         return operation;
     }

@@ -21,6 +21,9 @@ internal sealed record Route(string Method, string Template, string Summary, Rou
     /// <summary>Whether it is for everybody, also who has not logged in.</summary>
     public bool IsOpen { get; init; }
 
+    /// <summary>Gets the media types of a request body that is a file instead of JSON.</summary>
+    public IReadOnlyList<string> UploadTypes { get; init; } = [];
+
     /// <summary>Path without the query.</summary>
     public string Path => Template.Split('?')[0];
 

@@ -39,6 +39,9 @@ internal sealed class RouteTable
     /// <summary>Writes the response by itself: downloads.</summary>
     public void Raw(string template, string summary, Func<ConsoleRequest, Task> handle) => routes.Add(new Route("GET", template, summary, RouteKind.Reads, null, null, handle));
 
+    /// <summary>Adds a route that reads its own request body and writes its own response.</summary>
+    public void Add(Route route) => routes.Add(route);
+
     /// <summary>Adds what needs no login.</summary>
     public void Open(Route route) => routes.Add(route);
 

@@ -104,17 +104,24 @@ internal sealed class MessageEndpoints
         }
     }
 
-    private static MessageQuery QueryOf(ConsoleRequest request)
+    private static MessageQuery QueryOf(ConsoleRequest request) => new(
+        request.Route("topic"),
+        request.Query("partition") is { Length: > 0 } ? request.QueryNumber("partition", 0, 0, int.MaxValue) : null,
+        ParsePosition(request.Query("from") ?? "end"),
+        request.QueryNumber("limit", DefaultLimit, 1, MessageQuery.MaxLimit),
+        ParseFilter(request.Query("filter")));
+
+    /// <exception cref="ProblemException">The position is invalid.</exception>
+    public static ReadPosition ParsePosition(string position) => ReadPosition.TryParse(position) ?? throw ProblemException.BadInput(
+        $"'{position}' is not a valid position.",
+        "Use beginning, end, offset:17, time:1700000000000 (Unix milliseconds) or the cursor of a previous response.");
+
+    /// <exception cref="ProblemException">The filter is invalid.</exception>
+    public static FilterExpression ParseFilter(string? filter)
     {
-        var from = request.Query("from") ?? "end";
         try
         {
-            return new MessageQuery(
-                request.Route("topic"),
-                request.Query("partition") is { Length: > 0 } ? request.QueryNumber("partition", 0, 0, int.MaxValue) : null,
-                ReadPosition.TryParse(from) ?? throw ProblemException.BadInput($"'{from}' is not a valid start position.", "Use beginning, end, offset:17, time:1700000000000 (Unix milliseconds) or the cursor of a previous response."),
-                request.QueryNumber("limit", DefaultLimit, 1, MessageQuery.MaxLimit),
-                FilterExpression.Parse(request.Query("filter")));
+            return FilterExpression.Parse(filter);
         }
         catch (FilterException problem)
         {

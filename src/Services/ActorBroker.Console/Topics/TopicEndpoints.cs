@@ -37,7 +37,7 @@ internal static class TopicEndpoints
 
     private static async Task<CreatedTopicRow> CreateAsync(ConsoleRequest request, NewTopicBody body)
     {
-        var validateOnly = request.Query("validateOnly") is "true" or "";
+        var validateOnly = request.QueryFlag("validateOnly");
         var topic = new NewTopic(body.Name, body.Partitions ?? -1, body.ReplicationFactor ?? -1) { Configs = body.Configs ?? new Dictionary<string, string?>() };
         var result = (await request.User.Admin.CreateTopicsAsync([topic], validateOnly, request.Cancellation).ConfigureAwait(false)).Single();
         ProblemException.ThrowIf(result.Error, result.Message);
