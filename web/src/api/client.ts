@@ -24,7 +24,7 @@ export function has(method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE", path: s
     return routes.value.has(`${method} ${path.replace(/\{[^}]+\}/g, "{}")}`) && (method === "GET" || !session.value?.readOnly);
 }
 
-/** Asks the API. Throws an ApiError; also when no node answers (status 0). */
+/** Asks the API. Throws an ApiError; also when no node answers (status 0). Uploads and downloads are Blobs. */
 export async function request<T>(method: string, path: string, body?: unknown, abort?: AbortSignal): Promise<T> {
     try {
         return await send<T>(method, path, body, abort);
@@ -40,7 +40,7 @@ export async function request<T>(method: string, path: string, body?: unknown, a
 
 async function send<T>(method: string, path: string, body: unknown, abort: AbortSignal | undefined): Promise<T> {
     const headers: Record<string, string> = { Accept: "application/json" };
-    if (body !== undefined) {
+    if (body !== undefined && !(body instanceof Blob)) {
         headers["Content-Type"] = "application/json";
     }
 
@@ -50,13 +50,17 @@ async function send<T>(method: string, path: string, body: unknown, abort: Abort
 
     let answer: Response;
     try {
-        answer = await fetch(root + path, { method, headers, body: body === undefined ? null : JSON.stringify(body), signal: abort ?? null, credentials: "same-origin" });
+        answer = await fetch(root + path, { method, headers, body: body === undefined ? null : body instanceof Blob ? body : JSON.stringify(body), signal: abort ?? null, credentials: "same-origin" });
     } catch (error) {
         if (abort?.aborted) {
             throw error;
         }
 
         throw new ApiError(0, { error: "NO_ANSWER", message: "This node is not responding.", hint: "It may be restarting. Try again, or use the console on another node." });
+    }
+
+    if (answer.ok && answer.headers.has("Content-Disposition")) {
+        return await answer.blob() as T;
     }
 
     const text = await answer.text();

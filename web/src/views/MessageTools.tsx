@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { has, request } from "../api/client";
 import { Editor } from "../ui/Editor";
@@ -13,6 +13,7 @@ interface Props {
     ask: (changes: Record<string, string | null>) => void;
     reload: () => void;
     produce: (() => void) | null;
+    children: ComponentChildren;
 }
 
 const formats: [string, string][] = [["auto", "automatic"], ["text", "text"], ["json", "JSON"], ["hex", "hex"], ["msgpack", "MessagePack"], ["avro", "Avro"], ["protobuf", "Protobuf"]];
@@ -21,7 +22,7 @@ const formats: [string, string][] = [["auto", "automatic"], ["text", "text"], ["
 const local = (ms: number): string => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 
 /** Where to begin, which partition, the filter, and following. */
-export function Toolbar({ question, partitions, ask, reload, produce }: Props): JSX.Element {
+export function Toolbar({ question, partitions, ask, reload, produce, children }: Props): JSX.Element {
     const [kind, rest = ""] = question.from.split(/:(.*)/s);
     const choose = (next: string) => ask({ from: next === "offset" ? "offset:0" : next === "time" ? `time:${Date.now() - 3_600_000}` : next === "end" ? null : next });
     return (
@@ -50,6 +51,7 @@ export function Toolbar({ question, partitions, ask, reload, produce }: Props): 
             <div class="actions">
                 {!question.live && <button type="button" onClick={reload}>Refresh</button>}
                 {has("GET", "/topics/{topic}/tail") && <button type="button" aria-pressed={question.live} onClick={() => ask({ live: question.live ? null : "yes" })}>Follow</button>}
+                {children}
                 {produce && <button type="button" class="primary" onClick={produce}>Produce</button>}
             </div>
         </div>

@@ -10,6 +10,7 @@ import { type Column, Table } from "../ui/Table";
 import { type Question, Toolbar } from "./MessageTools";
 import { Produce } from "./Produce";
 import { Record } from "./Record";
+import { TransferActions } from "./Transfer";
 
 /** How many records the page keeps while it follows a topic. */
 const keptLive = 1000;
@@ -35,7 +36,9 @@ export function Messages({ topic, partitions }: { topic: string; partitions: num
     return (
         <>
             <Toolbar question={question} partitions={partitions} ask={(changes) => setParams({ ...changes, record: null })} reload={pages.reload}
-                produce={has("POST", "/topics/{topic}/messages") ? () => setProduces(true) : null} />
+                produce={has("POST", "/topics/{topic}/messages") ? () => setProduces(true) : null}>
+                <TransferActions topic={topic} question={question} records={records ?? []} changed={pages.reload} />
+            </Toolbar>
             {question.live && <Following tail={tail} />}
             {question.live && tail.problem && <Failure problem={tail.problem} />}
             {pages.problem && <Failure problem={pages.problem} retry={pages.reload} />}
@@ -46,7 +49,7 @@ export function Messages({ topic, partitions }: { topic: string; partitions: num
                             empty={question.live ? <p>Waiting for the next record…</p> : <Nothing question={question} more={pages.more !== null} />} />}
                     {!question.live && records !== null && <Reached pages={pages} backwards={from === "end"} />}
                 </div>
-                {shown && <Record topic={topic} record={shown} onClose={() => setPicked("")} />}
+                {shown && <Record topic={topic} record={shown} changed={pages.reload} onClose={() => setPicked("")} />}
             </div>
             {produces && <Produce topic={topic} partitions={partitions ?? 1} onClose={() => { setProduces(false); pages.reload(); }} />}
         </>
@@ -111,7 +114,7 @@ function usePages(path: string, asked: string, backwards: boolean, off: boolean)
 
     const next = () => {
         const search = new URLSearchParams(asked);
-        search.set("from", `cursor:${state.more}`);
+        search.set("from", state.more ?? "");
         void get(`?${search}`, state.records ?? []);
     };
     return { ...state, busy, reload: () => setTurn((turn) => turn + 1), next };

@@ -8,9 +8,10 @@ import { Editor } from "../ui/Editor";
 import { bytes, count, time, visible } from "../ui/format";
 import { Copy, Tag } from "../ui/parts";
 import { pretty, quoted } from "../ui/text";
+import { RecordActions } from "./Transfer";
 
 /** One record with all that it has. */
-export function Record({ topic, record, onClose }: { topic: string; record: Message; onClose: () => void }): JSX.Element {
+export function Record({ topic, record, changed, onClose }: { topic: string; record: Message; changed: () => void; onClose: () => void }): JSX.Element {
     const { partition, offset, key, value } = record;
     const nodes = useApi<Overview>(has("GET", "/overview") ? "/overview" : null).data?.nodes;
     const at = nodes?.find((node) => node.alive && node.address !== "")?.address ?? "127.0.0.1:9092";
@@ -37,6 +38,7 @@ export function Record({ topic, record, onClose }: { topic: string; record: Mess
                 <Copy text={() => `actorbroker consume --bootstrap-server ${at} --topic ${quoted(topic)} --partition ${partition} --offset ${offset} --max-messages 1`}>as actorbroker</Copy>
                 <Copy text={() => csharp(at, topic, partition, offset)}>as C#</Copy>
             </div>
+            <RecordActions topic={topic} record={record} changed={changed} />
         </aside>
     );
 }
