@@ -29,12 +29,21 @@ internal sealed class SchemaComparison(Message ours, JsonElement theirs, Version
     {
         var kafkas = theirFields.EnumerateArray().Where(json => !VersionsOf(json).IsEmpty).ToList();
         var fields = ourFields.Where(field => !field.Versions.And(versions).IsEmpty).ToList();
-        Assert.Equal(kafkas.Select(json => Capital(Text(json, "name")!)), fields.Select(field => field.Name));
+        Assert.Equal(kafkas.Select(json => ReleasedName(Capital(Text(json, "name")!))), fields.Select(field => field.Name));
         foreach (var (json, field) in kafkas.Zip(fields))
         {
             CompareField(json, field, path + "." + field.Name);
         }
     }
+
+    /// <summary>A released property keeps its name and type when Kafka renames the field.</summary>
+    private string ReleasedName(string name) => (ours.Name, name) switch
+    {
+        ("TxnOffsetCommitRequest", "GenerationIdOrMemberEpoch") => "GenerationId",
+        ("StreamsGroupHeartbeatResponse", "AcceptableRecoveryLagLegacy") => "AcceptableRecoveryLag",
+        ("StreamsGroupHeartbeatResponse", "AcceptableRecoveryLag") => "AcceptableRecoveryLag64",
+        _ => name,
+    };
 
     private void CompareField(JsonElement json, Field field, string here)
     {

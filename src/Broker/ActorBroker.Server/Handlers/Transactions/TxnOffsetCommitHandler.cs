@@ -17,7 +17,7 @@ namespace ActorBroker.Server.Handlers;
 /// COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
 /// </summary>
 public sealed class TxnOffsetCommitHandler(Broker broker, GroupCoordinators groups, TransactionGate gate)
-    : AsyncApiHandler<TxnOffsetCommitRequest>(TxnOffsetCommitRequest.MinVersion, TxnOffsetCommitRequest.MaxVersion)
+    : AsyncApiHandler<TxnOffsetCommitRequest>(TxnOffsetCommitRequest.MinVersion, FirstVersionThatAddsPartitions)
 {
     private const short FirstVersionWithLoading = 2;
     private const short FirstVersionWithAbortable = 4;
