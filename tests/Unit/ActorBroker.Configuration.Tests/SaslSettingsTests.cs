@@ -62,7 +62,7 @@ public sealed class SaslSettingsTests
     [InlineData("sasl.plain.users=pa55word", "expected name:password in entry 1")]
     [InlineData("sasl.plain.users=alice:pa55word,alice:pa55word", "alice is listed twice")]
     [InlineData("""plain.sasl.jaas.config=Module required user_a="pa55word";  Module required;""", "only one module is allowed")]
-    [InlineData("""plain.sasl.jaas.config=Module required user_a="pa55word""", "no end")]
+    [InlineData("""plain.sasl.jaas.config=Module required user_a="pa55word""", "no closing quote")]
     [InlineData("""plain.sasl.jaas.config=Module required user_a="pa55word" """, "semicolon")]
     [InlineData("plain.sasl.jaas.config=pa55word", "expected a login module")]
     [InlineData("first-users=pa55word", "expected name:password in entry 1")]
