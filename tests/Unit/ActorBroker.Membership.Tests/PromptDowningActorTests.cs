@@ -75,6 +75,26 @@ public sealed class PromptDowningActorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_late_heartbeat_does_not_revive_a_member_that_refuses_connections()
+    {
+        var heard = Listen(systems[2]);
+        var cluster = AkkaCluster.Get(systems[2]);
+        await systems[0].Terminate();
+        await SeesUp(systems[2], Nodes - 1);
+        var last = AkkaCluster.Get(systems[1]).SelfAddress;
+        await systems[1].Terminate();
+        await Eventually.Holds(() => heard.Any(ended => ended.Address == last));
+
+        await Eventually.Holds(() =>
+        {
+            cluster.FailureDetector.Heartbeat(last);
+            return cluster.FailureDetector.IsAvailable(last);
+        });
+
+        await Eventually.Holds(() => !cluster.FailureDetector.IsAvailable(last), "the member is unreachable again");
+    }
+
+    [Fact]
     public async Task A_new_incarnation_proves_the_end_of_the_earlier_one_and_joins()
     {
         var heard = Listen(systems[1]);

@@ -90,7 +90,8 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
 
     private void OnTick()
     {
-        if (cluster.IsTerminated || cluster.SelfMember.Status is not (MemberStatus.Up or MemberStatus.WeaklyUp))
+        // A broker can serve while it is still joining, and without a majority it never becomes Up.
+        if (cluster.IsTerminated || cluster.SelfMember.Status is not (MemberStatus.Joining or MemberStatus.Up or MemberStatus.WeaklyUp))
         {
             return;
         }

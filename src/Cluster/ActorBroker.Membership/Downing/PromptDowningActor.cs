@@ -89,7 +89,8 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
         Context.System.EventStream.Subscribe(Self, typeof(BootstrapActor.JoinerSeen));
         cluster.Subscribe(
-            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IReachabilityEvent), typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.LeaderChanged));
+            Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
+            typeof(ClusterEvent.IReachabilityEvent), typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.LeaderChanged));
     }
 
     protected override void PostStop()
@@ -102,7 +103,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private void Probe(Address address)
     {
         if (connectLimit is not { } limit || address == cluster.SelfAddress || MemberAt(address)?.UniqueAddress is not { } member
-            || downing.IsKnownToHaveEnded(member) || !probed.Add(member))
+            || (downing.IsKnownToHaveEnded(member) && !cluster.FailureDetector.IsAvailable(address)) || !probed.Add(member))
         {
             return;
         }
@@ -129,12 +130,17 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     private void OnEnded(UniqueAddress ended, string reason)
     {
-        if (MemberAt(ended.Address) is not { } member || !member.UniqueAddress.Equals(ended) || downing.IsKnownToHaveEnded(ended))
+        if (MemberAt(ended.Address) is not { } member || !member.UniqueAddress.Equals(ended))
         {
             return;
         }
 
         PromptFailureDetector.MarkEnded(cluster, ended.Address);
+        if (downing.IsKnownToHaveEnded(ended))
+        {
+            return; // A heartbeat that was delayed on a busy machine had cleared the mark.
+        }
+
         if (!IsThere(member))
         {
             return; // it was downed and then heard again: its removal waits only until it is unreachable
