@@ -12,14 +12,19 @@ internal static class ClusterAddress
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The same options with an address in place of the host name of the cluster's listener. Waits for a while for a name without an address, as that of a pod that has just started.</summary>
-    /// <exception cref="ListenerException">The name has no address; the message says what to do.</exception>
+    /// <summary>
+    /// Returns the options with the cluster listener's host name resolved. Retries while the name is missing or belongs to
+    /// another machine: a new pod's name can still resolve to the previous pod.
+    /// </summary>
+    /// <exception cref="ListenerException">The name has no local address; the message says what to do.</exception>
     /// <exception cref="OperationCanceledException">The node is to stop.</exception>
     public static Task<BrokerOptions> ResolveAsync(BrokerOptions options, ILogger logger, CancellationToken stop) =>
         ResolveAsync(options, TimeSpan.FromMilliseconds(options.Cluster.AddressTimeoutMs), logger, stop);
 
     /// <inheritdoc cref="ResolveAsync(BrokerOptions, ILogger, CancellationToken)"/>
-    public static async Task<BrokerOptions> ResolveAsync(BrokerOptions options, TimeSpan patience, ILogger logger, CancellationToken stop)
+    public static async Task<BrokerOptions> ResolveAsync(
+        BrokerOptions options, TimeSpan patience, ILogger logger, CancellationToken stop,
+        Func<string, CancellationToken, Task<IPAddress[]>>? lookup = null)
     {
         var listener = options.Cluster.Listener;
         if (!options.Cluster.IsClustered || listener.Host.Length == 0 || IPAddress.TryParse(listener.Host, out _))
@@ -32,7 +37,7 @@ internal static class ClusterAddress
         {
             try
             {
-                var address = await FindAsync(listener.Host, stop).ConfigureAwait(false);
+                var address = ChooseLocal(await (lookup ?? Dns.GetHostAddressesAsync)(listener.Host, stop).ConfigureAwait(false));
                 return options with
                 {
                     Cluster = options.Cluster with
@@ -48,7 +53,9 @@ internal static class ClusterAddress
             {
                 if (Stopwatch.GetElapsedTime(began) >= patience || e is ArgumentException)
                 {
-                    throw new ListenerException(Explain(options, SocketError.HostNotFound, e.Message), e);
+                    var isStale = e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable };
+                    var error = isStale ? SocketError.AddressNotAvailable : SocketError.HostNotFound;
+                    throw new ListenerException(Explain(options, error, e.Message), e);
                 }
 
                 if (isFirst)
@@ -68,9 +75,30 @@ internal static class ClusterAddress
     public static string BindHost(string host) => host.Length == 0 && Socket.OSSupportsIPv6 ? "::" : host;
 
     /// <summary>Prefers IPv4, as the nodes that connect to the name do.</summary>
-    private static async Task<IPAddress> FindAsync(string host, CancellationToken stop) =>
-        (await Dns.GetHostAddressesAsync(host, stop).ConfigureAwait(false)).MinBy(static ip => ip.AddressFamily != AddressFamily.InterNetwork)
-        ?? throw new SocketException((int)SocketError.HostNotFound);
+    private static IPAddress ChooseLocal(IPAddress[] addresses)
+    {
+        var preferred = addresses.GroupBy(static ip => ip.AddressFamily).MinBy(static family => family.Key != AddressFamily.InterNetwork)
+            ?? throw new SocketException((int)SocketError.HostNotFound);
+        return preferred.FirstOrDefault(IsLocal)
+            ?? throw new SocketException(
+                (int)SocketError.AddressNotAvailable, $"the name resolves to {preferred.First()}, which is not an address of this machine");
+    }
+
+    /// <summary>Tests with a bind, because listing the interfaces needs netlink, which a service's sandbox may deny.</summary>
+    private static bool IsLocal(IPAddress address)
+    {
+        try
+        {
+            using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(new IPEndPoint(address, 0));
+            return true;
+        }
+        catch (SocketException error)
+        {
+            // The listener reports any other error when it binds.
+            return error.SocketErrorCode != SocketError.AddressNotAvailable;
+        }
+    }
 
     private static string Explain(BrokerOptions options, SocketError error, string message)
     {
