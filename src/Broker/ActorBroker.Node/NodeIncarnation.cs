@@ -61,7 +61,9 @@ internal sealed class NodeIncarnation : IDisposable
         metrics = new StorageMetrics(status, meters);
         try
         {
-            monitoring = isMonitored ? NodeMonitoring.Start(options, meters, () => status.Report, logger) : null;
+            monitoring = isMonitored
+                ? NodeMonitoring.Start(options, meters, () => status.Report, () => Parts?.Broker.Cluster, logger)
+                : null;
             logs = NodeStorage.Open(options, environment, metrics);
         }
         catch
