@@ -71,6 +71,7 @@ internal static class StartCommand
         await using var console = ConsoleStart.TryStart(options, log);
         await using var node = await BrokerNode.StartAsync(options, new NodeEnvironment { HasConsole = options.Console.Enabled, Loggers = log, LogLevels = log.Levels, Settings = () => WithLevels(SettingsComparison.Compare(loaded, sources), options.LogLevel, log.Levels) }).ConfigureAwait(false);
         console?.Follow(node);
+        _ = SystemdNotifier.FromEnvironment(log)?.ReportAsync(node.Ready, stop.Token);
         using var memory = new BurstMemory();
         signals.OnUser(() => StartTrace.Actors(log.CreateLogger("ActorBroker"), node.DescribeActors()));
         await using var stopping = stop.Token.UnsafeRegister(static node => _ = ((BrokerNode)node!).StopAsync(), node).ConfigureAwait(false);
