@@ -22,6 +22,7 @@ internal static class ConsoleBinder
         {
             Enabled = read.Bool("console.enabled"),
             Listener = address ?? new HostPort("127.0.0.1", 0),
+            AllowRemoteAnonymous = read.Bool("console.allow-remote-anonymous"),
             ClientListener = read.OptionalText("console.client-listener")?.ToUpperInvariant(),
             Tls = read.Bool("console.tls") ? TlsBinder.Bind(read, "of the console", SecurityProtocol.Ssl) : null,
             Hosts = read.List("console.hosts"),

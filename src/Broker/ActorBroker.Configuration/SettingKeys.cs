@@ -192,6 +192,7 @@ internal static class SettingKeys
         new("console.client-listener", SettingKind.Text),
         new("console.tls", SettingKind.Boolean),
         new("console.hosts", SettingKind.List),
+        new("console.allow-remote-anonymous", SettingKind.Boolean),
         new("console.read-only", SettingKind.Boolean),
         Int("console.max-sessions", 1, 10_000),
         Time("console.session-max", 60_000, 7L * 24 * 60 * Minute),

@@ -21,9 +21,13 @@ internal static class ConsoleListener
     /// <summary>How users may log in at the console.</summary>
     public static string[] MechanismsOf(ListenerOptions listener) => [.. listener.Sasl?.EnabledMechanisms.Intersect(Mechanisms) ?? []];
 
-    /// <summary>Where browsers reach the console: this machine only, where nobody logs in.</summary>
+    /// <summary>Returns the address to listen on. A console without a login stays on loopback unless the operator opts out.</summary>
     public static HostPort AddressOf(BrokerOptions options) =>
-        MechanismsOf(Choose(options)).Length > 0 || IsLoopback(options.Console.Listener.Host) ? options.Console.Listener : new HostPort("127.0.0.1", options.Console.Listener.Port);
+        HasLogin(options) || options.Console.AllowRemoteAnonymous || IsLoopback(options.Console.Listener.Host)
+            ? options.Console.Listener
+            : new HostPort("127.0.0.1", options.Console.Listener.Port);
+
+    public static bool HasLogin(BrokerOptions options) => MechanismsOf(Choose(options)).Length > 0;
 
     /// <param name="bound">The listeners that are open; none on a node without clients.</param>
     public static ConsoleAccess? AccessOf(BrokerOptions options, IReadOnlyList<BoundListener> bound)

@@ -28,7 +28,10 @@ internal static class ConsoleStart
             {
                 WebTrace.ConsoleIsLocal(logger, server.Url);
             }
-
+            else if (!IPAddress.IsLoopback(server.Address.Address) && !ConsoleListener.HasLogin(options))
+            {
+                WebTrace.ConsoleIsAnonymous(logger, address);
+            }
             else if (encryption is null && !IPAddress.IsLoopback(server.Address.Address))
             {
                 WebTrace.ConsoleInPlainText(logger, server.Url);

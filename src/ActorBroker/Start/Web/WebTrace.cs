@@ -20,4 +20,8 @@ internal static partial class WebTrace
 
     [LoggerMessage(907, LogLevel.Warning, "The console at {Url} receives passwords unencrypted. Set console.tls = true")]
     public static partial void ConsoleInPlainText(ILogger logger, string url);
+
+    [LoggerMessage(921, LogLevel.Warning,
+        "The console on {Address} has no login (console.allow-remote-anonymous). Restrict access to its port.")]
+    public static partial void ConsoleIsAnonymous(ILogger logger, HostPort address);
 }
