@@ -71,6 +71,13 @@ export interface Group extends GroupRow {
   timeline: { atMs: number; members: string[]; what: string /* in words: left */; rebalance: "done" | "under way" | "interrupted" | null; tookMs: number | null }[]
   why: string[] /* what keeps it from being stable, or from progress */
 }
+// GET /groups/{group}/topology → TopologyDescription
+export interface TopologyNode { name: string; type: string; topics: string[]; stores: string[]; successors: string[]; predecessors: string[] }
+export interface TopologyDescription {
+    subtopologies: { id: string; nodes: TopologyNode[] }[];
+    globalStores: { source: TopologyNode; processor: TopologyNode }[];
+}
+
 // POST /groups/{group}/reset {topics?: {"orders": [0, 1]|null}, to: {earliest: true}|{latest: true}|{offset: n}|{time: ms}|{by: n}, dryRun: true} → ResetRow[]
 export interface ResetRow { topic: string; partition: number; from: number | null; to: number; moves: number; error: string | null }
 
