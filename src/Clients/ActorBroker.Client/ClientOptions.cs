@@ -38,6 +38,8 @@ public class ClientOptions
         ReceiveBufferBytes = values.Number("receive.buffer.bytes", ReceiveBufferBytes);
         PushMetrics = values.Flag("enable.metrics.push", PushMetrics);
         EnableBusyPolling = values.Flag("enable.busy.polling", EnableBusyPolling);
+        var rebootstraps = !string.Equals(values.Text("metadata.recovery.strategy"), "none", StringComparison.OrdinalIgnoreCase);
+        EnableClusterCheck = values.Flag("metadata.cluster.check.enable", EnableClusterCheck) && rebootstraps;
     }
 
     /// <summary>Gets the comma-separated <c>host:port</c> addresses used to discover the cluster.</summary>
@@ -108,6 +110,13 @@ public class ClientOptions
     /// assigned topics are never evicted. The default is 300,000 ms.
     /// </summary>
     public int MetadataMaxIdleMs { get; init; } = 300_000;
+
+    /// <summary>
+    /// Gets whether each new connection verifies that it reached the expected cluster and node (KIP-1242,
+    /// <c>metadata.cluster.check.enable</c>). After a mismatch, the client reloads the metadata from
+    /// <see cref="BootstrapServers"/>. The default is true.
+    /// </summary>
+    public bool EnableClusterCheck { get; init; } = true;
 
     /// <summary>Gets the maximum response size. The default is 268,435,456 bytes (256 MiB).</summary>
     public int ReceiveMaxBytes { get; init; } = 256 * 1024 * 1024;

@@ -77,7 +77,10 @@ public static class ServedApis
 
     private static IApiHandler[] Common(Broker broker, GroupCoordinators groups, NodeTransactions transactions, NodeShares shares, TransactionGate gate) =>
     [
-        new ApiVersionsHandler(() => ClusterFeatures.Of(broker.Cluster.Image)),
+        new ApiVersionsHandler(() => ClusterFeatures.Of(broker.Cluster.Image))
+        {
+            Identity = () => (broker.Cluster.ClusterId, broker.Options.Node.Id.Value),
+        },
         new MetadataHandler(broker),
         new ProduceHandler(broker, gate),
         new FetchHandler(broker, new FetchSessionCache(broker.Options.Limits.FetchSessionSlots, broker.Options.Limits.FetchSessionPartitions, TimeProvider.System)),

@@ -30,7 +30,10 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         Options = options;
         AutoCreateTopics = autoCreateTopics;
         Selector = new BrokerSelector(options.Bootstrap, options.Random);
-        pool = new ConnectionPool(options, inTurn, figures) { Selector = Selector };
+
+        // A synchronous client has no background refresh: its retry loads the metadata.
+        var check = options.EnableClusterCheck ? new ClusterCheck(inTurn ? static () => { } : () => RequestRefresh()) : null;
+        pool = new ConnectionPool(options, inTurn, figures) { Selector = Selector, Check = check };
         pusher = figures is not null && options.PushMetrics ? new MetricsPusher(this, figures) : null;
         this.inTurn = inTurn;
     }
@@ -88,7 +91,8 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     public async Task<BrokerConnection> ConnectAnyAsync(CancellationToken cancellation, BrokerAddress? previous = null)
     {
         KafkaException? last = null;
-        foreach (var node in Selector.Order(snapshot, previous))
+        var nodes = Selector.Order(snapshot, previous);
+        foreach (var node in pool.Check is { NeedsBootstrap: true } ? nodes.OrderBy(static node => node.NodeId >= 0) : nodes)
         {
             try
             {
@@ -349,6 +353,12 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         }
 
         snapshot = merged;
+        if (pool.Check?.Adopt(merged.ClusterId) == true)
+        {
+            // Open connections, for example to a coordinator, may still lead to the previous cluster.
+            pool.CloseAll();
+        }
+
         Volatile.Write(ref loadedAt, Environment.TickCount64);
         lock (gate)
         {

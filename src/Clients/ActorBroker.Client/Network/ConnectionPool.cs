@@ -21,6 +21,9 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     /// <inheritdoc cref="BrokerConnection.Selector"/>
     public BrokerSelector? Selector { get; init; }
 
+    /// <summary>Gets the check for new connections; null if it is disabled.</summary>
+    public ClusterCheck? Check { get; init; }
+
     /// <summary>Gets a token that is cancelled when the pool is disposed.</summary>
     public CancellationToken Stopping => stopping.Token;
 
@@ -80,6 +83,12 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     public void Dispose()
     {
         stopping.Cancel();
+        CloseAll();
+    }
+
+    /// <summary>Closes all connections. Later calls open new connections.</summary>
+    public void CloseAll()
+    {
         List<Slot> closed;
         lock (gate)
         {
@@ -153,7 +162,8 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
 
         try
         {
-            var connection = await BrokerConnection.OpenAsync(address, options, stopping.Token, inTurn).ConfigureAwait(false);
+            var connection = await BrokerConnection.OpenAsync(address, options, stopping.Token, inTurn, Check?.ExpectedAt(address))
+                .ConfigureAwait(false);
             slot.Failures = 0;
             connection.Figures = figures;
             connection.Selector = Selector;
@@ -171,6 +181,11 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
             var pauseMs = (long)options.ReconnectPause(slot.Failures).TotalMilliseconds;
             slot.NotBeforeTicks = Environment.TickCount64 + pauseMs;
             ClientTrace.Unreachable(options.Log, address, pauseMs, problem.Message);
+            if (problem.InnerException is KafkaException { Error: Protocol.ErrorCode.RebootstrapRequired })
+            {
+                Check?.OnMismatch();
+            }
+
             throw;
         }
     }

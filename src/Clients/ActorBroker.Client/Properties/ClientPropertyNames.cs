@@ -11,7 +11,7 @@ public static class ClientPropertyNames
     {
         "bootstrap.servers", "bootstrap.timeout.ms", "client.id", "default.api.timeout.ms", "enable.metrics.push", "metadata.max.age.ms", "metadata.max.idle.ms", "receive.buffer.bytes", "reconnect.backoff.max.ms", "reconnect.backoff.ms", "request.timeout.ms",
         "retry.backoff.max.ms", "retry.backoff.ms", "security.protocol", "send.buffer.bytes", "socket.connection.setup.timeout.ms",
-        "enable.busy.polling",
+        "enable.busy.polling", "metadata.cluster.check.enable", "metadata.recovery.strategy",
         "sasl.jaas.config", "sasl.kerberos.keytab", "sasl.kerberos.principal", "sasl.kerberos.service.name", "sasl.login.callback.handler.class", "sasl.mechanism", "sasl.oauthbearer.client.credentials.client.id",
         "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.scope", "sasl.oauthbearer.token.endpoint.url", "sasl.password", "sasl.username",
         "ssl.certificate.location", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.location", "ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location",
@@ -33,8 +33,9 @@ public static class ClientPropertyNames
     /// </summary>
     public static IReadOnlySet<string> WithoutEffect { get; } = new HashSet<string>
     {
+        "buffer.memory.allocation.strategy",
         "auto.include.jmx.reporter", "client.dns.lookup", "connections.max.idle.ms", "exclude.internal.topics", "key.deserializer", "key.serializer",
-        "metadata.recovery.rebootstrap.trigger.ms", "metadata.recovery.strategy", "metric.reporters", "metrics.num.samples", "metrics.recording.level", "metrics.sample.window.ms",
+        "metadata.recovery.rebootstrap.trigger.ms", "metric.reporters", "metrics.num.samples", "metrics.recording.level", "metrics.sample.window.ms",
         "partitioner.adaptive.partitioning.enable", "partitioner.availability.timeout.ms", "retries", "sasl.login.connect.timeout.ms", "sasl.login.read.timeout.ms", "sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", "sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
         "sasl.kerberos.ticket.renew.window.factor", "sasl.login.refresh.buffer.seconds", "sasl.login.refresh.min.period.seconds",
         "sasl.login.refresh.window.factor", "sasl.login.refresh.window.jitter", "socket.connection.setup.timeout.max.ms", "ssl.keystore.type", "ssl.protocol", "ssl.provider",
