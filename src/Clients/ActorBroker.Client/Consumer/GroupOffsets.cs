@@ -93,40 +93,6 @@ internal static class GroupOffsets
         return results;
     }
 
-    /// <summary>Commits offsets as part of a producer's transaction (KIP-447).</summary>
-    public static async Task CommitAsync(
-        BrokerConnection connection, string transactionalId, ProducerIdentity producer, ConsumerGroupMetadata group, IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
-    {
-        var request = new TxnOffsetCommitRequest
-        {
-            TransactionalId = transactionalId,
-            ProducerId = producer.ProducerId,
-            ProducerEpoch = producer.Epoch,
-            GroupId = group.GroupId,
-            GenerationId = group.GenerationId,
-            MemberId = group.MemberId,
-            GroupInstanceId = group.GroupInstanceId,
-            Topics = [.. offsets.GroupBy(offset => offset.Key.Topic).Select(topic => new TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic
-            {
-                Name = topic.Key,
-                Partitions = [.. topic.Select(offset => new TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition
-                {
-                    PartitionIndex = offset.Key.Partition,
-                    CommittedOffset = offset.Value.Offset,
-                    CommittedLeaderEpoch = offset.Value.LeaderEpoch,
-                    CommittedMetadata = offset.Value.Metadata ?? "",
-                })],
-            })],
-        };
-        var response = await connection.SendAsync<TxnOffsetCommitResponse>(request, cancellation).ConfigureAwait(false);
-        foreach (var topic in response.Topics)
-        {
-            topic.Partitions.ForEach(partition =>
-                KafkaException.ThrowIf(partition.ErrorCode,
-                    $"failed to commit the offset of {topic.Name}-{partition.PartitionIndex} for group {group.GroupId}"));
-        }
-    }
-
     /// <summary>Unstable offsets (of an open transaction) pass; the whole question is asked again.</summary>
     private static List<CommittedOffset> Checked(List<CommittedOffset> offsets) =>
         offsets.Find(offset => offset.Error == ErrorCode.UnstableOffsetCommit) is { } unstable

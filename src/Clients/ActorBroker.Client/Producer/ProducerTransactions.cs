@@ -16,6 +16,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     private const short FeatureLevel = 2;
 
     private readonly string transactionalId = options.TransactionalId!;
+    private readonly TransactionalOffsetCommitter committer = new(options.TransactionalId!);
     private readonly Lock gate = new();
     private volatile ProducerIdentity identity = ProducerIdentity.None;
     private volatile BrokerAddress? coordinator;
@@ -150,7 +151,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
                 {
                     var node = await cluster.FindCoordinatorAsync(group.GroupId, CoordinatorKind.Group, token).ConfigureAwait(false);
                     var connection = await cluster.ConnectAsync(node, ConnectionPurpose.General, token).ConfigureAwait(false);
-                    await GroupOffsets.CommitAsync(connection, transactionalId, identity, group, offsets, token).ConfigureAwait(false);
+                    await committer.CommitAsync(connection, identity, group, offsets, token).ConfigureAwait(false);
                     return true;
                 },
                 cancellation).ConfigureAwait(false);
