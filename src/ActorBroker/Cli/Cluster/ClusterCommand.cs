@@ -28,7 +28,9 @@ internal sealed class ClusterCommand(CommandContext context)
     private readonly Option<bool> clusterId = CommonOptions.Flag("--cluster-id", "Show only the cluster id.");
     private readonly Option<bool> endpoints = CommonOptions.Flag("--list-endpoints", "Show only the broker endpoints.");
     private readonly Option<bool> unregister = CommonOptions.Flag("--unregister", "Unregister a broker that has been permanently removed.");
-    private readonly Option<int?> id = CommonOptions.Number("--id", "With --unregister: the broker id.");
+    private readonly Option<bool> unregisterController = CommonOptions.Flag(
+        "--unregister-controller", "Unregister a controller that has been permanently removed. The voters do not change.");
+    private readonly Option<int?> id = CommonOptions.Number("--id", "With --unregister or --unregister-controller: the node id.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
@@ -36,7 +38,8 @@ internal sealed class ClusterCommand(CommandContext context)
         var self = new ClusterCommand(context);
         var command = new Command("cluster", "Show the nodes, the metadata quorum and under-replicated partitions.")
         {
-            self.tree, self.inSync, self.waitMs, self.clusterId, self.endpoints, self.unregister, self.id, self.yes, self.access, self.json,
+            self.tree, self.inSync, self.waitMs, self.clusterId, self.endpoints, self.unregister, self.unregisterController,
+            self.id, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -44,6 +47,11 @@ internal sealed class ClusterCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
+        if (arguments.GetValue(unregister) && arguments.GetValue(unregisterController))
+        {
+            throw CommandException.Usage("--unregister and --unregister-controller cannot be used together. Run them one at a time.");
+        }
+
         await using var admin = access.Admin(arguments);
         if (arguments.GetValue(inSync) is { } node)
         {
@@ -51,9 +59,24 @@ internal sealed class ClusterCommand(CommandContext context)
         }
 
         await (arguments.GetValue(unregister) ? UnregisterAsync(admin, arguments, cancellation)
+            : arguments.GetValue(unregisterController) ? UnregisterControllerAsync(admin, arguments, cancellation)
             : arguments.GetValue(clusterId) || arguments.GetValue(endpoints) ? ShowBrieflyAsync(admin, arguments, cancellation)
             : ShowAsync(admin, arguments, cancellation));
         return ExitCode.Ok;
+    }
+
+    private async Task UnregisterControllerAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    {
+        var controller = arguments.GetValue(id) ?? throw CommandException.Usage("--id is required.");
+        await admin.UnregisterControllerAsync(controller, cancellation);
+        if (arguments.GetValue(json))
+        {
+            context.Json(new { UnregisteredController = controller });
+        }
+        else
+        {
+            context.Line($"Controller {controller} is no longer registered.");
+        }
     }
 
     private async Task UnregisterAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)

@@ -48,6 +48,8 @@ internal static class AuditedChanges
         Of<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(static (request, response) => [new AuditedChange($"group {request.GroupId}", $"offsets set: {string.Join(", ", request.Topics.Select(static topic => topic.TopicName))}", response.ErrorCode)]),
         Of<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(static (request, response) => [new AuditedChange($"group {request.GroupId}", $"offsets deleted: {string.Join(", ", request.Topics.Select(static topic => topic.TopicName))}", response.ErrorCode)]),
         Of<UpdateFeaturesRequest, UpdateFeaturesResponse>(static (request, response) => request.ValidateOnly ? [] : request.FeatureUpdates.Select(update => new AuditedChange($"feature {update.Feature}", $"level {update.MaxVersionLevel}", response.ErrorCode))),
+        Of<UnregisterControllerRequest, UnregisterControllerResponse>(static (request, response) =>
+            [new AuditedChange($"controller {request.ControllerId}", "unregistered", response.ErrorCode)]),
         Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(static (request, response) => [new AuditedChange($"broker {request.BrokerId}", "unregistered", response.ErrorCode)]),
         Of<AddRaftVoterRequest, AddRaftVoterResponse>(static (request, response) =>
             [new AuditedChange($"controller {request.VoterId}", "added as a voter", response.ErrorCode)]),

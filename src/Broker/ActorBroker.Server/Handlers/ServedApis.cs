@@ -94,6 +94,7 @@ public static class ServedApis
         new ListPartitionReassignmentsHandler(broker),
         new ElectLeadersHandler(broker),
         new UnregisterBrokerHandler(broker),
+        new UnregisterControllerHandler(broker),
         new DescribeAclsHandler(broker),
         new CreateAclsHandler(broker),
         new DeleteAclsHandler(broker),

@@ -84,5 +84,18 @@ public sealed partial class KafkaAdmin
         KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
     }
 
+    /// <summary>Unregisters a controller that was permanently removed (KIP-1312). The voters do not change.</summary>
+    /// <exception cref="KafkaException">
+    /// The id is unknown (CONTROLLER_ID_NOT_REGISTERED) or belongs to the active controller (INVALID_REQUEST).
+    /// </exception>
+    public async Task UnregisterControllerAsync(int controller, CancellationToken cancellation = default)
+    {
+        var request = new UnregisterControllerRequest { ControllerId = controller };
+        var response = await cluster
+            .AtControllerAsync<UnregisterControllerResponse>(_ => request, static result => [result.ErrorCode], cancellation)
+            .ConfigureAwait(false);
+        KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
+    }
+
     private static QuorumReplica Replica(DescribeQuorumResponse.ReplicaState state) => new(state.ReplicaId, state.ReplicaDirectoryId, state.LogEndOffset, state.LastFetchTimestamp, state.LastCaughtUpTimestamp);
 }
