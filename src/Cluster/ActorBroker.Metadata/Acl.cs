@@ -9,7 +9,7 @@ public readonly record struct AclPattern(ResourceType Type, AclPatternType Patte
 
 /// <summary>A rule on who may do what.</summary>
 /// <param name="Principal"><c>Type:name</c>, or <see cref="Everybody"/>.</param>
-/// <param name="Host">An address, a range of them (<c>10.0.0.0/8</c>, which Kafka keeps and never matches), or <c>*</c>.</param>
+/// <param name="Host">An address, a range of them (<c>10.0.0.0/8</c>), or <c>*</c>.</param>
 public sealed record Acl(ResourceType ResourceType, string ResourceName, AclPatternType PatternType, string Principal, string Host, AclOperation Operation, AclPermission Permission)
 {
     public const string Everybody = "User:*";

@@ -18,7 +18,8 @@ internal static class AclDecisions
         var verdicts = ImmutableArray.CreateBuilder<Verdict>(command.Acls.Length);
         foreach (var (id, acl) in command.Acls)
         {
-            var problem = ProblemOf(acl);
+            var validatesHost = draft.Allows(MetadataLevel.AclHostRanges) && !draft.Image.Acls.Contains(acl);
+            var problem = ProblemOf(acl) ?? (validatesHost ? AclHostSyntax.Validate(acl.Host) : null);
             verdicts.Add(problem is null ? Verdict.Ok : new Verdict(MetadataError.InvalidRequest, problem));
             if (problem is null && !draft.Image.Acls.Contains(acl))
             {
@@ -58,7 +59,7 @@ internal static class AclDecisions
         return new DeleteAclsReply([.. found]);
     }
 
-    /// <summary>Null when it can be kept. As in Kafka the host is any text, and the operation need not be one of the resource.</summary>
+    /// <summary>Null when it can be kept. As in Kafka the operation need not be one of the resource.</summary>
     private static string? ProblemOf(Acl acl) =>
         acl.ResourceType == ResourceType.Any || !Enum.IsDefined(acl.ResourceType) ? $"Invalid resourceType {acl.ResourceType}"
         : acl.PatternType is not (AclPatternType.Literal or AclPatternType.Prefixed) ? $"Invalid patternType {acl.PatternType}"
