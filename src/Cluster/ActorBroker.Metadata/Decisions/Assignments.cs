@@ -40,6 +40,14 @@ internal static class Assignments
         var verdict = Check(image, assignments, replication);
         for (var i = 0; i < assignments.Count && verdict.IsOk; i++)
         {
+            if (assignments[i].Select(id => image.Brokers[id]).FirstOrDefault(static broker => broker.IsCordoned) is { } cordoned)
+            {
+                return new Verdict(
+                    MetadataError.InvalidReplicaAssignment,
+                    $"The manual partition assignment includes broker {cordoned.Id}, but all its log directories are cordoned. "
+                    + "Choose another broker, or change its cordoned.log.dirs.");
+            }
+
             if (!assignments[i].Any(id => image.IsActive(id)))
             {
                 verdict = new Verdict(

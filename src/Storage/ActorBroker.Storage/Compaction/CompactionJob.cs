@@ -158,7 +158,7 @@ public sealed class CompactionJob
     {
         // Whole segments are rewritten, so the aborted transactions beyond the map must be known too.
         var trail = Trail(view.FirstSegmentBaseOffset, Estimate.EndOffset);
-        var filter = new CompactionFilter(map, end, trail, producers, log.Config, limits, nowMs);
+        var filter = new CompactionFilter(map, end, trail, producers, log.Config, limits, nowMs) { HighWatermark = view.HighWatermark };
         long before = 0, after = 0;
         var segments = 0;
         foreach (var group in Groups(end))
