@@ -56,6 +56,9 @@ public static class TopicConfigs
         new(N.MaxCompactionLagMs, ConfigType.Long, MaxLong,
             "The maximum time in milliseconds that a record remains ineligible for compaction.")
             { Min = 1, Synonyms = [new("log.cleaner.max.compaction.lag.ms")] },
+        new(N.MaxDecompressedMessageBytes, ConfigType.Int, "2147483639",
+            "The maximum size in bytes of one record of a compressed batch, after decompression.")
+            { Min = 1, Max = 2147483639, Synonyms = [new(N.MaxDecompressedMessageBytes)] },
         new(N.MaxMessageBytes, ConfigType.Int, "1048588", "Largest record batch, in bytes, after compression, with its 12 bytes of log overhead.")
             { Min = 0, Synonyms = [new("message.max.bytes")] },
         new(N.MessageDownconversionEnable, ConfigType.Boolean, "true", "Whether records are converted to older formats for consumers that need them.")
@@ -84,6 +87,10 @@ public static class TopicConfigs
             { Min = 1, Synonyms = [new("min.insync.replicas")] },
         new(N.Preallocate, ConfigType.Boolean, "false", "Whether new segment files are preallocated.")
             { Synonyms = [new("log.preallocate")] },
+        new(N.RemoteCopyLagBytes, ConfigType.Long, "-1", "Accepted for compatibility, but has no effect: there is no tiered storage.")
+            { Min = -1, Synonyms = [new("log.remote.copy.lag.bytes")] },
+        new(N.RemoteCopyLagMs, ConfigType.Long, "0", "Accepted for compatibility, but has no effect: there is no tiered storage.")
+            { Min = -1, Synonyms = [new("log.remote.copy.lag.ms")] },
         new(N.RemoteLogCopyDisable, ConfigType.Boolean, "false", "Whether a tiered topic stops copying to remote storage."),
         new(N.RemoteLogDeleteOnDisable, ConfigType.Boolean, "false",
             "Whether remote data is deleted when tiered storage is disabled for the topic."),

@@ -101,6 +101,11 @@ internal static class UpConversion
         var errors = new RecordErrors(options);
         foreach (var entry in new BatchEntries(set))
         {
+            if (BatchSearch.HasOversizedRecord(entry, options.MaxDecompressedMessageBytes, options.MaxDecompressedBytes))
+            {
+                return BatchValidator.RecordTooLarge(options);
+            }
+
             var problem = BatchRecords.TryOpen(entry, options.MaxDecompressedBytes, out var records);
             if (problem != RecordsProblem.None)
             {
