@@ -34,6 +34,8 @@ internal static class SaslBinder
                 JwksTimeoutMs = read.Int("sasl.oauthbearer.jwks-timeout"),
                 ExpectedIssuer = read.OptionalText("sasl.oauthbearer.expected-issuer"),
                 ExpectedAudience = read.List("sasl.oauthbearer.expected-audience"),
+                AllowsUnverifiedIssuer = read.Bool("sasl.oauthbearer.allow-unverified-issuer"),
+                AllowsUnverifiedAudience = read.Bool("sasl.oauthbearer.allow-unverified-audience"),
                 ClockSkewMs = read.Int("sasl.oauthbearer.clock-skew"),
                 SubClaim = read.OptionalText("sasl.oauthbearer.sub-claim") ?? "sub",
                 AllowsUnsecured = read.Bool("sasl.oauthbearer.allow-unsecured-tokens"),

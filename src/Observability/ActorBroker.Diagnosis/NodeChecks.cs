@@ -17,7 +17,8 @@ public static class NodeChecks
     /// <param name="maxOpenFiles">What the process may open; null when the system does not say.</param>
     /// <param name="freeBytes">Of the volume that a directory is on; null when the system does not say.</param>
     public static IEnumerable<Finding> Of(BrokerOptions options, long? maxOpenFiles, Func<string, long?> freeBytes) =>
-        [.. Settings(options), .. Files(options, maxOpenFiles), .. options.Storage.DataDirs.SelectMany(directory => Disk(directory, options, freeBytes(directory)))];
+        [.. Settings(options), .. OAuthChecks.Of(options),
+            .. Files(options, maxOpenFiles), .. options.Storage.DataDirs.SelectMany(directory => Disk(directory, options, freeBytes(directory)))];
 
     /// <summary>What the system lets a process open; null where it does not say.</summary>
     /// <param name="process">Null for this one.</param>

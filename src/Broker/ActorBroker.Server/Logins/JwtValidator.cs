@@ -103,7 +103,7 @@ internal sealed class JwtValidator : ITokenValidator, IDisposable
         }
 
         // RFC 7519, 4.1.3: the issuer may have signed this token for another service.
-        if (options.ExpectedAudience.Count == 0 && !IsUnsigned(token) && token.Audiences.Any())
+        if (options is { ExpectedAudience.Count: 0, AllowsUnverifiedAudience: false } && !IsUnsigned(token) && token.Audiences.Any())
         {
             return Refuse("it has an audience, but the listener expects none; set sasl.oauthbearer.expected.audience");
         }

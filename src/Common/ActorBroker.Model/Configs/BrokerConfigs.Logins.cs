@@ -24,6 +24,10 @@ public static partial class BrokerConfigs
             SaslOf(options).OAuthBearer.ExpectedIssuer),
         new("sasl.oauthbearer.expected.audience", ConfigType.List, "The accepted token audiences.", options =>
             Join(SaslOf(options).OAuthBearer.ExpectedAudience)),
+        new("sasl.oauthbearer.allow.unverified.issuer", ConfigType.Boolean, "Whether the expected issuer is deliberately unset.",
+            options => Text(SaslOf(options).OAuthBearer.AllowsUnverifiedIssuer)),
+        new("sasl.oauthbearer.allow.unverified.audience", ConfigType.Boolean, "Whether the expected audience is deliberately unset.",
+            options => Text(SaslOf(options).OAuthBearer.AllowsUnverifiedAudience)),
         new("sasl.oauthbearer.clock.skew.seconds", ConfigType.Int,
             "The allowed clock skew between the token issuer and the broker, in seconds.",
             options => Text(SaslOf(options).OAuthBearer.ClockSkewMs / 1_000)),
