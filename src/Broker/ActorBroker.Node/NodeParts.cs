@@ -123,6 +123,7 @@ internal sealed class NodeParts
             start.System, cluster, partitions, options.Node.Id, options.Transactions, groups, broker.ProducerIds.TryNext, clocks, start.StartPart).ConfigureAwait(false);
         shares = await NodeShares.StartAsync(
             start.System, cluster, partitions, live, groups, new ShareTopics(() => broker.EnsureTopics([TopicName.ShareGroupState]), broker.EnsureDeadLetterTopic), clocks, start.StartPart).ConfigureAwait(false);
+        shares.DeclareMetrics(start.Meters.Create(Metrics.CoordinatorMetrics.MeterName));
         return new NodeParts(start, lifecycle, broker, groups, transactions, shares) { Ledger = ledger };
     }
 

@@ -169,7 +169,11 @@ public sealed partial class Broker
     public Task EnsureTopics(IEnumerable<string> names, MutatingClient? client = null) => EnsureTopics(names, NewTopic, client);
 
     /// <summary>Creates a topic for what share groups give up (KIP-1191), if it is missing.</summary>
-    public Task EnsureDeadLetterTopic(string name) => EnsureTopics([name], static name => NewTopic(name, -1, -1, new Dictionary<string, string> { [TopicConfigNames.DeadLetterQueueGroupEnable] = "true" }));
+    public Task EnsureDeadLetterTopic(string name) => EnsureTopics([name], static name => NewTopic(name, -1, -1, new Dictionary<string, string>
+    {
+        [TopicConfigNames.DeadLetterQueueGroupEnable] = "true",
+        [TopicConfigNames.MessageTimestampType] = "CreateTime",
+    }));
 
     private Task EnsureTopics(IEnumerable<string> names, Func<string, NewTopic> describe, MutatingClient? client = null)
     {
