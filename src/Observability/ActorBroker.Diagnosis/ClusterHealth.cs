@@ -50,6 +50,10 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         return found;
     }
 
+    /// <summary>Reports brokers that do not verify the issuer or audience of OAuth tokens.</summary>
+    public Task<IEnumerable<Finding>> AuthenticationAsync(CancellationToken cancellation) =>
+        OAuthChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation);
+
     /// <summary>Asks any broker, because reports of cut links reach all members.</summary>
     private async Task<IEnumerable<Finding>> CutLinksAsync(CancellationToken cancellation)
     {

@@ -108,6 +108,7 @@ internal sealed class DoctorCommand(CommandContext context)
             return;
         }
 
+        found.AddRange(await health.AuthenticationAsync(cancellation));
         context.Progress("checking disks and transactions");
         found.AddRange(await new DiskHealth(admin, topics, directories).RunAsync(TimeProvider.System, cancellation));
         var search = new HangingTransactionSearch(admin, TimeSpan.FromMinutes(LongestTransactionMinutes));

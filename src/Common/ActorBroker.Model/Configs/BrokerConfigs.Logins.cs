@@ -17,21 +17,21 @@ public static partial class BrokerConfigs
             "The time in milliseconds by which the response to a failed authentication is delayed.",
             options => Text(SaslOf(options).FailureDelayMs)),
         new("sasl.oauthbearer.jwks.endpoint.url", ConfigType.String, "The URL of the token issuer's JSON Web Key Set (JWKS).", options =>
-            SaslOf(options).OAuthBearer.JwksUrl),
+            OAuthOf(options).JwksUrl),
         new("sasl.oauthbearer.jwks.endpoint.refresh.ms", ConfigType.Long, "The interval in milliseconds between JWKS refreshes.",
-            options => Text(SaslOf(options).OAuthBearer.JwksRefreshMs)),
+            options => Text(OAuthOf(options).JwksRefreshMs)),
         new("sasl.oauthbearer.expected.issuer", ConfigType.String, "The expected token issuer.", options =>
-            SaslOf(options).OAuthBearer.ExpectedIssuer),
+            OAuthOf(options).ExpectedIssuer),
         new("sasl.oauthbearer.expected.audience", ConfigType.List, "The accepted token audiences.", options =>
-            Join(SaslOf(options).OAuthBearer.ExpectedAudience)),
+            Join(OAuthOf(options).ExpectedAudience)),
         new("sasl.oauthbearer.allow.unverified.issuer", ConfigType.Boolean, "Whether the expected issuer is deliberately unset.",
-            options => Text(SaslOf(options).OAuthBearer.AllowsUnverifiedIssuer)),
+            options => Text(OAuthOf(options).AllowsUnverifiedIssuer)),
         new("sasl.oauthbearer.allow.unverified.audience", ConfigType.Boolean, "Whether the expected audience is deliberately unset.",
-            options => Text(SaslOf(options).OAuthBearer.AllowsUnverifiedAudience)),
+            options => Text(OAuthOf(options).AllowsUnverifiedAudience)),
         new("sasl.oauthbearer.clock.skew.seconds", ConfigType.Int,
             "The allowed clock skew between the token issuer and the broker, in seconds.",
-            options => Text(SaslOf(options).OAuthBearer.ClockSkewMs / 1_000)),
-        new("sasl.oauthbearer.sub.claim.name", ConfigType.String, "The claim that names the user.", options => SaslOf(options).OAuthBearer.SubClaim),
+            options => Text(OAuthOf(options).ClockSkewMs / 1_000)),
+        new("sasl.oauthbearer.sub.claim.name", ConfigType.String, "The claim that names the user.", options => OAuthOf(options).SubClaim),
         new("sasl.kerberos.service.name", ConfigType.String, "The Kerberos service name of the brokers.", options =>
             SaslOf(options).Kerberos.ServiceName),
         new("sasl.kerberos.principal.to.local.rules", ConfigType.List, "The rules that map Kerberos principals to user names.", options =>
@@ -47,6 +47,10 @@ public static partial class BrokerConfigs
             "The interval in milliseconds between checks for expired delegation tokens.",
             options => Text(options.DelegationTokens.ExpiryCheckIntervalMs)),
     ];
+
+    private static OAuthBearerOptions OAuthOf(BrokerOptions options) =>
+        (options.Listeners.FirstOrDefault(static listener => listener.Sasl?.EnabledMechanisms.Contains("OAUTHBEARER") == true)?.Sasl
+            ?? SaslOf(options)).OAuthBearer;
 
     private static SaslOptions SaslOf(BrokerOptions options) => options.Listeners.Select(static listener => listener.Sasl).FirstOrDefault(static sasl => sasl is not null) ?? new SaslOptions();
 }
