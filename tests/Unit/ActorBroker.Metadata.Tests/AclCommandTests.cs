@@ -4,6 +4,37 @@ public sealed class AclCommandTests
 {
     private static readonly AclFilter Everything = new(ResourceType.Any, null, AclPatternType.Any, null, null, AclOperation.Any, AclPermission.Any);
 
+    [Theory]
+    [InlineData("127.0.1.77/24", true)]
+    [InlineData("::/0", true)]
+    [InlineData("2001:db8::/128", true)]
+    [InlineData("office", true)]
+    [InlineData("", false)]
+    [InlineData("10.0.0.0/33", false)]
+    [InlineData("10.0.0/8", false)]
+    [InlineData("10.0.0.0/", false)]
+    [InlineData("10.0.0.256/8", false)]
+    [InlineData("010.0.0.0/8", false)]
+    [InlineData(" 10.0.0.0/8", false)]
+    [InlineData("10.0.0.0/255.0.0.0", false)]
+    [InlineData("office/24", false)]
+    [InlineData("::/129", false)]
+    [InlineData("::ffff:10.0.0.0/104", false)]
+    public void New_hosts_are_validated_from_their_metadata_level(string host, bool isValid)
+    {
+        var create = new CreateAcls([new NewAcl(Guid.NewGuid(), Rule("t") with { Host = host })]);
+
+        var stored = ClusterImage.Empty.After(create, out var beforeUpgrade);
+        Upgraded(stored).After(create, out var repeated);
+        Upgraded(ClusterImage.Empty).After(create, out var afterUpgrade);
+
+        Assert.Equal(
+            [true, true, isValid], new[] { beforeUpgrade, repeated, afterUpgrade }.Select(reply => ((CreateAclsReply)reply).Verdicts[0].IsOk));
+
+        static ClusterImage Upgraded(ClusterImage image) =>
+            image with { IsFirstReleaseShutOut = true, Features = image.Features.SetItem("metadata.version", MetadataLevel.AclHostRanges) };
+    }
+
     [Fact]
     public void What_exists_is_not_written_again()
     {

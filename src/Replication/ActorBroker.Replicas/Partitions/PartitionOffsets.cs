@@ -34,14 +34,14 @@ public sealed class PartitionOffsets
 
     /// <summary>The record with the largest timestamp (KIP-734).</summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
-    public FoundOffset OfMaxTimestamp(ReadIsolation isolation) => Found(view.FindMaxTimestamp(), isolation);
+    /// <exception cref="InvalidDataException">The batch has a record above <c>max.decompressed.message.bytes</c>.</exception>
+    public FoundOffset OfMaxTimestamp(ReadIsolation isolation) => Found(view.FindMaxTimestamp(MaxRecordBytes), isolation);
 
     /// <summary>Searches by timestamp on behalf of a client, which is subject to <c>max.decompressed.message.bytes</c>.</summary>
-    /// <param name="timestampMs">Null for the largest timestamp.</param>
     /// <exception cref="IOException">The log cannot be read.</exception>
     /// <exception cref="InvalidDataException">The batch has a record above the limit.</exception>
-    public FoundOffset SearchWithinLimit(long? timestampMs, ReadIsolation isolation) => Found(
-        timestampMs is { } time ? view.FindOffsetForTimestamp(time, MaxRecordBytes) : view.FindMaxTimestamp(MaxRecordBytes), isolation);
+    public FoundOffset SearchWithinLimit(long timestampMs, ReadIsolation isolation) =>
+        Found(view.FindOffsetForTimestamp(timestampMs, MaxRecordBytes), isolation);
 
     /// <summary>First offsets of the segments and the end, ascending: what version 0 of ListOffsets lists.</summary>
     public IReadOnlyList<long> SegmentStarts(ReadIsolation isolation)

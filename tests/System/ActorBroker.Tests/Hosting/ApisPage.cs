@@ -41,10 +41,10 @@ internal static class ApisPage
         var page = new StringBuilder("""
             # APIs
 
-            What the broker answers on its listeners, beside what Apache Kafka 4.3 lists there. Versions that Kafka 4 has given up are still served, for clients from before it.
+            What the broker answers on its listeners, beside what Apache Kafka 4.4 lists there. Versions that Kafka 4 has given up are still served, for clients from before it.
             `actorbroker` and Kafka's `kafka-broker-api-versions` show the same for a running node. This page is written by a test from what a node serves.
 
-            | key | API | Kafka 4.3 | ActorBroker |
+            | key | API | Kafka 4.4 | ActorBroker |
             |---|---|---|---|
 
             """);

@@ -25,6 +25,15 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void The_assignment_epoch_follows_when_the_last_member_leaves()
+    {
+        Join("a");
+        Beat("a", -1);
+
+        Assert.Equal(3, Describe().AssignmentEpoch);
+    }
+
+    [Fact]
     public void A_member_gets_partitions_when_their_states_have_begun()
     {
         Assert.Equal((2, ""), Told(Join("a")));

@@ -91,6 +91,11 @@ public sealed class TopicConfigsTests
         // Left out is a setting for Kafka's own tests.
         var rows = KafkaFactsAttribute.Rows("topic-configs.tsv").Where(row => row[0] != "internal.segment.bytes").ToList();
 
+        // Added in Kafka 4.4.
+        rows.Add(["max.decompressed.message.bytes", "INT", "2147483639", "", "", "max.decompressed.message.bytes"]);
+        rows.Add(["remote.copy.lag.bytes", "LONG", "-1", "", "", "log.remote.copy.lag.bytes"]);
+        rows.Add(["remote.copy.lag.ms", "LONG", "0", "", "", "log.remote.copy.lag.ms"]);
+
         Assert.Equal(rows.Select(row => row[0]).Concat(OfKafka3).Append("flush.mode").Append("errors.deadletterqueue.group.enable").Order(StringComparer.Ordinal), TopicConfigs.All.Select(config => config.Name));
         Assert.All(rows, row =>
         {

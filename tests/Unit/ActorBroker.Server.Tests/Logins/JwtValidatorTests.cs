@@ -127,6 +127,7 @@ public sealed class JwtValidatorTests : IDisposable
         var options = Strict() with { ExpectedAudience = [] };
 
         Assert.Contains("sasl.oauthbearer.expected.audience", (await Validate(Sign(Good), options)).Refusal);
+        Assert.NotNull((await Validate(Sign(Good), options with { AllowsUnverifiedAudience = true })).Identity);
         Assert.NotNull((await Validate(Sign("""{"sub":"alice","iat":900,"exp":1100,"iss":"us"}"""), options)).Identity);
     }
 

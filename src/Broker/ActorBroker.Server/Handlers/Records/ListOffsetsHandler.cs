@@ -113,7 +113,7 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
     {
         Latest => offsets.Latest(isolation),
         Earliest or EarliestLocal => offsets.Earliest,
-        MaxTimestamp => offsets.SearchWithinLimit(timestampMs: null, isolation),
+        MaxTimestamp => offsets.OfMaxTimestamp(isolation),
         LatestTiered or EarliestPendingUpload => FoundOffset.None,
         _ => offsets.SearchWithinLimit(timestamp, isolation),
     };
