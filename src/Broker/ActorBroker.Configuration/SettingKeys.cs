@@ -106,6 +106,10 @@ internal static class SettingKeys
         new("sasl.oauthbearer.expected-audience", SettingKind.List) { Kafka = [new("sasl.oauthbearer.expected.audience")] },
         Time("sasl.oauthbearer.clock-skew", 0, int.MaxValue) with { Kafka = [new("sasl.oauthbearer.clock.skew.seconds", 1_000)] },
         new("sasl.oauthbearer.sub-claim", SettingKind.Text) { Kafka = [new("sasl.oauthbearer.sub.claim.name")] },
+        new("sasl.oauthbearer.allow-unverified-issuer", SettingKind.Boolean)
+            { Kafka = [new("sasl.oauthbearer.allow.unverified.issuer")] },
+        new("sasl.oauthbearer.allow-unverified-audience", SettingKind.Boolean)
+            { Kafka = [new("sasl.oauthbearer.allow.unverified.audience")] },
         new("sasl.oauthbearer.allow-unsecured-tokens", SettingKind.Boolean),
         new("sasl.kerberos.service-name", SettingKind.Text) { Kafka = [new("sasl.kerberos.service.name")] },
         new("sasl.kerberos.keytab", SettingKind.Text),
