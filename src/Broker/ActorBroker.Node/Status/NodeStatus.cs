@@ -156,12 +156,27 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     private byte[] Answer(string question) => question.Length == 0
         ? JsonSerializer.SerializeToUtf8Bytes(Report, NodeReportJson.Default.NodeReport)
         : question == StatusSocket.ActorsQuestion ? JsonSerializer.SerializeToUtf8Bytes(actors?.Invoke() ?? "", NodeReportJson.Default.String)
+        : question == StatusSocket.CredentialsQuery ? ExportCredentials()
         : question[0] == StatusSocket.SettingsMark ? SettingsAnswer()
         : question[0] == RightQuestion.Mark ? JsonSerializer.SerializeToUtf8Bytes(ReportOfRight(question[1..]), NodeReportJson.Default.RightReport)
         : JsonSerializer.SerializeToUtf8Bytes(ReportOf(question), NodeReportJson.Default.GroupReport);
 
     /// <summary>Nothing where whoever runs the node has no files that it could be started with again.</summary>
     private byte[] SettingsAnswer() => settings is null ? [] : JsonSerializer.SerializeToUtf8Bytes(settings(), NodeReportJson.Default.SettingsReport);
+
+    /// <summary>Returns nothing until the node is serving, because its metadata may be incomplete before that.</summary>
+    private byte[] ExportCredentials()
+    {
+        ClusterImage? image;
+        lock (gate)
+        {
+            image = phase == NodePhase.Serving ? metadata?.Invoke() : null;
+        }
+
+        var credentials = image?.Credentials.Select(static one => new ExportedCredential(one.Key.User, one.Key.Mechanism, one.Value));
+        return credentials is null ? [] : JsonSerializer.SerializeToUtf8Bytes(
+            new CredentialExport([.. credentials]), CredentialExportJson.Default.CredentialExport);
+    }
 
     private RightReport ReportOfRight(string question)
     {
