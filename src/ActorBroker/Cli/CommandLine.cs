@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Cli.Backups;
 using ActorBroker.Cli.Certificates;
 using ActorBroker.Cli.Cluster;
 using ActorBroker.Cli.Completion;
@@ -26,7 +27,7 @@ internal static class CommandLine
         StartArguments.Verb, "cluster", "quorum", "status", "doctor", "bundle", "topics", "produce", "consume", "share-consume", "groups", "share-groups",
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
-        "completion",
+        "backup", "restore", "completion",
     ];
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
@@ -121,6 +122,8 @@ internal static class CommandLine
         "e2e-latency" => EndToEndLatencyCommand.Build(context),
         "verify-producer" => VerifyProducerCommand.Build(context),
         "verify-consumer" => VerifyConsumerCommand.Build(context),
+        "backup" => BackupCommand.Build(context),
+        "restore" => RestoreCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),
         _ => null,
     };
