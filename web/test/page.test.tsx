@@ -81,6 +81,19 @@ it("deletes only what was named", async () => {
     await waitFor(() => expect(location.pathname).toBe("/topics"));
 });
 
+it("reports a partition that failed instead of success", async () => {
+    const serving = fetch;
+    const results = [{ partition: 0, error: null }, { partition: 1, error: "POLICY_VIOLATION" }];
+    vi.stubGlobal("fetch", async (url: string, given: RequestInit) =>
+        url.endsWith("/delete-records") ? new Response(JSON.stringify(results)) : serving(url, given));
+    await open("/topics/orders");
+    fireEvent.click(await screen.findByRole("button", { name: "Delete records" }));
+    fireEvent.submit((await screen.findByLabelText("Before offset")).closest("form")!);
+
+    expect(await screen.findByText("The operation failed for 1 of 2 partitions.")).toBeTruthy();
+    expect(screen.getByText("Partition 1: POLICY_VIOLATION")).toBeTruthy();
+});
+
 it("leaves out what the broker has no route for", async () => {
     await open("/topics/orders/messages");
     await screen.findByRole("button", { name: "Produce" });

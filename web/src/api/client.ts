@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { plural } from "../ui/format";
 import type { Problem, Session } from "./types";
 
 /** What the API refused or could not do, with the server's own words. */
@@ -35,6 +36,17 @@ export async function request<T>(method: string, path: string, body?: unknown, a
 
         session.value = await send<Session>("GET", "/session", undefined, abort); // the node was started again since
         return await send<T>(method, path, body, abort);
+    }
+}
+
+/** Sends a change whose response has a result for each partition. Throws an ApiError if any partition failed. */
+export async function changePartitions(method: string, path: string, body: unknown): Promise<void> {
+    const results = await request<{ topic?: string; partition: number; error: string | null }[]>(method, path, body);
+    const failed = results.filter(({ error }) => error);
+    if (failed.length > 0) {
+        const hint = failed.slice(0, 3).map(({ topic, partition, error }) => `${topic ? `${topic}-` : "Partition "}${partition}: ${error}`);
+        const message = `The operation failed for ${failed.length} of ${plural(results.length, "partition")}.`;
+        throw new ApiError(200, { error: "PARTITIONS_FAILED", message, hint: hint.join(" ") });
     }
 }
 

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { has, request } from "../api/client";
+import { changePartitions, has, request } from "../api/client";
 import { useAction, useApi } from "../api/hooks";
 import type { Node, Plan, Reassignment, TopicRow } from "../api/types";
 import { route } from "../router";
@@ -25,13 +25,13 @@ export function Reassign(): JSX.Element {
             </Section>
             {has("POST", "/reassignments/plan") && <Planning started={loaded.reload} />}
             {dialog === "elect" && (
-                <ActionDialog title="Elect preferred leaders" act="Elect" onClose={() => setDialog(null)} done="Preferred leader election finished" work={() => request("POST", "/elections", { partitions: null })}>
+                <ActionDialog title="Elect preferred leaders" act="Elect" onClose={() => setDialog(null)} done="Preferred leader election finished" work={() => changePartitions("POST", "/elections", { partitions: null })}>
                     <p>Leadership moves to the first replica of each partition, if that replica is in sync. Clients of affected partitions pause briefly.</p>
                 </ActionDialog>
             )}
             {dialog !== null && dialog !== "elect" && (
                 <ActionDialog title="Cancel reassignment" act="Cancel reassignment" danger onClose={() => { setDialog(null); loaded.reload(); }} done="Reassignment canceled"
-                    work={() => request("DELETE", "/reassignments", { partitions: [{ topic: dialog.topic, partition: dialog.partition }] })}>
+                    work={() => changePartitions("DELETE", "/reassignments", { partitions: [{ topic: dialog.topic, partition: dialog.partition }] })}>
                     <p>Partition {dialog.partition} of {dialog.topic} keeps its original replicas. Data already copied to node {dialog.adding.join(", ")} is discarded.</p>
                 </ActionDialog>
             )}
@@ -94,7 +94,7 @@ function Planning({ started }: { started: () => void }): JSX.Element {
             )}
             {starts && plan && (
                 <ActionDialog title="Move replicas" act="Move" onClose={() => setStarts(false)} done="Reassignment started"
-                    work={async () => { await request("POST", "/reassignments", { moves: plan.moves, ...limit }); setPlan(null); started(); }}>
+                    work={async () => { await changePartitions("POST", "/reassignments", { moves: plan.moves, ...limit }); setPlan(null); started(); }}>
                     <p>This reassigns {plural(plan.moves.length, "partition")} and copies {bytes(plan.bytes)}{throttle !== "" && ` at up to ${throttle} MiB/s`}. The partitions stay available, and you can cancel the reassignment.</p>
                 </ActionDialog>
             )}

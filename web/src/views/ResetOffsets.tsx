@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { request } from "../api/client";
+import { changePartitions, request } from "../api/client";
 import { asProblem } from "../api/hooks";
 import type { Group, Problem, ResetRow } from "../api/types";
 import { route } from "../router";
@@ -39,7 +39,7 @@ export function ResetOffsets({ group, onClose }: { group: Group; onClose: () => 
     const moved = (rows ?? []).filter((row) => row.error === null && row.moves !== 0);
     return (
         <ActionDialog title={`Reset offsets for ${group.group}`} act="Reset" wide ready={moved.length > 0} onClose={onClose} done={`Reset the offsets of ${group.group} in ${plural(moved.length, "partition")}`}
-            work={() => request("POST", path, { ...body, dryRun: false })}>
+            work={() => changePartitions("POST", path, { ...body, dryRun: false })}>
             {group.members > 0 && <p class="is-warning">The group has {plural(group.members, "active member")}. Stop all consumers first, or they would overwrite the new offsets.</p>}
             <div class="row">
                 <Field label="Topic"><select value={topic} onChange={(event) => setTopic(event.currentTarget.value)}><option value="">all committed partitions</option>{topics.map((one) => <option key={one}>{one}</option>)}</select></Field>

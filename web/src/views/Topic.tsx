@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { has, query, request } from "../api/client";
+import { changePartitions, has, query, request } from "../api/client";
 import { useApi } from "../api/hooks";
 import type { History, Partition, Producer, Topic as Answer } from "../api/types";
 import { parts, route } from "../router";
@@ -146,7 +146,7 @@ function DeleteRecords({ topic, onClose }: { topic: Answer; onClose: () => void 
     const offsets = Object.fromEntries(of.map((one) => [one.partition, before === "" ? -1 : Number(before)]));
     return (
         <ActionDialog title={`Delete records from ${topic.name}`} act="Delete records" danger ready={goes > 0} onClose={onClose} done={`Deleted records from ${topic.name}`}
-            work={() => request("POST", `${route("topics", topic.name)}/delete-records`, { beforeOffsets: offsets })}>
+            work={() => changePartitions("POST", `${route("topics", topic.name)}/delete-records`, { beforeOffsets: offsets })}>
             <div class="row">
                 <Field label="Partition">
                     <select value={partition} onChange={(event) => setPartition(event.currentTarget.value)}>

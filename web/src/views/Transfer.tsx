@@ -159,7 +159,7 @@ function CopyDialog({ topic, records, question, onClose }: DialogProps & Results
     const suggestions = topics.filter(({ name, internal }) => !internal && name.includes(to)).slice(0, 50);
     return (
         <ActionDialog title={`Copy from ${topic}`} act="Copy" ready={to.trim() !== ""} work={work} done={null} onClose={onClose}>
-            <Field label="Destination topic" hint={`An existing topic. Enter ${topic} to resend the records.`}>
+            <Field label="Destination topic" hint="The topic must exist. Choose the source topic to resend the records.">
                 <input value={to} list={list} autofocus autocomplete="off" onInput={(event) => setTo(event.currentTarget.value)} />
             </Field>
             <datalist id={list}>{suggestions.map(({ name }) => <option key={name} value={name} />)}</datalist>
@@ -172,7 +172,7 @@ function CopyDialog({ topic, records, question, onClose }: DialogProps & Results
 
 function Scope({ records, all, onChange }: { records: Message[]; all: boolean; onChange: (all: boolean) => void }): JSX.Element {
     return (
-        <Field label="Records" hint={all && "Uses the current filter, partition and start position. Skips uncommitted transactions."}>
+        <Field label="Records" hint={all && "Uses the current search. Skips aborted records and stops at an open transaction."}>
             <select value={all ? "all" : "listed"} onChange={(event) => onChange(event.currentTarget.value === "all")}>
                 <option value="listed" disabled={records.length === 0}>{plural(records.length, "listed record")}</option>
                 <option value="all">All matching records</option>
