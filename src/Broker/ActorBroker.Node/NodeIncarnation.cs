@@ -55,9 +55,10 @@ internal sealed class NodeIncarnation : IDisposable
         {
             Files = environment.Files,
             HasSockets = environment.HasStatusSockets,
+            ServiceProblems = environment.ServiceProblems,
         };
         var isMonitored = NodeMonitoring.IsWanted(options);
-        meters = new NodeMeters { AreCollected = isMonitored, TracedShare = options.Otlp is { Endpoint: not null, TraceOneOf: > 0 and var one } ? 1.0 / one : 0 };
+        meters = new NodeMeters { Owner = options, AreCollected = isMonitored, TracedShare = options.Otlp is { Endpoint: not null, TraceOneOf: > 0 and var one } ? 1.0 / one : 0 };
         metrics = new StorageMetrics(status, meters);
         try
         {

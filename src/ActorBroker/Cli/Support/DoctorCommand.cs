@@ -75,6 +75,11 @@ internal sealed class DoctorCommand(CommandContext context)
                 "Run actorbroker status --wait to follow its progress");
         }
 
+        foreach (var problem in report?.ServiceProblems ?? [])
+        {
+            yield return Finding.Problem(problem, "Check the node's log for the cause. The broker is not affected");
+        }
+
         foreach (var directory in report?.Directories.Where(static directory => directory.Strays > 0) ?? [])
         {
             yield return Finding.Warning(

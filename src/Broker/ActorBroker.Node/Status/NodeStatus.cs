@@ -23,6 +23,8 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     /// <summary>Whether commands may ask the node, through a socket in each data directory.</summary>
     public bool HasSockets { get; init; } = true;
 
+    public Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
+
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, DirectoryReport> directories = new(StringComparer.Ordinal);
     private readonly List<StatusSocket> sockets = [];
@@ -44,6 +46,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
                     options.Node.Id.Value, Environment.ProcessId, BrokerVersion.Text, phase, Math.Round(time.GetElapsedTime(phaseStarted).TotalSeconds, 1), [.. directories.Values.Select(WithStrays)])
                 {
                     BrokerEpoch = brokerEpoch,
+                    ServiceProblems = ServiceProblems?.Invoke(),
                     Brokers = metadata is { } image ? [.. image().Brokers.Values.OrderBy(broker => broker.Id).Select(Of)] : [],
                 };
             }
