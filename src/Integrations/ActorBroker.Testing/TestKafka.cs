@@ -37,7 +37,7 @@ public sealed partial class TestKafka : IAsyncDisposable
         int[] ports = options.Brokers == 1 ? [] : [.. Enumerable.Range(0, options.Brokers).Select(static _ => LoopbackPorts.Take())];
         nodes = [.. Enumerable.Range(0, options.Brokers).Select(index => new TestNode(
             index + 1, memory ?? (IFileSystem)RealFileSystem.Instance, port => NodeSettings.Of(common, options, index, DirectoryOf(index + 1), port, ports, wires.Id), disk => EnvironmentOf(index + 1, disk),
-            port: ports.Length == 0 ? 0 : LoopbackPorts.Take()))];
+            port: ports.Length == 0 ? 0 : LoopbackPorts.Take()) { Catalog = options.Catalog })];
         admin = new Lazy<KafkaAdmin>(() => new KafkaAdmin(new ClientOptions { BootstrapServers = BootstrapServers, Security = SecurityOfFirst(), ClientId = FaultTable.OwnClientId }));
     }
 

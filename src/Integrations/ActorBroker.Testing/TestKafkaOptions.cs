@@ -1,5 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Configuration;
+using ActorBroker.Model.Options;
+using ActorBroker.Services;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using TopicConfigs = ActorBroker.Model.Configs.TopicConfigs;
@@ -33,6 +35,12 @@ public sealed class TestKafkaOptions
     public bool Tls { get; set; }
 
     /// <summary>
+    /// Gets or sets whether each node serves the console and the HTTP APIs at <see cref="TestNode.HttpAddress"/>. The
+    /// default is false.
+    /// </summary>
+    public bool Http { get; set; }
+
+    /// <summary>
     /// Gets or sets the data directory, which has one subdirectory per node. It outlives the cluster, and a later
     /// cluster can reuse it. The default, null, stores data in memory.
     /// </summary>
@@ -46,6 +54,8 @@ public sealed class TestKafkaOptions
 
     /// <summary>Gets or sets the logger factory for the nodes. Logs are discarded by default.</summary>
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
+
+    internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; set; } = ServiceCatalog.Of;
 
     internal IReadOnlyList<NewTopic> Topics => topics;
 

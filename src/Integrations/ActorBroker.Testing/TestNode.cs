@@ -4,6 +4,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
 using ActorBroker.Node;
+using ActorBroker.Services;
 using ActorBroker.Storage.Files;
 using ActorBroker.Testing.Disks;
 using Akka.Cluster;
@@ -17,6 +18,8 @@ public sealed class TestNode
     private readonly Func<IFileSystem, NodeEnvironment> environmentOn;
     private readonly NodeDisk disk;
     private BrokerNode? node;
+    private NodeServices? services;
+    private Uri? httpAddress;
 
     /// <param name="optionsAt">With which it starts, by the port for clients.</param>
     /// <param name="environmentOn">What it has of this process, by its disk.</param>
@@ -34,6 +37,14 @@ public sealed class TestNode
 
     /// <summary>Gets the client port, which stays the same across restarts.</summary>
     public int Port { get; private set; }
+
+    /// <summary>Gets the base URL of the console and the HTTP APIs, which stays the same across restarts.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Http"/> is not set.</exception>
+    public Uri HttpAddress => httpAddress
+        ?? throw new InvalidOperationException($"Node {Id} has no HTTP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Http)}");
+
+    /// <summary>Gets the function that lists the node's services.</summary>
+    internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; init; } = ServiceCatalog.Of;
 
     /// <summary>Gets whether the node is running.</summary>
     public bool IsRunning => node is { Ended.IsCompleted: false };
@@ -73,7 +84,22 @@ public sealed class TestNode
             throw new InvalidOperationException($"Node {Id} is already running; call {nameof(KillAsync)} to stop it");
         }
 
-        node = await BrokerNode.StartAsync(optionsAt(Port), environmentOn(disk)).ConfigureAwait(false);
+        var (options, environment) = (optionsAt(Port), environmentOn(disk));
+        if (options.Console.Enabled)
+        {
+            var listener = new HostPort("127.0.0.1", httpAddress?.Port ?? LoopbackPorts.Take());
+            options = options with { Console = options.Console with { Listener = listener } };
+        }
+
+        await StopServicesAsync().ConfigureAwait(false);
+        services = new NodeServices(options, Catalog(options), environment.Loggers);
+        if (options.Console.Enabled)
+        {
+            httpAddress = new Uri(services.Url ?? throw new IOException($"Node {Id} failed to listen on {options.Console.Listener}"));
+        }
+
+        node = await BrokerNode.StartAsync(options, services.Attach(environment)).ConfigureAwait(false);
+        services.Follow(node);
         await node.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         Port = node.Listeners[0].Address.Port;
     }
@@ -142,11 +168,20 @@ public sealed class TestNode
     /// <summary>Ends it without handing over anything.</summary>
     internal async Task EndAsync(bool closesLogs)
     {
+        if (closesLogs)
+        {
+            await StopServicesAsync().ConfigureAwait(false); // The services of a killed node get no chance to flush.
+        }
+
         if (node is { } running)
         {
             node = null;
             await running.AbandonAsync(closesLogs).ConfigureAwait(false);
             await running.DisposeAsync().ConfigureAwait(false);
         }
+
+        await StopServicesAsync().ConfigureAwait(false);
     }
+
+    private ValueTask StopServicesAsync() => services?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

@@ -28,17 +28,19 @@ public sealed class RoomReferencesTests
         ["Server"] = ["Network", "Sasl", "Model", "Records", "Protocol", "Metadata", "Coordination", "Engine", "Replicas", "Coordinators", "Akka"],
         ["Client"] = ["Model", "Network", "Sasl", "Records", "Protocol"],
         ["Client.Hosting"] = ["Client", "Model"],
-        ["Console"] = ["Client", "Diagnosis", "Model", "Records", "Protocol"],
+        ["Http"] = ["Client", "Model", "Protocol"],
+        ["Services"] = ["Http", "Console", "Node", "Server", "Metadata", "Network", "Client", "Model"],
+        ["Console"] = ["Http", "Client", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Client", "Model", "Protocol"],
         ["Configuration"] = ["Hocon", "Model"],
         ["Monitoring"] = ["Model", "Network"],
         ["History"] = ["Model"],
         ["Node"] = ["Monitoring", "History", "Hocon", "Model", "Network", "Links", "Records", "Protocol", "Storage", "Replication", "Metadata", "Coordination", "InternalTopics", "Engine", "Membership", "Controllers", "Replicas", "Coordinators", "Sasl", "Server", "Akka"],
         ["Aspire.Hosting"] = ["Protocol", "Client"],
-        ["Testing"] = ["Model", "Network", "Protocol", "Metadata", "Membership", "Engine", "Storage", "Server", "Configuration", "Node", "Client", "Akka"],
+        ["Testing"] = ["Model", "Network", "Protocol", "Metadata", "Membership", "Engine", "Storage", "Server", "Configuration", "Node", "Client", "Services", "Akka"],
         ["Testing.Xunit"] = ["Testing"],
         ["Testing.Xunit3"] = ["Testing"],
-        [""] = ["Configuration", "Migration", "Node", "Network", "Client", "Console", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
+        [""] = ["Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
     };
 
     public static TheoryData<string> Rooms => new(Allowed.Keys);

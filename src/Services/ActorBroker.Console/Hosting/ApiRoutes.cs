@@ -17,7 +17,6 @@ internal static class ApiRoutes
     public static RouteTable Create()
     {
         var routes = new RouteTable();
-        OpenApi.Map(routes);
         SessionEndpoints.Map(routes);
         OverviewEndpoints.Map(routes);
         HistoryEndpoints.Map(routes);

@@ -53,7 +53,7 @@ internal static class AuditEndpoints
         }
 
         var user = request.User;
-        var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = user.BootstrapServers, Security = user.Security, ClientId = user.ClientId, EnableAutoCommit = false, AllowAutoCreateTopics = false });
+        var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = user.BootstrapServers, Security = user.Security, Connect = user.Connect, ClientId = user.ClientId, EnableAutoCommit = false, AllowAutoCreateTopics = false });
         await using (consumer.ConfigureAwait(false))
         {
             consumer.Assign(from);

@@ -13,7 +13,7 @@ internal static class SessionEndpoints
     }
 
     private static async Task AnswerAsync(ConsoleRequest request, RouteTable routes) =>
-        await AnswerAsync(request, await request.Services.Sessions.FindOrLogInAsync(request.Http).ConfigureAwait(false), routes).ConfigureAwait(false);
+        await AnswerAsync(request, await request.Services.Sessions.FindOrLogInAsync(request.Hosted).ConfigureAwait(false), routes).ConfigureAwait(false);
 
     private static async Task LogInAsync(ConsoleRequest request, RouteTable routes)
     {
@@ -31,5 +31,7 @@ internal static class SessionEndpoints
     }
 
     private static Task AnswerAsync(ConsoleRequest request, Session? session, RouteTable routes) =>
-        request.AnswerAsync(request.Services.Sessions.Describe(session, [.. routes.Routes.Select(static route => $"{route.Method} {route.Path}")]), FrameJson.Default.SessionInfo);
+        request.AnswerAsync(request.Services.Sessions.Describe(
+            session, ["GET /openapi.json", .. routes.Routes.Select(static route => $"{route.Method} {route.Path}")]),
+            FrameJson.Default.SessionInfo);
 }

@@ -13,6 +13,7 @@ internal static class UserClients
     {
         BootstrapServers = user.BootstrapServers,
         Security = user.Security,
+        Connect = user.Connect,
         ClientId = user.ClientId,
         ApiTimeoutMs = ApiTimeoutMs,
         BootstrapTimeoutMs = ApiTimeoutMs,
@@ -27,6 +28,7 @@ internal static class UserClients
         TransactionalId = transactionalId,
         BootstrapServers = user.BootstrapServers,
         Security = user.Security,
+        Connect = user.Connect,
         ClientId = user.ClientId,
         ApiTimeoutMs = ApiTimeoutMs,
         BootstrapTimeoutMs = ApiTimeoutMs,

@@ -58,7 +58,8 @@ internal sealed class TransferEndpoints
         }
 
         using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, request.User.Ended);
+        using var hosted = request.Hosted.CreateStreamCancellation();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(hosted.Token, request.User.Ended);
         var records = ReadMaskedAsync(await SelectionScanner.OpenAsync(request, selection).ConfigureAwait(false), stop.Token);
         var response = request.Http.Response;
         response.ContentType = $"{(format == "csv" ? CsvType : JsonLinesType)}; charset=utf-8";
@@ -101,11 +102,7 @@ internal sealed class TransferEndpoints
             request, request.Route("topic"), request.QueryFlag("keepPartitions"), request.QueryFlag("keepTimestamps"))
             .ConfigureAwait(false);
         using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
-
-        // The web server limits the size of the body.
-        using var file = new MemoryStream();
-        await request.Http.Request.Body.CopyToAsync(file, request.Cancellation).ConfigureAwait(false);
-        var (records, count) = Validate(file.GetBuffer().AsMemory(0, (int)file.Length), destination);
+        var (records, count) = Validate(await request.Hosted.ReadBodyAsync().ConfigureAwait(false), destination);
         if (!request.QueryFlag("validateOnly"))
         {
             count = await destination.WriteAsync(records.ToAsyncEnumerable()).ConfigureAwait(false);

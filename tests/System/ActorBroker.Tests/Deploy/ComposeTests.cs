@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using ActorBroker.Configuration;
 using ActorBroker.Model.Options;
-using ActorBroker.Start.Web;
+using ActorBroker.Services;
 using YamlDotNet.Core;
 using YamlDotNet.Serialization;
 using YamlDotNet.Serialization.NamingConventions;

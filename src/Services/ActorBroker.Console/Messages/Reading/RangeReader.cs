@@ -30,6 +30,7 @@ internal sealed class RangeReader : IAsyncDisposable
     {
         BootstrapServers = access.BootstrapServers,
         Security = access.Security,
+        Connect = access.Connect,
         ClientId = access.ClientId,
         RequestTimeoutMs = access.RequestTimeoutMs,
         ApiTimeoutMs = access.ApiTimeoutMs,
