@@ -197,7 +197,12 @@ internal sealed class TopicRestore(BatchClient client, TransferProgress progress
             partition.Existing = ends[partition.Partition];
         }
 
-        return entries.Values.Where(static entry => entry.Source != ConfigSource.TopicConfig)
-            .ToDictionary(static entry => entry.Name, static entry => entry.Value);
+        // The temporary settings hide the defaults, which apply again when the restore finishes.
+        var temporary = LoadingSettings();
+        return entries.Values.ToDictionary(
+            static entry => entry.Name,
+            entry => entry.Source == ConfigSource.TopicConfig && temporary.ContainsKey(entry.Name)
+                ? entry.Synonyms.FirstOrDefault(static synonym => synonym.Source != ConfigSource.TopicConfig)?.Value
+                : entry.Value);
     }
 }
