@@ -34,6 +34,7 @@ internal static class CommandLine
     {
         try
         {
+            args = args is ["cluster", "api-versions", ..] ? args[1..] : args; // as in kafka-cluster
             var result = Meant(args, context) is { } command ? Parse(command, args[1..]) : Parse(Root(context), args);
             if (result.Errors.Count == 0)
             {
