@@ -64,6 +64,10 @@ internal static class InertConfigs
         name == TopicConfigNames.RemoteStorageEnable && ConfigDefinition.IsTrue(value ?? "")
             ? $"{name}=true has no effect on ActorBroker, which has no tiered storage. "
                 + "All records stay on local disks until retention.ms or retention.bytes removes them."
+            : name == TopicConfigNames.Preallocate && ConfigDefinition.IsTrue(value ?? "")
+                ? $"{name}=true has no effect on ActorBroker. Segment files grow as records are appended."
+            : name == TopicConfigNames.MessageDownconversionEnable && value is not null && !ConfigDefinition.IsTrue(value)
+                ? $"{name}=false has no effect on ActorBroker. Records are always converted for consumers that need older formats."
             : name.EndsWith(".assignor.offload.enable", StringComparison.Ordinal) ? $"{name} is stored, but has no effect, as in Kafka 4.4."
             : null;
 

@@ -61,7 +61,8 @@ public static class TopicConfigs
             { Min = 1, Max = 2147483639, Synonyms = [new(N.MaxDecompressedMessageBytes)] },
         new(N.MaxMessageBytes, ConfigType.Int, "1048588", "Largest record batch, in bytes, after compression, with its 12 bytes of log overhead.")
             { Min = 0, Synonyms = [new("message.max.bytes")] },
-        new(N.MessageDownconversionEnable, ConfigType.Boolean, "true", "Whether records are converted to older formats for consumers that need them.")
+        new(N.MessageDownconversionEnable, ConfigType.Boolean, "true",
+            "Accepted for compatibility, but has no effect: records are always converted for consumers that need older formats.")
             { Synonyms = [new("log.message.downconversion.enable")] },
         new(N.MessageFormatVersion, ConfigType.String, "3.0-IV1", "Accepted for compatibility, but has no effect: the format is always v2.")
             { Synonyms = [new("log.message.format.version")] },
@@ -85,7 +86,7 @@ public static class TopicConfigs
         new(N.MinInsyncReplicas, ConfigType.Int, "1",
             "The minimum number of in-sync replicas required for a produce request with acks=all.")
             { Min = 1, Synonyms = [new("min.insync.replicas")] },
-        new(N.Preallocate, ConfigType.Boolean, "false", "Whether new segment files are preallocated.")
+        new(N.Preallocate, ConfigType.Boolean, "false", "Accepted for compatibility, but has no effect: segment files grow as needed.")
             { Synonyms = [new("log.preallocate")] },
         new(N.RemoteCopyLagBytes, ConfigType.Long, "-1", "Accepted for compatibility, but has no effect: there is no tiered storage.")
             { Min = -1, Synonyms = [new("log.remote.copy.lag.bytes")] },

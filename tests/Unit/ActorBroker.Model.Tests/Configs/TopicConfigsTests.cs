@@ -85,6 +85,15 @@ public sealed class TopicConfigsTests
         Assert.Empty(all["flush.ms"].Synonyms);
     }
 
+    [Theory]
+    [InlineData("preallocate", "true", true)]
+    [InlineData("preallocate", "false", false)]
+    [InlineData("message.downconversion.enable", "false", true)]
+    [InlineData("message.downconversion.enable", "true", false)]
+    [InlineData("message.downconversion.enable", null, false)]
+    public void A_value_without_effect_has_a_warning(string name, string? value, bool warns) =>
+        Assert.Equal(warns, InertConfigs.TopicWarning(name, value) is not null);
+
     [KafkaFacts]
     public void Names_types_defaults_and_synonyms_are_kafkas()
     {
