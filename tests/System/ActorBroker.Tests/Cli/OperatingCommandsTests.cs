@@ -60,7 +60,7 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         var directory = json.RootElement.GetProperty("brokers")[0].GetProperty("logDirs")[0];
         Assert.Equal(node.DataDirectory, directory.GetProperty("logDir").GetString());
         Assert.Equal("kept-0", directory.GetProperty("partitions")[0].GetProperty("partition").GetString());
-        Assert.Matches(@"\nmetadata\.version +4\.3-IV0 ", (await node.Run("", "features")).Out);
+        Assert.Matches(@"\nmetadata\.version +4\.4-IV2 ", (await node.Run("", "features")).Out);
         Assert.Contains("\tProduce(0): 0 to 13 [usable: 13],\n", (await node.Run("", "api-versions")).Out);
     }
 
