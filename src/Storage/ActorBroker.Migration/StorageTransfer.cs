@@ -25,9 +25,10 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
         }
     }, stop);
 
-    /// <summary>Makes directories of Kafka 4.3 from those of ActorBroker.</summary>
+    /// <summary>Creates directories for Kafka 4.3 or later from ActorBroker's.</summary>
     /// <exception cref="MigrationException">They cannot be moved, or there is no room; nothing was changed.</exception>
-    public TransferReport Export(TransferRequest request, CancellationToken stop) => Run(request, ImageTranslation.ToKafka, static _ => { }, stop);
+    public TransferReport Export(TransferRequest request, CancellationToken stop) =>
+        Run(request, (image, notes) => ImageTranslation.ToKafka(image, request.Target, notes), static _ => { }, stop);
 
     private TransferReport Run(TransferRequest request, Func<ClusterImage, List<string>, ClusterImage> translate, Action<SourceDirectory> check, CancellationToken stop)
     {

@@ -21,6 +21,10 @@ internal sealed class StorageCommand
         "--recover",
         "Accept a directory that was not shut down cleanly. On first start, the node checks the logs and truncates incomplete writes.");
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Run all checks and show the plan without changing anything.");
+    private readonly Option<string?> kafkaVersion = CommonOptions.Word(
+        "--kafka-version",
+        $"The oldest Kafka release that must open the directories. Default: {ExportTarget.Default.Version}.",
+        [.. ExportTarget.All.Select(static target => target.Version)]);
     private readonly Option<bool> json = CommonOptions.Json();
 
     private StorageCommand(CommandContext context, Func<StorageTransfer, Func<TransferRequest, CancellationToken, TransferReport>> direction) => (this.context, this.direction) = (context, direction);
@@ -31,12 +35,17 @@ internal sealed class StorageCommand
         new StorageCommand(context, static transfer => transfer.Import).Verb(
             new Command(
                 "import", "Create ActorBroker data directories from Apache Kafka 4 (KRaft) log directories. The source is not modified.")),
-        new StorageCommand(context, static transfer => transfer.Export).Verb(
-            new Command("export", "Create Apache Kafka 4.3 log directories from a node's data directories. The source is not modified.")),
+        new StorageCommand(context, static transfer => transfer.Export).ExportVerb(),
         new StorageFormatCommand(context).RandomUuid(),
         new StorageFormatCommand(context).Format(),
         new StorageFormatCommand(context).Info(),
     };
+
+    private Command ExportVerb() => Verb(
+        new Command("export", "Create Apache Kafka log directories from a node's data directories. The source is not modified.")
+        {
+            kafkaVersion,
+        });
 
     private Command Verb(Command command)
     {
@@ -56,6 +65,7 @@ internal sealed class StorageCommand
             CopiesAll = arguments.GetValue(copy),
             TakesUnclosed = arguments.GetValue(recover),
             IsDryRun = arguments.GetValue(dryRun),
+            Target = ExportTarget.All.FirstOrDefault(target => target.Version == arguments.GetValue(kafkaVersion), ExportTarget.Default),
         };
         try
         {
