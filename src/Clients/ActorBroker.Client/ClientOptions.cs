@@ -27,6 +27,7 @@ public class ClientOptions
         RequestTimeoutMs = values.Number("request.timeout.ms", RequestTimeoutMs);
         ApiTimeoutMs = values.Number("default.api.timeout.ms", ApiTimeoutMs);
         BootstrapTimeoutMs = values.Number("bootstrap.timeout.ms", BootstrapTimeoutMs);
+        BootstrapResolveTimeoutMs = values.Number("bootstrap.resolve.timeout.ms", BootstrapResolveTimeoutMs);
         ConnectTimeoutMs = values.Number("socket.connection.setup.timeout.ms", ConnectTimeoutMs);
         ReconnectBackoffMs = values.Number("reconnect.backoff.ms", ReconnectBackoffMs);
         ReconnectBackoffMaxMs = Math.Max(ReconnectBackoffMs, values.Number("reconnect.backoff.max.ms", ReconnectBackoffMaxMs));
@@ -81,6 +82,12 @@ public class ClientOptions
     /// During later outages, <see cref="ApiTimeoutMs"/> applies instead. The default is 60,000 ms.
     /// </summary>
     public int BootstrapTimeoutMs { get; init; } = 60_000;
+
+    /// <summary>
+    /// Gets how long the client retries while none of the bootstrap names resolves (KIP-909). After that, every call
+    /// fails permanently. With the default, 0, each call retries for <see cref="BootstrapTimeoutMs"/> instead.
+    /// </summary>
+    public int BootstrapResolveTimeoutMs { get; init; }
 
     /// <summary>Gets the TCP connection timeout. The default is 10,000 ms.</summary>
     public int ConnectTimeoutMs { get; init; } = 10_000;
@@ -178,6 +185,7 @@ public class ClientOptions
         AtLeast(1, RequestTimeoutMs, nameof(RequestTimeoutMs));
         AtLeast(1, ApiTimeoutMs, nameof(ApiTimeoutMs));
         AtLeast(0, BootstrapTimeoutMs, nameof(BootstrapTimeoutMs));
+        AtLeast(0, BootstrapResolveTimeoutMs, nameof(BootstrapResolveTimeoutMs));
         AtLeast(1, ConnectTimeoutMs, nameof(ConnectTimeoutMs));
         AtLeast(0, RetryBackoffMs, nameof(RetryBackoffMs));
         AtLeast(0, ReconnectBackoffMs, nameof(ReconnectBackoffMs));

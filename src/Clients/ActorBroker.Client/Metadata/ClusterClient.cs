@@ -10,6 +10,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     private const int IdleLeaderMaxAgeMs = 10_000;
 
     private readonly ConnectionPool pool;
+    private readonly BootstrapResolution resolution;
     private readonly MetricsPusher? pusher;
     private readonly bool inTurn;
     private readonly Dictionary<string, TopicUse> topicsInUse = [];
@@ -29,6 +30,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         options.Validate();
         Options = options;
         AutoCreateTopics = autoCreateTopics;
+        resolution = new BootstrapResolution(options);
         Selector = new BrokerSelector(options.Bootstrap, options.Random);
 
         // A synchronous client has no background refresh: its retry loads the metadata.
@@ -90,6 +92,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     /// <exception cref="KafkaAuthenticationException">One refused the client: the others are not bothered with the same login.</exception>
     public async Task<BrokerConnection> ConnectAnyAsync(CancellationToken cancellation, BrokerAddress? previous = null)
     {
+        resolution.ThrowIfExpired();
         KafkaException? last = null;
         var nodes = Selector.Order(snapshot, previous);
         foreach (var node in pool.Check is { NeedsBootstrap: true } ? nodes.OrderBy(static node => node.NodeId >= 0) : nodes)
@@ -98,16 +101,19 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             {
                 var connection = await pool.GetAsync(node, ConnectionPurpose.General, cancellation).ConfigureAwait(false);
                 wasConnected = true;
+                resolution.OnResolved();
                 pusher?.Start();
                 return connection;
             }
             catch (KafkaException problem) when (problem is not KafkaAuthenticationException)
             {
                 Selector.Avoid(node, isUnresponsive: true);
+                resolution.OnFailed(problem);
                 last = problem;
             }
         }
 
+        resolution.OnAllFailed(last!);
         throw last!;
     }
 
@@ -241,7 +247,9 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
                 }
 
                 var pause = Options.RetryPause(attempt);
-                var limitMs = wasConnected ? Options.ApiTimeoutMs : Math.Min(Options.ApiTimeoutMs, Options.BootstrapTimeoutMs);
+                var limitMs = wasConnected || resolution.IsPending
+                    ? Options.ApiTimeoutMs
+                    : Math.Min(Options.ApiTimeoutMs, Options.BootstrapTimeoutMs);
                 if (Environment.TickCount64 + pause.TotalMilliseconds > start + limitMs)
                 {
                     throw;

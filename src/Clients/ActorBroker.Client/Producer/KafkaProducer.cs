@@ -30,7 +30,7 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         var figures = new OwnFigures("producer", [("transactional_id", options.TransactionalId)]);
         cluster = new ClusterClient(options, options.AllowAutoCreateTopics, figures: figures);
         memory = new BufferMemory(options.BufferMemoryBytes);
-        sticky = new StickyPartitions(options.BatchSizeBytes, options.Random);
+        sticky = new StickyPartitions(options.BatchSizeBytes, options.Random, options.PartitionerRackAware ? IsInClientRack : null);
         transactions = options.TransactionalId is null ? null : new ProducerTransactions(cluster, options);
         sender = new ProducerSender(cluster, options, memory, transactions, figures);
     }
@@ -258,6 +258,8 @@ public sealed partial class KafkaProducer : IAsyncDisposable
                 ErrorCode.RequestTimedOut, $"no metadata for topic {record.Topic} after {options.MaxBlockMs} ms", error);
         }
     }
+
+    private bool IsInClientRack(int nodeId) => cluster.Snapshot.Brokers.GetValueOrDefault(nodeId)?.Rack == options.ClientRack;
 
     private int Choose(in ProducerRecord record, TopicDescription topic, int size)
     {

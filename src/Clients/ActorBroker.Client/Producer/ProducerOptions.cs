@@ -61,6 +61,13 @@ public sealed class ProducerOptions : ClientOptions
         Partitioner = values.Flag("partitioner.ignore.keys", otherwise: false)
             ? Partitioner.None
             : values.OneOf("partitioner", Partitioner, ("murmur2_random", Partitioner.Murmur2), ("consistent_random", Partitioner.Crc32), ("random", Partitioner.None));
+        ClientRack = values.Text("client.rack");
+        PartitionerRackAware = values.Flag("partitioner.rack.aware", PartitionerRackAware);
+        if (PartitionerRackAware && string.IsNullOrWhiteSpace(ClientRack))
+        {
+            throw values.Wrong("partitioner.rack.aware", "requires client.rack.");
+        }
+
         AllowAutoCreateTopics = values.Flag("allow.auto.create.topics", AllowAutoCreateTopics);
     }
 
@@ -138,6 +145,15 @@ public sealed class ProducerOptions : ClientOptions
     /// </summary>
     public Partitioner Partitioner { get; init; } = Partitioner.Murmur2;
 
+    /// <summary>
+    /// Gets whether records without a key go to partitions whose leader is in <see cref="ClientRack"/>, if the topic has
+    /// any (<c>partitioner.rack.aware</c>). The default is false.
+    /// </summary>
+    public bool PartitionerRackAware { get; init; }
+
+    /// <summary>Gets the producer's rack, for <see cref="PartitionerRackAware"/> (<c>client.rack</c>). The default is null.</summary>
+    public string? ClientRack { get; init; }
+
     /// <summary>Gets whether the broker may create unknown topics automatically. The default is true.</summary>
     public bool AllowAutoCreateTopics { get; init; } = true;
 
@@ -167,6 +183,11 @@ public sealed class ProducerOptions : ClientOptions
         if (TransactionalId is not null && !IsIdempotent)
         {
             throw new ArgumentException("TransactionalId requires idempotence");
+        }
+
+        if (PartitionerRackAware && string.IsNullOrWhiteSpace(ClientRack))
+        {
+            throw new ArgumentException("PartitionerRackAware requires ClientRack");
         }
 
         if (!Records.Compression.IsKnown(Compression))

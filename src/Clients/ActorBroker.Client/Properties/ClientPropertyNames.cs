@@ -11,7 +11,7 @@ public static class ClientPropertyNames
     {
         "bootstrap.servers", "bootstrap.timeout.ms", "client.id", "default.api.timeout.ms", "enable.metrics.push", "metadata.max.age.ms", "metadata.max.idle.ms", "receive.buffer.bytes", "reconnect.backoff.max.ms", "reconnect.backoff.ms", "request.timeout.ms",
         "retry.backoff.max.ms", "retry.backoff.ms", "security.protocol", "send.buffer.bytes", "socket.connection.setup.timeout.ms",
-        "enable.busy.polling", "metadata.cluster.check.enable", "metadata.recovery.strategy",
+        "bootstrap.resolve.timeout.ms", "enable.busy.polling", "metadata.cluster.check.enable", "metadata.recovery.strategy",
         "sasl.jaas.config", "sasl.kerberos.keytab", "sasl.kerberos.principal", "sasl.kerberos.service.name", "sasl.login.callback.handler.class", "sasl.mechanism", "sasl.oauthbearer.client.credentials.client.id",
         "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.scope", "sasl.oauthbearer.token.endpoint.url", "sasl.password", "sasl.username",
         "ssl.certificate.location", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.location", "ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location",
@@ -24,7 +24,8 @@ public static class ClientPropertyNames
         "acks", "allow.auto.create.topics", "auto.commit.interval.ms", "auto.offset.reset", "batch.size", "buffer.memory", "check.crcs", "client.rack", "compression.gzip.level", "compression.level", "compression.lz4.level", "compression.type", "compression.zstd.level", "delivery.timeout.ms",
         "enable.auto.commit", "enable.idempotence", "fetch.max.bytes", "fetch.max.wait.ms", "fetch.min.bytes", "group.id", "group.instance.id", "group.protocol", "group.remote.assignor", "heartbeat.interval.ms",
         "isolation.level", "linger.ms", "max.block.ms", "max.in.flight.requests.per.connection", "max.partition.fetch.bytes", "max.poll.interval.ms", "max.poll.records", "max.request.size",
-        "partition.assignment.strategy", "partitioner", "partitioner.ignore.keys", "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode", "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
+        "partition.assignment.strategy", "partitioner", "partitioner.ignore.keys", "partitioner.rack.aware",
+        "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode", "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
     };
 
     /// <summary>
