@@ -27,6 +27,7 @@ internal static class CommandLine
         StartArguments.Verb, "cluster", "quorum", "status", "doctor", "bundle", "topics", "produce", "consume", "share-consume", "groups", "share-groups",
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
+        "verify-share-consumer",
         "backup", "restore", "completion",
     ];
 
@@ -123,6 +124,7 @@ internal static class CommandLine
         "e2e-latency" => EndToEndLatencyCommand.Build(context),
         "verify-producer" => VerifyProducerCommand.Build(context),
         "verify-consumer" => VerifyConsumerCommand.Build(context),
+        "verify-share-consumer" => VerifyShareConsumerCommand.Build(context),
         "backup" => BackupCommand.Build(context),
         "restore" => RestoreCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),
