@@ -1,4 +1,4 @@
-"""Apache Kafka itself (../shared/peers/kafka): nodes of it in a directory, and its tools."""
+"""Apache Kafka itself: nodes of it in a directory, and its tools."""
 import os, shutil, socket, tempfile
 
 from checks import ACCESS, BOOTSTRAP, await_condition, expect
