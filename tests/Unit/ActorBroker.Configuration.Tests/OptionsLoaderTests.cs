@@ -143,6 +143,20 @@ public sealed class OptionsLoaderTests : IDisposable
         Assert.Contains("expected classic, and any of consumer, streams and share", Assert.Single(error.Problems));
     }
 
+    [Theory]
+    [InlineData("assignors", "org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor", "my.Assignor", "expected sticky")]
+    [InlineData("topology.description.plugin.class", "org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin", "my.Store", "Java")]
+    [InlineData("num.warmup.replicas", "20", "21", "0 to 20")]
+    [InlineData("task.offset.interval.ms", "15000", "14999", "15000 ms")]
+    [InlineData("rack.aware.assignment.tags", "a,b", "a,a", "repeated")]
+    public void Streams_settings_are_validated(string name, string valid, string invalid, string message)
+    {
+        void Load(string value) => OptionsLoader.Load(new SettingSources { Sets = [$"group.streams.{name}={value}"] });
+
+        Load(valid);
+        Assert.Contains(message, Assert.Single(Assert.Throws<OptionsException>(() => Load(invalid)).Problems));
+    }
+
     [Fact]
     public void A_file_may_refer_to_the_reference_and_to_the_environment_and_include_others()
     {

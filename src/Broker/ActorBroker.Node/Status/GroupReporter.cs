@@ -55,6 +55,7 @@ internal sealed class GroupReporter(ClusterState cluster, GroupCoordinators grou
         RebalanceCause.MemberRemoved => "removed by an administrator",
         RebalanceCause.MemberRefused => "rejected: the group has reached its maximum size",
         RebalanceCause.MemberChanged => "rejoined with a different subscription, or as the leader",
+        RebalanceCause.TasksReassigned => "a warm-up task caught up, or topics or settings changed",
         RebalanceCause.TopicsChanged => "topics or partitions changed",
         RebalanceCause.CoordinatorStarted => "the coordinator changed",
         RebalanceCause.NotStored => "the assignment could not be stored",

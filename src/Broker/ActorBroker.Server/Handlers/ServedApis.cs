@@ -21,6 +21,7 @@ public static class ServedApis
         var gate = new TransactionGate(leaders ?? transactions, () => broker.Options.Producers);
         return new HandlerTable([.. Common(broker, groups, transactions, shares, gate), .. OfTransactions(broker, groups, transactions, gate), .. OfShareGroups(broker, groups, shares),
             .. OfLogins(broker), new StreamsGroupHeartbeatHandler(broker, groups, new ApplicationTopics(broker)), new StreamsGroupDescribeHandler(broker, groups),
+            new StreamsGroupTopologyDescriptionUpdateHandler(broker, groups),
             .. clientMetrics is null ? [] : OfClientMetrics(broker, clientMetrics)]);
     }
 

@@ -40,6 +40,11 @@ public static class GroupConfigs
     public const string StreamsAssignmentInterval = "streams.assignment.interval.ms";
     public const string StreamsInitialRebalanceDelay = "streams.initial.rebalance.delay.ms";
     public const string StreamsStandbyReplicas = "streams.num.standby.replicas";
+    public const string StreamsWarmupReplicas = "streams.num.warmup.replicas";
+    public const string StreamsTaskOffsetInterval = "streams.task.offset.interval.ms";
+    public const string StreamsAcceptableRecoveryLag = "streams.acceptable.recovery.lag";
+    public const string StreamsRackTags = "streams.rack.aware.assignment.tags";
+    public const string StreamsAssignor = "streams.assignor.name";
 
     /// <summary>A day.</summary>
     private const int MaxDelayMs = 86_400_000;
@@ -90,6 +95,25 @@ public static class GroupConfigs
         OfStreams(StreamsInitialRebalanceDelay, "3000", 0, "Milliseconds that an empty group waits for more members.", static _ => (0, int.MaxValue)),
         OfStreams(StreamsStandbyReplicas, "0", 0, "The number of standby replicas for each stateful task.",
             static streams => (0, streams.MaxStandbyReplicas)),
+        OfStreams(StreamsWarmupReplicas, "2", 0, "The maximum number of warm-up tasks. With 0, tasks move immediately.",
+            static streams => (0, streams.MaxWarmupReplicas)),
+        OfStreams(StreamsTaskOffsetInterval, "60000", 1, "The interval in milliseconds at which members report their task offsets.",
+            static streams => (streams.MinTaskOffsetIntervalMs, int.MaxValue)),
+        new(
+            new(StreamsAcceptableRecoveryLag, ConfigType.Long, "10000", "The lag in records at which a warm-up task has caught up.")
+            { Min = 0, Synonyms = [new($"group.{StreamsAcceptableRecoveryLag}")] }),
+        new(
+            new(StreamsRackTags, ConfigType.List, "", "The client tags over which standby tasks are spread.")
+            {
+                Synonyms = [new($"group.{StreamsRackTags}")],
+                Rule = static text => StreamsConfigRules.ValidateRackTags(ConfigDefinition.SplitList(text)),
+            }),
+        new(
+            new(StreamsAssignor, ConfigType.String, StreamsGroupOptions.StickyAssignor, "The task assignor of a streams group.")
+            { Allowed = [StreamsGroupOptions.StickyAssignor] }),
+        AssignorOffload("consumer"),
+        AssignorOffload("share"),
+        AssignorOffload("streams"),
         new(new(ShareRenewAcknowledgeEnable, ConfigType.Boolean, "true", "Whether members may renew acquisition locks.")),
         new(
             new(ShareRedeliveryBackoff, ConfigType.Int, "0",
@@ -182,7 +206,7 @@ public static class GroupConfigs
     /// <param name="options">The broker's, with what was set at run time.</param>
     public static IEnumerable<DescribedConfig> Describe(IReadOnlyDictionary<string, string> settings, BrokerOptions options)
     {
-        foreach (var (definition, _) in Entries)
+        foreach (var (definition, _) in Entries.Where(entry => !entry.IsInternal || settings.ContainsKey(entry.Definition.Name)))
         {
             var synonym = definition.Synonyms is [var first, ..] ? first.Name : definition.Name;
             var synonyms = new List<ConfigSynonym>(3);
@@ -207,8 +231,15 @@ public static class GroupConfigs
     private static Entry OfStreams(string name, string otherwise, int min, string documentation, Func<StreamsGroupOptions, (int Min, int Max)> limits) =>
         new(new(name, ConfigType.Int, otherwise, documentation) { Min = min, Synonyms = [new($"group.{name}")] }, options => limits(options.Groups.Streams));
 
+    private static Entry AssignorOffload(string groupType) =>
+        new(new($"{groupType}.assignor.offload.enable", ConfigType.Boolean, "true", "Has no effect, as in Kafka 4.4.")) { IsInternal = true };
+
     private static int Number(string value) => int.Parse(value.Trim(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
 
     /// <param name="Limits">The lowest and the highest value that the broker allows; null where it has no word in it.</param>
-    private sealed record Entry(ConfigDefinition Definition, Func<BrokerOptions, (int Min, int Max)>? Limits = null);
+    private sealed record Entry(ConfigDefinition Definition, Func<BrokerOptions, (int Min, int Max)>? Limits = null)
+    {
+        /// <summary>Gets whether the setting is listed only for groups that set it.</summary>
+        public bool IsInternal { get; init; }
+    }
 }

@@ -87,6 +87,8 @@ internal sealed class SampleRequests
             GroupId = s.group + "-streams", MemberId = "somebody", RebalanceTimeoutMs = 10_000, ProcessId = "process", ActiveTasks = [], StandbyTasks = [], WarmupTasks = [],
             Topology = new() { Subtopologies = [new() { SubtopologyId = "0", SourceTopics = [s.topic] }] },
         },
+        [ApiKey.StreamsGroupTopologyDescriptionUpdate] = (s, _) =>
+            new StreamsGroupTopologyDescriptionUpdateRequest { GroupId = s.group + "-streams", MemberId = "somebody" },
         [ApiKey.StreamsGroupDescribe] = (s, _) => new StreamsGroupDescribeRequest { GroupIds = [s.group] },
         [ApiKey.ShareGroupHeartbeat] = (s, _) => new ShareGroupHeartbeatRequest { GroupId = s.group + "-shares", MemberId = "somebody", SubscribedTopicNames = [s.topic] },
         [ApiKey.ShareGroupDescribe] = (s, _) => new ShareGroupDescribeRequest { GroupIds = [s.group] },

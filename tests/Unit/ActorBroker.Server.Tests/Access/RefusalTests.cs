@@ -63,6 +63,7 @@ public sealed class RefusalTests : ClusterNodeTests
         (ErrorCode.GroupAuthorizationFailed, new ConsumerGroupHeartbeatRequest { GroupId = "g" }),
         (ErrorCode.GroupAuthorizationFailed, new ConsumerGroupDescribeRequest { GroupIds = ["g"] }),
         (ErrorCode.GroupAuthorizationFailed, new StreamsGroupHeartbeatRequest { GroupId = "g" }),
+        (ErrorCode.GroupAuthorizationFailed, new StreamsGroupTopologyDescriptionUpdateRequest { GroupId = "g" }),
         (ErrorCode.GroupAuthorizationFailed, new StreamsGroupDescribeRequest { GroupIds = ["g"] }),
         (ErrorCode.GroupAuthorizationFailed, new DeleteGroupsRequest { GroupsNames = ["g"] }),
         (ErrorCode.GroupAuthorizationFailed, new ShareGroupHeartbeatRequest { GroupId = "g", MemberId = "m" }),
