@@ -13,6 +13,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     /// <summary>The protocol's name for share groups.</summary>
     internal const string ShareType = "share";
 
+    private const string StreamsType = "streams";
 
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
@@ -29,6 +30,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     private readonly Option<bool> offsets = CommonOptions.Flag(
         "--offsets", "With --describe: show offsets and lag. This is the default view.");
     private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "With --describe --members: the assigned partitions, or tasks. With --describe --state: type and epochs.");
+    private readonly Option<bool> topology = CommonOptions.Flag("--topology", "With --describe: show the processors of a streams group.");
     private readonly Option<bool> why = CommonOptions.Flag(
         "--why", "With --describe: show which members are blocking the group, which are waiting, and the recent rebalances.");
     private readonly Option<string?> state = new("--state")
@@ -61,7 +63,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     /// <summary>As kafka-streams-groups.</summary>
     public static Command BuildForStreamsGroups(CommandContext context) => Build(
-        context, "streams", new Command("streams-groups", "List, describe and delete Kafka Streams groups, and reset their offsets."));
+        context, StreamsType, new Command("streams-groups", "List, describe and delete Kafka Streams groups, and reset their offsets."));
 
     private static Command Build(CommandContext context, string? onlyType, Command command)
     {
@@ -70,6 +72,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         [
             self.list, self.describe, self.delete, self.deleteOffsets, self.resetOffsets, self.groups, self.allGroups,
             self.members, self.offsets, self.state, .. onlyType is null ? [self.type] : Array.Empty<Option>(), self.why, self.verbose, self.timeout, self.yes,
+            .. onlyType == ShareType ? Array.Empty<Option>() : [self.topology],
         ];
         Array.ForEach(options, command.Add);
         command.Add(self.access);
@@ -83,6 +86,13 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var action = CommonOptions.Single(arguments, list, describe, delete, deleteOffsets, resetOffsets);
+        var isTopology = arguments.GetResult(topology) is { Implicit: false } && arguments.GetValue(topology);
+        Option[] otherViews = [members, offsets, state, why];
+        if (isTopology && (action != describe || otherViews.Any(view => arguments.GetResult(view) is { Implicit: false })))
+        {
+            throw CommandException.Usage("--topology needs --describe, without --members, --offsets, --state or --why.");
+        }
+
         await using var admin = new KafkaAdmin(access.Settings(arguments).With("default.api.timeout.ms", arguments.GetValue(timeout)).Admin(), inTurn: true);
         if (action == list)
         {
@@ -90,7 +100,12 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             return ExitCode.Ok;
         }
 
-        var ids = await IdsAsync(admin, arguments, cancellation);
+        var ids = await IdsAsync(admin, arguments, isTopology ? StreamsType : onlyType, cancellation);
+        if (isTopology)
+        {
+            return await new TopologyPrinter(context, admin).RunAsync(ids, arguments.GetValue(json), cancellation);
+        }
+
         if (action == resetOffsets)
         {
             return await new OffsetReset(context, admin, reset, arguments).RunAsync(ids, arguments.GetValue(json), cancellation);
@@ -104,7 +119,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         return action == delete ? await DeleteAsync(admin, ids, arguments.GetValue(yes), cancellation) : await DeleteOffsetsAsync(admin, arguments, ids, cancellation);
     }
 
-    private async Task<string[]> IdsAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    private async Task<string[]> IdsAsync(KafkaAdmin admin, ParseResult arguments, string? ofType, CancellationToken cancellation)
     {
         var named = arguments.GetRequiredValue(groups);
         if (arguments.GetValue(allGroups) == named.Length > 0)
@@ -112,7 +127,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             throw CommandException.Usage("either --group or --all-groups is required.");
         }
 
-        return named.Length > 0 ? named : [.. (await admin.ListGroupsAsync(types: onlyType is null ? null : [onlyType], cancellation: cancellation)).Select(group => group.GroupId)];
+        return named.Length > 0 ? named : [.. (await admin.ListGroupsAsync(types: ofType is null ? null : [ofType], cancellation: cancellation)).Select(group => group.GroupId)];
     }
 
     private async Task ListAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
@@ -200,7 +215,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             context.Line();
             var detailed = arguments.GetValue(verbose);
             context.Table(
-                ["GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "##MEMBERS", .. detailed ? ["TYPE", "#GROUP-EPOCH", "#TARGET-ASSIGNMENT-EPOCH"] : Array.Empty<string>()],
+                ["GROUP", "COORDINATOR (ID)", onlyType == StreamsType ? "ASSIGNOR" : "ASSIGNMENT-STRATEGY", "STATE", "##MEMBERS",
+                    .. detailed ? ["TYPE", "#GROUP-EPOCH", "#TARGET-ASSIGNMENT-EPOCH"] : Array.Empty<string>()],
                 [[
                     group.GroupId, $"{group.Coordinator.Host}:{group.Coordinator.Port} ({group.Coordinator.NodeId})", Dash(group.Assignor), group.State, Text(group.Members.Count),
                     .. detailed ? [group.Type, NonNegative(group.Epoch), NonNegative(group.AssignmentEpoch)] : Array.Empty<string>(),
@@ -221,7 +237,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                 group.Members.Select(member => (string[])
                 [
                     group.GroupId, member.MemberId, member.ClientHost, member.ClientId, Text(member.Assignment.Count),
-                    .. detailed ? [Dash(member.Tasks.Count + member.StandbyTasks.Count > 0 ? Tasks(member) : Partitions(member.Assignment))] : Array.Empty<string>(),
+                    .. detailed ? [Dash(Tasks(member) is { Length: > 0 } tasks ? tasks : Partitions(member.Assignment))] : Array.Empty<string>(),
                 ]));
         }
 
@@ -231,7 +247,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             Members = group.Members.Select(member => new
             {
                 member.MemberId, member.InstanceId, member.ClientId, Host = member.ClientHost, member.Epoch, Assignment = member.Assignment.Select(one => new { one.Topic, one.Partition }), member.Tasks,
-                member.StandbyTasks,
+                member.StandbyTasks, member.WarmupTasks, member.TaskOffsets, member.TaskEndOffsets,
             }),
         };
     }
@@ -240,7 +256,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         string.Join(", ", partitions.GroupBy(one => one.Topic).Select(one => $"{one.Key}({string.Join(',', one.Select(partition => partition.Partition))})"));
 
     private static string Tasks(GroupMember member) =>
-        string.Join("; ", new[] { string.Join(", ", member.Tasks), member.StandbyTasks.Count > 0 ? $"standby {string.Join(", ", member.StandbyTasks)}" : "" }.Where(static text => text.Length > 0));
+        string.Join("; ", new[] { (Role: "", member.Tasks), (Role: "standby ", Tasks: member.StandbyTasks), (Role: "warm-up ", Tasks: member.WarmupTasks) }
+            .Where(static one => one.Tasks.Count > 0).Select(static one => one.Role + string.Join(", ", one.Tasks)));
 
     /// <summary>A share group has no committed offsets: it says up to where everything is done with.</summary>
     private async Task<object> ShareOffsetsAsync(KafkaAdmin admin, GroupDescription group, ParseResult arguments, CancellationToken cancellation)
@@ -316,7 +333,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         var results = await admin.DeleteGroupsAsync(ids, cancellation);
         foreach (var failed in results.Where(result => !result.Succeeded))
         {
-            context.Error.WriteLine($"Error: Deletion of consumer group '{failed.Item}' failed: {failed.Error.Message()}");
+            context.Error.WriteLine($"Error: Deletion of consumer group '{failed.Item}' failed: {failed.Message ?? failed.Error.Message()}");
         }
 
         var deleted = results.Where(result => result.Succeeded).Select(result => $"'{result.Item}'").ToArray();

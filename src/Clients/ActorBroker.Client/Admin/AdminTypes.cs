@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -239,6 +240,15 @@ public sealed record GroupMember(string MemberId, string? InstanceId, string Cli
 
     /// <summary>Gets the standby tasks, for which the member only replicates state.</summary>
     public IReadOnlyList<string> StandbyTasks { get; init; } = [];
+
+    /// <summary>Gets the warm-up tasks, which the member takes over once it has restored their state.</summary>
+    public IReadOnlyList<string> WarmupTasks { get; init; } = [];
+
+    /// <summary>Gets the sum of the changelog offsets that the member last reported, by task.</summary>
+    public IReadOnlyDictionary<string, long> TaskOffsets { get; init; } = ReadOnlyDictionary<string, long>.Empty;
+
+    /// <summary>Gets the sum of the changelog end offsets that the member last reported, by task.</summary>
+    public IReadOnlyDictionary<string, long> TaskEndOffsets { get; init; } = ReadOnlyDictionary<string, long>.Empty;
 }
 
 /// <summary>The progress of a share group in a partition.</summary>

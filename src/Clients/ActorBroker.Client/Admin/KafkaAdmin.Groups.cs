@@ -31,6 +31,11 @@ public sealed partial class KafkaAdmin
         return found;
     }
 
+    /// <summary>Returns the topology of a streams group, or null if the broker has no description of it (KIP-1331).</summary>
+    /// <exception cref="KafkaException">The group is not a streams group, or the caller may not describe it.</exception>
+    public Task<TopologyDescription?> DescribeTopologyAsync(string groupId, CancellationToken cancellation = default) =>
+        AtCoordinatorAsync(groupId, (connection, token) => TopologyDescriber.DescribeAsync(connection, groupId, token), cancellation);
+
     /// <summary>Removes members from a classic group. Members that are still running will rejoin.</summary>
     /// <param name="members">The members, from <see cref="DescribeGroupsAsync"/>.</param>
     /// <param name="reason">The reason to write to the broker's log.</param>
@@ -60,7 +65,7 @@ public sealed partial class KafkaAdmin
                     var response = await connection.SendAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [groupId] }, token).ConfigureAwait(false);
                     var result = response.Results.Single();
                     ThrowIfMoved(result.ErrorCode);
-                    return new OperationResult<string>(groupId, result.ErrorCode, null);
+                    return new OperationResult<string>(groupId, result.ErrorCode, result.ErrorMessage);
                 },
                 cancellation).ConfigureAwait(false));
         }

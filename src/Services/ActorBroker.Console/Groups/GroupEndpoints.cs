@@ -13,6 +13,8 @@ internal static class GroupEndpoints
     {
         routes.Get("/groups", "Lists groups.", static () => GroupJson.Default.IReadOnlyListGroupRow, ListAsync);
         routes.Get("/groups/{group}", "Describes a group's members, offsets, uncommitted partitions and recent rebalances.", static () => GroupJson.Default.GroupDetails, DescribeAsync);
+        routes.Get("/groups/{group}/topology", "The processors of a streams group. The lists are empty if no description is stored.",
+            static () => GroupJson.Default.TopologyDescription, TopologyAsync);
         routes.Change("DELETE", "/groups/{group}", "Deletes an empty group and its offsets.", static () => GroupJson.Default.DeletedGroup, DeleteAsync);
         routes.Ask("/groups/{group}/reset", "Resets the offsets of an empty group. Set dryRun to preview the result.", static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
     }
@@ -64,6 +66,9 @@ internal static class GroupEndpoints
     }
 
     private static async Task<GroupDetails> DescribeAsync(ConsoleRequest request) => await DetailsAsync(request, await FindAsync(request).ConfigureAwait(false)).ConfigureAwait(false);
+
+    private static async Task<TopologyDescription> TopologyAsync(ConsoleRequest request) =>
+        await request.User.Admin.DescribeTopologyAsync(request.Route("group"), request.Cancellation).ConfigureAwait(false) ?? new([], []);
 
     private static async Task<DeletedGroup> DeleteAsync(ConsoleRequest request)
     {

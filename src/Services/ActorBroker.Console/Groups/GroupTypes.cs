@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Client;
 
 namespace ActorBroker.WebConsole.Groups;
 
@@ -48,4 +49,5 @@ public sealed record DeletedGroup(string Group);
 [JsonSerializable(typeof(ResetBody))]
 [JsonSerializable(typeof(IReadOnlyList<ResetRow>))]
 [JsonSerializable(typeof(DeletedGroup))]
+[JsonSerializable(typeof(TopologyDescription))]
 internal sealed partial class GroupJson : JsonSerializerContext;
