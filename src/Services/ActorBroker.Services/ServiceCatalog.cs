@@ -1,4 +1,5 @@
 using ActorBroker.Model.Options;
+using ActorBroker.Rest;
 using ActorBroker.WebConsole.Hosting;
 
 namespace ActorBroker.Services;
@@ -10,5 +11,6 @@ internal static class ServiceCatalog
     [
         new(ConsoleService.Name, ConsoleService.Prefix, options.Console.Enabled,
             node => new ConsoleService(new ConsoleNode(options, node), ConsoleListener.AsksForCertificates(options))),
+        new("rest", "/rest", options.Rest.Enabled, static _ => new RestService()) { Listener = options.Rest.Listener },
     ];
 }

@@ -33,6 +33,8 @@ public sealed record BrokerOptions
 
     internal HttpOptions Http { get; init; } = new();
 
+    internal RestOptions Rest { get; init; } = new();
+
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
 
     public TopicOptions Topics { get; init; } = new();
