@@ -84,6 +84,13 @@ internal sealed class EncryptedTransport : LinkTransport
         base.EndHandshake();
     }
 
+    public override Stream ToStream()
+    {
+        below.Gathers = false;
+        below.Tunnel = base.ToStream();
+        return stream;
+    }
+
     public override void Dispose()
     {
         base.Dispose();
@@ -138,6 +145,9 @@ internal sealed class EncryptedTransport : LinkTransport
         /// <summary>Of the handshake, all parts of a record together; null after it.</summary>
         public HandshakeClock? Clock { get; set; } = clock;
 
+        /// <summary>Gets or sets the stream for asynchronous I/O; null unless the connection is a tunnel.</summary>
+        public Stream? Tunnel { get; set; }
+
         /// <summary>Whether what is written waits for <see cref="Take"/>.</summary>
         public bool Gathers { get; set; }
 
@@ -184,6 +194,16 @@ internal sealed class EncryptedTransport : LinkTransport
             count += buffer.Length;
         }
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => new(Read(buffer.Span));
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            Tunnel?.ReadAsync(buffer, cancellationToken) ?? new(Read(buffer.Span));
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            Tunnel?.WriteAsync(buffer, cancellationToken) ?? base.WriteAsync(buffer, cancellationToken);
+
+        protected override void Dispose(bool disposing)
+        {
+            Tunnel?.Dispose();
+            base.Dispose(disposing);
+        }
     }
 }

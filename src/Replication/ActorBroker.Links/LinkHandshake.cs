@@ -29,6 +29,8 @@ internal sealed class LinkRefusedException(NodeId node, string reason) : IOExcep
 internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpoken = null)
 {
     private const uint Magic = 0x4B4E4C41; // "ALNK"
+    private const uint TunnelMagic = 0x4E555441; // "ATUN"
+    private const int MaxTunnelHeader = 64 * 1024;
     private const short First = 1;
     private const short Second = 2;
     private const int NonceBytes = 16;
@@ -40,26 +42,29 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
     private const byte ChallengeKind = (byte)'C';
     private const byte ProofKind = (byte)'V';
     private const byte AcceptedKind = (byte)'O';
+    private const byte TunnelKind = (byte)'T';
     private const byte RefusalKind = (byte)'X';
     private const string OtherCookie = "its cookie does not match: give all nodes the same actorbroker.cluster.cookie";
 
     private bool? IsFirstSpoken => isFirstSpoken is null ? false : isFirstSpoken();
 
     /// <summary>On a connection that this node made.</summary>
+    /// <param name="tunnelHeader">The header of a tunnel; null for a replication link.</param>
     /// <exception cref="LinkRefusedException">One end does not accept the other.</exception>
     /// <exception cref="IOException">The connection ended, or the other end said nothing in time.</exception>
-    public (LinkTransport Transport, LinkIdentity Peer) Greet(Socket socket, NodeId expected)
+    public (LinkTransport Transport, LinkIdentity Peer) Greet(Socket socket, NodeId expected, byte[]? tunnelHeader = null)
     {
         var clock = new HandshakeClock(socket, options.HandshakeLimit);
         var (transport, flaw) = options.Tls is { Dials: true } ? Encrypt(socket, clock, isDialler: true) : (new LinkTransport(socket), null);
         var wire = new Wire(transport, clock, expected);
+        flaw ??= tunnelHeader is null ? null : TunnelProblemOf(transport);
         if (flaw is not null)
         {
             throw wire.Refuse(flaw);
         }
 
-        var version = IsFirstSpoken == true ? First : Second;
-        var hello = Hello(expected, version);
+        var version = IsFirstSpoken == true && tunnelHeader is null ? First : Second;
+        var hello = Hello(tunnelHeader is null ? Magic : TunnelMagic, expected, version);
         wire.Write(HelloKind, hello);
         var challenge = wire.Read(ChallengeKind, ChallengeBytes(version), ChallengeBytes(version));
         var (identity, early) = (challenge[..IdentityBytes], challenge[IdentityBytes..]);
@@ -76,14 +81,24 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
 
         wire.Write(ProofKind, Proof("client", hello, identity));
         var late = wire.Read(AcceptedKind, ProofBytes - early.Length, ProofBytes - early.Length);
-        return version == First || IsProof("server", hello, identity, late) ? (transport, peer) : throw wire.Refuse(OtherCookie);
+        if (version != First && !IsProof("server", hello, identity, late))
+        {
+            throw wire.Refuse(OtherCookie);
+        }
+
+        if (tunnelHeader is not null)
+        {
+            wire.Write(TunnelKind, tunnelHeader);
+        }
+
+        return (transport, peer);
     }
 
     /// <summary>On a connection that was accepted.</summary>
     /// <param name="problem">Says why this node does not want it, or null.</param>
     /// <exception cref="LinkRefusedException">One end does not accept the other.</exception>
     /// <exception cref="IOException">The connection ended, or the other end said nothing in time.</exception>
-    public (LinkTransport Transport, LinkIdentity Peer) Answer(Socket socket, Func<LinkIdentity, string?> problem)
+    public (LinkTransport Transport, LinkIdentity Peer) Answer(Socket socket, Func<LinkIdentity, string?> problem, out LinkTunnel? tunnel)
     {
         var clock = new HandshakeClock(socket, options.HandshakeLimit);
         var (transport, flaw) = options.Tls is null ? (new LinkTransport(socket), null) : Take(socket, clock);
@@ -99,14 +114,24 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
             throw wire.Refuse(OtherCookie);
         }
 
-        if (problem(peer) is { } reason)
+        if ((problem(peer) ?? (IsTunnel(hello) ? TunnelProblemOf(transport) : null)) is { } reason)
         {
             throw wire.Refuse(reason);
         }
 
         wire.Write(AcceptedKind, version == First ? [] : proof);
+        tunnel = IsTunnel(hello) ? new LinkTunnel(transport, wire.Read(TunnelKind, 1, MaxTunnelHeader), IsAuthenticated(transport)) : null;
         return (transport, peer);
     }
+
+    private static bool IsTunnel(ReadOnlySpan<byte> hello) =>
+        BinaryPrimitives.ReadUInt32LittleEndian(hello) == TunnelMagic && BinaryPrimitives.ReadInt16LittleEndian(hello[4..]) != First;
+
+    private bool IsAuthenticated(LinkTransport transport) => options.Cookie.Length > 0 || transport is EncryptedTransport;
+
+    private string? TunnelProblemOf(LinkTransport transport) => options.AllowsUnauthenticatedTunnels || IsAuthenticated(transport)
+        ? null
+        : "only an authenticated node may act for a user: set cluster.cookie or cluster.tls on all nodes";
 
     /// <summary>In a method of its own, so that nodes without TLS do not load it.</summary>
     private (LinkTransport Transport, string? Flaw) Encrypt(Socket socket, HandshakeClock clock, bool isDialler) => EncryptedTransport.Open(socket, options.Tls!, clock, isDialler);
@@ -131,11 +156,11 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
 
     private static int ChallengeBytes(short version) => version == First ? IdentityBytes + ProofBytes : IdentityBytes;
 
-    private byte[] Hello(NodeId expected, short version)
+    private byte[] Hello(uint magic, NodeId expected, short version)
     {
         var cluster = Encoding.UTF8.GetBytes(options.ClusterId);
         var hello = new byte[HelloBytes + cluster.Length];
-        BinaryPrimitives.WriteUInt32LittleEndian(hello, Magic);
+        BinaryPrimitives.WriteUInt32LittleEndian(hello, magic);
         BinaryPrimitives.WriteInt16LittleEndian(hello.AsSpan(4), version);
         BinaryPrimitives.WriteInt32LittleEndian(hello.AsSpan(6), expected.Value);
         WriteIdentity(hello.AsSpan(10));
@@ -145,7 +170,7 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
 
     private (LinkIdentity Peer, short Version) ReadHello(Wire wire, byte[] hello)
     {
-        if (BinaryPrimitives.ReadUInt32LittleEndian(hello) != Magic)
+        if (BinaryPrimitives.ReadUInt32LittleEndian(hello) != Magic && !IsTunnel(hello))
         {
             throw wire.Refuse("it does not use the link protocol");
         }
@@ -225,7 +250,7 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
             var head = new byte[5];
             Fill(head);
             var length = BinaryPrimitives.ReadInt32LittleEndian(head) - 1;
-            if (length is < 0 or > MaxFrame)
+            if (length < 0 || length > Math.Max(MaxFrame, most))
             {
                 if (head[0] == PeerTls.FirstByte)
                 {

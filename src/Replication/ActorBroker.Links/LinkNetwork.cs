@@ -43,6 +43,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
         this.receiver = receiver;
         this.listener = listener;
         Handshake = new LinkHandshake(options, () => IsFirstVersionSpoken?.Invoke());
+        Tunnels = new LinkTunnels(options, this);
         trimmedAt = Now;
         seats = new HandshakeSeats(options.MaxHandshakes, options.MaxHandshakesOfAddress);
         pool = new BufferPool(LinkConnection.BufferBytes, long.MaxValue, RetainedBytes, options.PoisonsBuffers);
@@ -60,6 +61,8 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
     public Func<bool>? IsFirstVersionSpoken { get; set; }
 
     internal LinkHandshake Handshake { get; }
+
+    internal LinkTunnels Tunnels { get; }
 
     internal MonotonicTime Now => MonotonicTime.Of(options.Time);
 
@@ -136,6 +139,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
 
         SetPeers(new Dictionary<NodeId, HostPort>());
         listener.Dispose();
+        Tunnels.Close();
         foreach (var connection in open.Keys)
         {
             connection.Close("this node is stopping");
@@ -252,7 +256,14 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
         try
         {
             socket.NoDelay = true;
-            connection = Open(Handshake.Answer(socket, ProblemOf));
+            var accepted = Handshake.Answer(socket, ProblemOf, out var tunnel);
+            if (tunnel is not null)
+            {
+                Tunnels.Accept(accepted.Peer.Node, tunnel);
+                return;
+            }
+
+            connection = Open(accepted);
         }
         catch (LinkRefusedException e)
         {
