@@ -25,6 +25,9 @@ public sealed record NodeEnvironment
     /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
 
+    /// <summary>Gets the handler that takes ownership of channels from other nodes' services. It must not block.</summary>
+    internal Action<Stream>? AcceptServiceChannel { get; init; }
+
     /// <summary>The clocks of the node, with their timers.</summary>
     public Clocks Clocks { get; init; } = Clocks.System;
 

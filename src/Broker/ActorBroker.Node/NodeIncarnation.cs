@@ -8,6 +8,7 @@ using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Node.Figures;
+using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
 using ActorBroker.Server;
@@ -91,6 +92,9 @@ internal sealed class NodeIncarnation : IDisposable
 
     /// <summary>What takes clients; null until the node serves.</summary>
     public ListenerHost? Host { get; private set; }
+
+    /// <summary>Gets what services connect to; null until the node serves.</summary>
+    public GatewayTarget? GatewayTarget { get; private set; }
 
     /// <summary>What the console is told; null until the node serves, and where there is no console.</summary>
     public NodeFigures? Figures { get; private set; }
@@ -260,6 +264,8 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         host.Start();
+        GatewayTarget = new GatewayTarget(node.Broker, host, start.Links?.Network, environment.AcceptServiceChannel);
+        start.Links?.AcceptTunnels(GatewayTarget);
         await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
         Figures = figures;
         Access = access;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using ActorBroker.Links;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
+using ActorBroker.Node.Gateway;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Server.Network;
 using Microsoft.Extensions.Logging;
@@ -33,6 +34,7 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
             Cookie = options.Cluster.Cookie,
             Tls = tls?.Peers,
             Wires = wires,
+            AllowsUnauthenticatedTunnels = IsUnsecured(options),
             CreditBytes = links.CreditBytes,
             QueueBytes = links.QueueBytes,
             KeepAlive = TimeSpan.FromMilliseconds(links.KeepAliveMs),
@@ -62,6 +64,12 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
         }
     }
 
+    /// <summary>Returns whether the settings allow other nodes to open tunnels to this one.</summary>
+    public static bool OffersTunnels(BrokerOptions options) =>
+        options.Cluster is { Cookie.Length: > 0 } or { Tls: not null, Encryption: >= PeerEncryption.Prefer } || IsUnsecured(options);
+
+    public void AcceptTunnels(GatewayTarget target) => Network.Tunnels.Handler = target.Accept;
+
     /// <summary>Returns the options with the port at which other nodes reach these links.</summary>
     public BrokerOptions Advertise(BrokerOptions options)
     {
@@ -86,6 +94,10 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
         var hasAdjacentVoters = neighbors.Any(voter => neighbors.Any(other => other.Port == voter.Port + 1));
         return hasAdjacentVoters || (isLoopback && (!isVoter || cluster.Voters.Count == 1));
     }
+
+    /// <summary>Returns whether every client is anonymous and may do everything, so that an identity grants nothing.</summary>
+    private static bool IsUnsecured(BrokerOptions options) =>
+        !options.Authorizer.Enabled && options.Listeners.All(static listener => listener.Protocol == SecurityProtocol.Plaintext);
 
     private static LinkNetwork Listen(BrokerOptions options, Func<int, LinkNetwork> listen)
     {

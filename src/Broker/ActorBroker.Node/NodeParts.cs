@@ -152,6 +152,11 @@ internal sealed class NodeParts
         var all = Start.Options.Cluster.IsClustered
             ? endpoints.Append(new BrokerEndpoint(InternalListeners.Cluster, control.Host, control.Port)).Append(new BrokerEndpoint(InternalListeners.Links, links.Host, links.Port > 0 ? links.Port : Start.Links!.Network.Port))
             : endpoints;
+        if (Start.Options.Cluster.IsClustered && NodeLinks.OffersTunnels(Start.Options))
+        {
+            all = all.Append(all.Last() with { Listener = InternalListeners.Tunnels });
+        }
+
         var joined = await lifecycle.Ask<BrokerLifecycleActor.Joined>(new BrokerLifecycleActor.Join([.. all]), Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
         BrokerEpochFile.Write(Start.Logs, joined.Epoch);
         Ledger?.OnRegistered();

@@ -27,7 +27,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     /// <summary>Gets the value for <see cref="ClientOptions.Connect"/>. It stays valid after the caller is disposed.</summary>
     public Func<string, int, CancellationToken, ValueTask<Stream>> Connect =>
-        (host, port, cancellation) => gateway.ConnectAsync(identity, host, port, cancellation);
+        new GatewayConnector(gateway, identity).ConnectAsync;
 
     public KafkaAdmin Admin => Shared(static caller => caller.CreateAdmin());
 

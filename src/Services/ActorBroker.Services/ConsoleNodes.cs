@@ -16,7 +16,8 @@ internal static class ConsoleNodes
         var controllers = voters.Select(static voter => voter.Id).ToHashSet();
         var brokers = image.Brokers.Values.Select(broker => new KnownNode(
             broker.Id.Value, !broker.Fenced, controllers.Count == 0 || controllers.Contains(broker.Id) ? [Broker, Controller] : [Broker], broker.Rack,
-            [.. broker.Endpoints.Where(static endpoint => endpoint.Listener is not (InternalListeners.Cluster or InternalListeners.Links)).Select(static endpoint => new NodeListener(endpoint.Listener, new HostPort(endpoint.Host, endpoint.Port).ToString()))],
+            [.. broker.Endpoints.Where(static endpoint => endpoint.Listener is not (InternalListeners.Cluster or InternalListeners.Links or InternalListeners.Tunnels))
+                .Select(static endpoint => new NodeListener(endpoint.Listener, new HostPort(endpoint.Host, endpoint.Port).ToString()))],
             broker.Epoch.Value));
         var others = controllers.Where(id => !image.Brokers.ContainsKey(id)).Select(static id => new KnownNode(id.Value, true, [Controller], null, [], -1));
         return [.. brokers.Concat(others).OrderBy(static node => node.Id)];

@@ -1,4 +1,3 @@
-using ActorBroker.Protocol;
 using ActorBroker.Server.Access;
 using Microsoft.Extensions.Logging;
 
@@ -10,7 +9,7 @@ internal static partial class AuditTrace
     [LoggerMessage(1600, LogLevel.Information,
         "{Principal} at {Host} (client id {ClientId}) may not {Operation} {Resource}, requested through {Api}: {Reason}. To allow "
         + "it: {Command}")]
-    public static partial void Refused(ILogger logger, string principal, string host, string? clientId, AclOperation operation, string resource, ApiKey api, string reason, string command);
+    public static partial void Refused(ILogger logger, string principal, string host, string? clientId, AclOperation operation, string resource, string api, string reason, string command);
 
     [LoggerMessage(1601, LogLevel.Information,
         "{Principal} at {Host} was denied {Operation} on {Resource} {Count} more times within {Seconds:F0} s")]

@@ -460,7 +460,7 @@ internal sealed class KafkaConnection
     private void Run(RequestContext context)
     {
         // Whose quota it is, is not known before the login.
-        if (services.Quotas.Clients is { } table && Info is not { Sasl: not null, Authentication: null })
+        if (services.Quotas.Clients is { } table && Info is not { Sasl: not null, Authentication: null } && !Info.IsNode)
         {
             context.BeginCounting(QuotasOf(table, context.ClientId), services.Time, services.QuotaTime);
         }

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Protocol;
 
@@ -63,7 +64,9 @@ internal static class Dialer
     {
         try
         {
-            var stream = await connect(address.Host, address.Port, cancellation).ConfigureAwait(false);
+            var stream = connect.Target is GatewayConnector gateway && address.NodeId >= 0
+                ? await gateway.ConnectToNodeAsync(address.NodeId, cancellation).ConfigureAwait(false)
+                : await connect(address.Host, address.Port, cancellation).ConfigureAwait(false);
             return options.Security?.Tls is { } tls ? await EncryptAsync(stream, address, tls, options.RequestTimeoutMs, cancellation).ConfigureAwait(false) : new GatheringByteStream(stream);
         }
         catch (Exception problem) when (problem is IOException or SocketException)

@@ -5,7 +5,7 @@ namespace ActorBroker.Model.Services;
 /// <summary>A service's access to the cluster from inside a node. Implementations are thread-safe.</summary>
 internal interface INodeGateway
 {
-    /// <summary>Gets the bootstrap address for clients that use <see cref="ConnectAsync"/>.</summary>
+    /// <summary>Gets the bootstrap address for clients that use a <see cref="GatewayConnector"/>.</summary>
     string BootstrapServers { get; }
 
     /// <summary>Gets whether every live broker supports this transport.</summary>
@@ -13,6 +13,9 @@ internal interface INodeGateway
 
     /// <summary>Opens a Kafka-protocol connection to a broker, already authenticated as the caller.</summary>
     ValueTask<Stream> ConnectAsync(CallerIdentity caller, string host, int port, CancellationToken cancellation);
+
+    /// <summary>Opens the same kind of connection to the broker with the given id.</summary>
+    ValueTask<Stream> ConnectAsync(CallerIdentity caller, int nodeId, CancellationToken cancellation);
 
     /// <summary>Verifies a PLAIN or SCRAM user's password. Returns null if the listener would reject it.</summary>
     ValueTask<VerifiedCredential?> VerifyPasswordAsync(
