@@ -36,6 +36,7 @@ internal static class OptionsBinder
             Metrics = MonitoringBinder.BindMetrics(read),
             Otlp = MonitoringBinder.BindOtlp(read),
             Console = ConsoleBinder.Bind(read),
+            Rest = RestBinder.Bind(read),
             Http = HttpBinder.Bind(read),
             ClientMetrics = ClientMetricsBinder.Bind(read),
             Topics = Topics(read),

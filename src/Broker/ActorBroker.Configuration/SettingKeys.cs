@@ -216,6 +216,13 @@ internal static class SettingKeys
         new("console.client-metrics", SettingKind.Boolean),
         new("console.masking", SettingKind.List),
         new("console.schema-registry", SettingKind.Text) { IsSecret = true },
+        new("rest.enabled", SettingKind.Boolean),
+        new("rest.listener", SettingKind.Text),
+        Int("rest.max-records", 1, 1_000_000),
+        Size("rest.max-response-size", 1024, 128 << 20),
+        Int("rest.max-consumers", 1, 100_000),
+        Time("rest.consumer-idle-timeout", 1000, 24L * 60 * Minute),
+        Time("rest.request-timeout", 1000, 60L * Minute),
 
         new("topics.auto-create", SettingKind.Boolean) { Kafka = [new("auto.create.topics.enable")] },
         new("topics.delete-enabled", SettingKind.Boolean) { Kafka = [new("delete.topic.enable")] },
