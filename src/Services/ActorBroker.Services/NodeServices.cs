@@ -52,6 +52,7 @@ internal sealed class NodeServices : IAsyncDisposable
     public NodeEnvironment Attach(NodeEnvironment environment) => environment with
     {
         HasConsole = options.Console.Enabled,
+        AcceptServiceChannel = channel => _ = UseHostAsync(loaded => loaded.Serve(channel), channel),
         ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded
             ? [.. portProblems, .. loaded.Result.GetProblems()]
             : portProblems,

@@ -21,7 +21,7 @@ internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find)
         ? [.. image.Brokers.Values.Where(static broker => !broker.Fenced).Select(static broker => broker.Id.Value).Order()]
         : [];
 
-    public INodeGateway? Gateway => null;
+    public INodeGateway? Gateway => find()?.Gateway;
 
     public static (bool IsReady, string Text) HealthOf(BrokerNode? node) => node switch
     {
