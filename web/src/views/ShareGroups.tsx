@@ -45,7 +45,7 @@ function One({ name }: { name: string }): JSX.Element {
                     <>
                         <GroupHead group={group} />
                         <Section title="Partitions">
-                            <Table label="Partitions" rows={group.sharePartitions} columns={columns} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has not consumed any records yet.</p>} />
+                            <Table label="Partitions" rows={group.sharePartitions ?? []} columns={columns} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has not consumed any records yet.</p>} />
                         </Section>
                         {group.deadLetters && <Section title="Dead letters"><p>{plural(group.deadLetters.records, "record")} could not be processed. See <a href={route("topics", group.deadLetters.topic, "messages")}>{group.deadLetters.topic}</a>.</p></Section>}
                         <Members group={group} />
@@ -59,7 +59,7 @@ function One({ name }: { name: string }): JSX.Element {
     );
 }
 
-type Part = ShareGroup["sharePartitions"][number];
+type Part = NonNullable<ShareGroup["sharePartitions"]>[number];
 
 /** `1×: 20, 2×: 3` */
 const deliveries = (one: Part): string => Object.entries(one.deliveries).map(([times, records]) => `${times}×: ${count(records)}`).join(", ") || none;

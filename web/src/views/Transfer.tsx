@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { useEffect, useId, useState } from "preact/hooks";
 import { address, has, query, request } from "../api/client";
 import { useApi } from "../api/hooks";
-import type { Message, TopicRow } from "../api/types";
+import type { Message, Schemas, TopicRow } from "../api/types";
 import { route } from "../router";
 import { bytes, count, plural } from "../ui/format";
 import { ActionDialog, Field, say } from "../ui/parts";
@@ -11,7 +11,7 @@ import type { Question } from "./MessageTools";
 /** The server's limit on a request body. */
 const maxImportBytes = 32 * 1024 * 1024;
 
-interface CopyResult { records: number; remaining: number; next: object | null }
+type CopyResult = Schemas["RecordCopyResult"];
 interface Keep { keepPartitions: boolean; keepTimestamps: boolean }
 interface DialogProps { topic: string; onClose: () => void }
 /** The listed records, and the search that found them. A single record has no search. */

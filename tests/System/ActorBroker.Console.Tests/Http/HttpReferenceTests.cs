@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.WebConsole.Tests.Http;
 
-/// <summary>Generates docs/reference/http.md from the OpenAPI document that a node serves.</summary>
+/// <summary>Generates docs/reference/http.md and web/openapi.json from the OpenAPI document that a node serves.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class HttpReferenceTests(RunningConsole console)
 {
@@ -18,8 +18,9 @@ public sealed class HttpReferenceTests(RunningConsole console)
         `{Prefix}/openapi.json` has the complete schemas. [The console guide](../guides/console.md#the-http-api) covers login and
         the health probes.
 
-        - Every request other than GET needs the `X-CSRF-Token` header, with the `csrf` value from `GET /session`.
-        - Times are Unix milliseconds, and sizes are bytes. A request body is limited to 32 MiB.
+        - Every request other than GET needs the `X-CSRF-Token` header, with the `csrf` value from `GET /session`,
+          unless it has [Basic, Bearer or certificate credentials](../operations/http.md#authentication).
+        - Times are Unix milliseconds, and sizes are bytes. A request body is limited by `http.max-body-size`.
         - An error response has the fields `error` (a code), `message` and optionally `hint`.
 
         | status | meaning |
@@ -32,16 +33,32 @@ public sealed class HttpReferenceTests(RunningConsole console)
         """;
 
     [Fact]
-    public async Task The_reference_matches_the_served_document()
+    public async Task The_reference_matches_the_served_document() =>
+        await CompareAsync("docs/reference/http.md", Render(await console.GetAsync("/openapi.json")));
+
+    [Fact]
+    public async Task The_source_of_the_web_types_matches_the_served_document()
     {
-        var page = Render(await console.GetAsync("/openapi.json"));
-        var path = Path.Combine(Checkout.Root, "docs", "reference", "http.md");
+        // One schema per line keeps the file short and its diffs readable.
+        var schemas = (await console.GetAsync("/openapi.json"))["components"]!["schemas"]!.AsObject()
+            .Select(static schema => $"\"{schema.Key}\":{schema.Value!.ToJsonString()}");
+        await CompareAsync("web/openapi.json", $$$$"""
+            {"openapi":"3.1.1","info":{"title":"ActorBroker console","version":"1"},"components":{"schemas":{
+            {{{{string.Join(",\n", schemas)}}}}
+            }}}
+
+            """);
+    }
+
+    private static async Task CompareAsync(string file, string expected)
+    {
+        var path = Path.Combine(Checkout.Root, file);
         if (Environment.GetEnvironmentVariable(Rewrite) is { Length: > 0 })
         {
-            await File.WriteAllTextAsync(path, page);
+            await File.WriteAllTextAsync(path, expected);
         }
 
-        Assert.True(page == await File.ReadAllTextAsync(path), $"docs/reference/http.md is out of date. Run this test with {Rewrite}=1.");
+        Assert.True(expected == await File.ReadAllTextAsync(path), $"{file} is out of date. Run this test with {Rewrite}=1.");
     }
 
     private static string Render(JsonNode document)
@@ -67,12 +84,13 @@ public sealed class HttpReferenceTests(RunningConsole console)
     }
 
     private static string Content(JsonNode? message) =>
-        message?["content"] is not JsonObject content ? $"{message?["description"]}"
+        message?["content"] is not JsonObject content ? (message is null ? "" : "An event stream or a file")
         : content["application/json"] is { } json ? Shape(json["schema"]!)
         : Names(content.Select(static type => type.Key));
 
     private static string Shape(JsonNode schema) =>
-        schema["items"] is { } items ? $"Array of {Shape(items)}"
+        schema["$ref"] is { } reference ? Shape(schema.Root["components"]!["schemas"]![$"{reference}".Split('/')[^1]]!)
+        : schema["items"] is { } items ? $"Array of {Shape(items)}"
         : schema["properties"] is JsonObject properties ? Names(properties.Select(static property => property.Key))
         : schema["type"] is JsonArray types ? $"{types[0]}" : $"{schema["type"]}";
 
