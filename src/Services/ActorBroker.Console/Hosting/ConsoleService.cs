@@ -2,6 +2,7 @@ using ActorBroker.Http;
 using ActorBroker.Model.Services;
 using ActorBroker.WebConsole.Http;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.WebConsole.Hosting;
 
@@ -11,6 +12,9 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
 {
     public const string Name = "console";
     public const string Prefix = "/api/v1";
+
+    /// <summary>Keeps unauthenticated clients from using up the memory for request bodies.</summary>
+    private const int MaxLoginBytes = 64 * 1024;
 
     private volatile ConsoleServices? services;
 
@@ -32,7 +36,8 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     public Task StartAsync(ServiceContext context, CancellationToken stopping)
     {
         var sessions = new SessionTable(context.Node, node, asksForCertificates);
-        services = new ConsoleServices(context.Options.Console, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping);
+        services = new ConsoleServices(
+            context.Options.Console, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping);
         return Task.CompletedTask;
     }
 
@@ -48,7 +53,18 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     private async Task HandleAsync(Route route, ServiceRequest hosted)
     {
         route.CheckQuery(hosted.Http.Request.Query.Keys);
-        var user = route.IsOpen ? null : await services!.Sessions.FindUserAsync(hosted, hasJsonBody: route.Body is not null).ConfigureAwait(false);
+        if (route.IsOpen)
+        {
+            hosted.Http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxLoginBytes;
+            if (hosted.Http.Request.ContentLength > MaxLoginBytes)
+            {
+                throw new ProblemException(
+                    413, "BAD_INPUT", $"A login is limited to {MaxLoginBytes} bytes, whatever http.max-body-size is.");
+            }
+        }
+
+        var user = route.IsOpen ? null
+            : await services!.Sessions.FindUserAsync(hosted, hasJsonBody: route.Body is not null).ConfigureAwait(false);
         var request = new ConsoleRequest(hosted, services!, user);
         if (route.Kind == RouteKind.Changes)
         {

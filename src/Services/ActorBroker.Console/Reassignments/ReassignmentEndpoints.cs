@@ -71,6 +71,7 @@ internal static class ReassignmentEndpoints
 
     private static async Task<IReadOnlyList<PartitionResult>> StartAsync(ConsoleRequest request, MovesBody body)
     {
+        request.EnsureMayDescribe(AclResourceType.Cluster);
         if (body.Moves.Count == 0 || body.Throttle <= 0)
         {
             throw ProblemException.BadInput(body.Moves.Count == 0 ? "Specify at least one partition to move." : "'throttle' must be a positive number of bytes per second.");

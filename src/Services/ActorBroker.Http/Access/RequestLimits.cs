@@ -44,7 +44,8 @@ internal sealed class RequestLimits(HttpOptions options)
         {
             Release(totalBytes - reservedBytes);
             throw new HttpProblem(
-                429, "TOO_MANY_REQUESTS", $"The request bodies in progress exceed {options.MaxBufferedBytes} bytes (http.max-buffered-size).");
+                429, "TOO_MANY_REQUESTS",
+                $"The request bodies in progress exceed {options.MaxBufferedBytes} bytes (http.max-buffered-size).");
         }
     }
 

@@ -67,8 +67,9 @@ internal sealed class HandedSockets(int maxConnections, ILogger logger) : IConne
 
     public ValueTask DisposeAsync()
     {
+        waiting.Writer.TryComplete();
         contexts.Dispose();
-        return UnbindAsync();
+        return ValueTask.CompletedTask;
     }
 
     private void Enqueue(ConnectionContext connection, HttpPeer peer)

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Http.Hosting;
 
 /// <summary>The host's side of a request. It holds the caller and the body's memory reservation until it is disposed.</summary>
-internal sealed class HostedRequest(HttpContext http, HttpPeer peer, RequestPipeline pipeline, ServiceMount mount, ServiceInstance instance)
+internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipeline pipeline, ServiceMount mount, ServiceInstance instance)
     : ServiceRequest(http, pipeline.Options), IDisposable
 {
     private VerifiedCredential? credential;

@@ -21,7 +21,7 @@ internal sealed class HttpHost : IAsyncDisposable
     private readonly CancellationTokenSource stopping = new();
     private readonly ServiceSupervisor[] services;
     private readonly HandedSockets sockets;
-    private readonly RequestPipeline pipeline;
+    private readonly HttpPipeline pipeline;
     private readonly KestrelServer server;
     private readonly NodeMeters meters;
 
@@ -30,7 +30,7 @@ internal sealed class HttpHost : IAsyncDisposable
         var logger = loggers.CreateLogger("ActorBroker.Http");
         services = [.. mounts.Select(mount => new ServiceSupervisor(mount, node, loggers, stopping.Token))];
         sockets = new HandedSockets(node.Options.Http.MaxConnections, logger);
-        pipeline = new RequestPipeline(node, services, logger);
+        pipeline = new HttpPipeline(node, services, logger);
         server = new KestrelServer(Options.Create(Configure(node.Options.Http, logger)), sockets, loggers);
         meters = new NodeMeters { Owner = node.Options };
         DeclareMetrics(meters.Create("ActorBroker.Http"));
@@ -116,7 +116,8 @@ internal sealed class HttpHost : IAsyncDisposable
                   select new Measurement<long>(Volatile.Read(ref service.Responses[digit]), TagOf(service), new("status", $"{digit}xx")),
             description: "HTTP responses, by service and status class");
         meter.CreateObservableCounter(
-            "actorbroker.service.failures", () => services.Select(static service => new Measurement<long>(service.Failures, TagOf(service))),
+            "actorbroker.service.failures",
+            () => services.Select(static service => new Measurement<long>(service.Failures, TagOf(service))),
             description: "Failures that caused a restart, by service");
 
         static KeyValuePair<string, object?> TagOf(ServiceSupervisor service) => new("service", service.Mount.Name);

@@ -32,7 +32,8 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
     });
 
     public static (string Principal, IPAddress Address) CallerOf(HttpRequest forwarded) =>
-        (Uri.UnescapeDataString(forwarded.Headers[PrincipalHeader].ToString()), IPAddress.Parse(forwarded.Headers[AddressHeader].ToString()));
+        (Uri.UnescapeDataString(forwarded.Headers[PrincipalHeader].ToString()),
+            IPAddress.Parse(forwarded.Headers[AddressHeader].ToString()));
 
     public static string BaseUrlOf(HttpRequest forwarded) => forwarded.Headers[BaseUrlHeader].ToString();
 

@@ -64,7 +64,8 @@ internal sealed class ServiceRouter : IAsyncDisposable
 
     private async Task WriteDocumentAsync(ServiceRequest request)
     {
-        var document = documents.GetOrAdd(request.Http.Request.PathBase, prefix => new(() => ApiDocument.CreateAsync(name, prefix, routes)));
+        var document = documents.GetOrAdd(
+            request.Http.Request.PathBase, prefix => new(() => ApiDocument.CreateAsync(name, prefix, routes)));
         request.Http.Response.ContentType = "application/json";
         await request.Http.Response.WriteAsync(await document.Value.ConfigureAwait(false)).ConfigureAwait(false);
     }

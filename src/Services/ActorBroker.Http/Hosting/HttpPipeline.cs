@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Http.Hosting;
 
 /// <summary>Takes each request through the limits, the browser checks, routing and authentication to its service.</summary>
-internal sealed class RequestPipeline : IHttpApplication<HttpContext>, IDisposable
+internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
 {
     private static readonly PathString HealthPrefix = new("/health");
 
@@ -24,7 +24,7 @@ internal sealed class RequestPipeline : IHttpApplication<HttpContext>, IDisposab
     private readonly Lazy<RequestForwarder> forwarder;
     private readonly ILogger logger;
 
-    public RequestPipeline(IServiceNode node, ServiceSupervisor[] services, ILogger logger)
+    public HttpPipeline(IServiceNode node, ServiceSupervisor[] services, ILogger logger)
     {
         (this.node, this.services, this.logger) = (node, services, logger);
         console = Array.Find(services, static service => service.Mount.IsConsole);
