@@ -31,7 +31,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         Options = options;
         AutoCreateTopics = autoCreateTopics;
         resolution = new BootstrapResolution(options);
-        Selector = new BrokerSelector(options.Bootstrap, options.Random);
+        Selector = new BrokerSelector(options.Bootstrap, options.Random, Dialer.RoutesByNodeId(options));
 
         // A synchronous client has no background refresh: its retry loads the metadata.
         var check = options.EnableClusterCheck ? new ClusterCheck(inTurn ? static () => { } : () => RequestRefresh()) : null;

@@ -115,7 +115,8 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
         {
             foreach (var slot in ofHost)
             {
-                if (slot.Port == address.Port && slot.Purpose == purpose)
+                if (slot.Port == address.Port && slot.Purpose == purpose
+                    && (slot.NodeId == address.NodeId || !Dialer.RoutesByNodeId(options)))
                 {
                     return slot;
                 }
@@ -132,7 +133,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
             slots.Add(address.Host, ofHost = []);
         }
 
-        var slot = new Slot(address.Port, purpose);
+        var slot = new Slot(address.NodeId, address.Port, purpose);
         ofHost.Add(slot);
         return slot;
     }
@@ -190,8 +191,10 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
         }
     }
 
-    private sealed class Slot(int port, ConnectionPurpose purpose)
+    private sealed class Slot(int nodeId, int port, ConnectionPurpose purpose)
     {
+        public int NodeId => nodeId;
+
         public int Port => port;
 
         public ConnectionPurpose Purpose => purpose;

@@ -29,6 +29,9 @@ internal static class Dialer
             : new SocketByteStream(socket, options.EnableBusyPolling);
     }
 
+    /// <summary>Returns whether brokers with the same advertised address are still distinct endpoints.</summary>
+    public static bool RoutesByNodeId(ClientOptions options) => options.Connect?.Target is GatewayConnector;
+
     /// <summary>Connects on the calling thread, without encryption.</summary>
     /// <exception cref="KafkaException">The node cannot be reached.</exception>
     public static Socket Connect(BrokerAddress address, ClientOptions options, CancellationToken cancellation)
