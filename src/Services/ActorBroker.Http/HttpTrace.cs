@@ -17,4 +17,7 @@ internal static partial class HttpTrace
 
     [LoggerMessage(7101, LogLevel.Warning, "Failed to release resources of the {Service} service")]
     public static partial void CleanupFailed(ILogger logger, string service, Exception error);
+
+    [LoggerMessage(7102, LogLevel.Debug, "Failed to accept an HTTP connection: {Reason}")]
+    public static partial void AcceptFailed(ILogger logger, string reason);
 }

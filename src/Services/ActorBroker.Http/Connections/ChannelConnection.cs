@@ -4,12 +4,23 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Http.Connections;
 
-/// <summary>Presents a channel from another node as a Kestrel connection.</summary>
-/// <remarks>It reads continuously, so that a disconnect cancels a long poll.</remarks>
+/// <summary>Presents a client's socket or a channel from another node as a Kestrel connection.</summary>
+/// <remarks>
+/// It reads continuously, so that a disconnect cancels a long poll. Kestrel's own socket transport receives at most
+/// 4 KiB per system call, which is expensive for large bodies.
+/// </remarks>
 internal sealed class ChannelConnection : ConnectionContext
 {
-    private readonly Pipe input = new();
-    private readonly Pipe output = new();
+    private const int SmallReadBytes = 2048;
+    private const int LargeReadBytes = 128 * 1024;
+
+    private static readonly PipeOptions InputOptions = new(
+        pauseWriterThreshold: 1024 * 1024, resumeWriterThreshold: 512 * 1024, useSynchronizationContext: false);
+
+    private static readonly PipeOptions OutputOptions = new(minimumSegmentSize: 32 * 1024, useSynchronizationContext: false);
+
+    private readonly Pipe input = new(InputOptions);
+    private readonly Pipe output = new(OutputOptions);
     private readonly CancellationTokenSource closed = new();
     private readonly Task copying;
 
@@ -38,9 +49,21 @@ internal sealed class ChannelConnection : ConnectionContext
         await base.DisposeAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Switches to a large buffer only after a read has filled the previous one.</summary>
+    private async Task ReceiveAsync(Stream channel)
+    {
+        var buffer = input.Writer.GetMemory(SmallReadBytes);
+        while (await channel.ReadAsync(buffer, closed.Token).ConfigureAwait(false) is > 0 and var count)
+        {
+            input.Writer.Advance(count);
+            await input.Writer.FlushAsync(closed.Token).ConfigureAwait(false);
+            buffer = input.Writer.GetMemory(count == buffer.Length ? LargeReadBytes : SmallReadBytes);
+        }
+    }
+
     private async Task CopyAsync(Stream channel)
     {
-        Task[] directions = [channel.CopyToAsync(input.Writer, closed.Token), output.Reader.CopyToAsync(channel, closed.Token)];
+        Task[] directions = [ReceiveAsync(channel), output.Reader.CopyToAsync(channel, closed.Token)];
         await Task.WhenAny(directions).ConfigureAwait(false);
         await closed.CancelAsync().ConfigureAwait(false);
         await channel.DisposeAsync().ConfigureAwait(false);

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using ActorBroker.Model;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Http.Connections;
@@ -15,7 +14,6 @@ internal sealed class HandedSockets(int maxConnections, ILogger logger) : IConne
     private const int MaxRejecting = 256;
 
     private readonly Channel<ConnectionContext> waiting = Channel.CreateUnbounded<ConnectionContext>();
-    private readonly SocketConnectionContextFactory contexts = new(new SocketConnectionFactoryOptions(), logger);
     private int open;
     private int rejecting;
 
@@ -40,13 +38,16 @@ internal sealed class HandedSockets(int maxConnections, ILogger logger) : IConne
         {
             socket.NoDelay = true;
             var peer = new HttpPeer(port, ((IPEndPoint)socket.RemoteEndPoint!).Address) { IsOverLimit = isOverLimit };
-            var connection = contexts.Create(socket);
+            var (local, remote) = (socket.LocalEndPoint, socket.RemoteEndPoint);
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            var connection = new ChannelConnection(stream) { LocalEndPoint = local, RemoteEndPoint = remote };
             Interlocked.Increment(ref isOverLimit ? ref rejecting : ref open);
             connection.ConnectionClosed.UnsafeRegister(_ => Interlocked.Decrement(ref isOverLimit ? ref rejecting : ref open), null);
             Enqueue(connection, peer);
         }
-        catch (SocketException)
+        catch (Exception error) when (error is SocketException or IOException)
         {
+            HttpTrace.AcceptFailed(logger, error.Message);
             socket.Dispose(); // The client has already reset the connection.
         }
     }
@@ -68,7 +69,6 @@ internal sealed class HandedSockets(int maxConnections, ILogger logger) : IConne
     public ValueTask DisposeAsync()
     {
         waiting.Writer.TryComplete();
-        contexts.Dispose();
         return ValueTask.CompletedTask;
     }
 
