@@ -197,6 +197,11 @@ internal sealed class V3ProduceRoutes(RestNode node)
         foreach (var pending in inFlight)
         {
             var report = await pending.ConfigureAwait(false);
+            if (!request.Http.Response.HasStarted)
+            {
+                await request.Http.Response.StartAsync().ConfigureAwait(false);
+            }
+
             output.Write(JsonSerializer.SerializeToUtf8Bytes(report, RestJson.Default.V3Report));
             output.Write("\r\n"u8);
         }
