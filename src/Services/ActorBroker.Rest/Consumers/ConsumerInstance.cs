@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Model;
@@ -267,7 +268,28 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
 
         return state.AssignmentEpoch == state.Epoch
             && state.Members.FirstOrDefault(member => member.MemberId == consumer.MemberId) is { } self
-            && !(self.Target ?? []).Except(Assignment).Any();
+            && !(self.Target ?? []).Except(Assignment).Any()
+            && !await HasUnassignedTopicAsync(request, state).ConfigureAwait(false);
+    }
+
+    /// <summary>The coordinator resolves patterns and notices new topics in the background, while the group looks stable.</summary>
+    private async Task<bool> HasUnassignedTopicAsync(ServiceRequest request, GroupDescription state)
+    {
+        var admin = request.Caller.Admin;
+        var topics = await (subscription!.Topics is { } names
+            ? admin.DescribeTopicsAsync(names, request.Cancellation)
+            : admin.ListTopicsAsync(cancellation: request.Cancellation)).ConfigureAwait(false);
+        var assigned = state.Members.SelectMany(static member => member.Target ?? []).Select(static partition => partition.Topic);
+        var unassigned = topics.Where(static topic => topic.Error == ErrorCode.None).Select(static topic => topic.Name).Except(assigned);
+        try
+        {
+            return unassigned.Any(name => subscription.Topics is not null
+                || Regex.IsMatch(name, $"^(?:{subscription.TopicPattern})$", RegexOptions.NonBacktracking));
+        }
+        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        {
+            return Assignment.Count == 0; // The pattern uses syntax that only RE2 has.
+        }
     }
 
     private void Seek(TopicPartition partition, long offset)
