@@ -94,13 +94,15 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
                 {
                     failures.Add((receipt, error));
                 }
-                else if (type == AcknowledgeType.Renew)
+
+                if (error == ErrorCode.None && type == AcknowledgeType.Renew)
                 {
                     locks.TryUpdate((partition, receipt.Offset), held! with { Expires = expires }, held!);
                 }
-                else
+                else if (held is not null && error != ErrorCode.CoordinatorNotAvailable)
                 {
-                    locks.TryRemove(new((partition, receipt.Offset), held!));
+                    // After any other error the lock is gone with its session or leader, so a retry must not get 503 again.
+                    locks.TryRemove(new((partition, receipt.Offset), held));
                 }
             }
         }
