@@ -13,6 +13,7 @@ internal sealed class ChannelConnection : ConnectionContext
 {
     private const int SmallReadBytes = 2048;
     private const int LargeReadBytes = 128 * 1024;
+    private const int DrainTimeoutMs = 10_000;
 
     private static readonly PipeOptions InputOptions = new(
         pauseWriterThreshold: 1024 * 1024, resumeWriterThreshold: 512 * 1024, useSynchronizationContext: false);
@@ -44,6 +45,8 @@ internal sealed class ChannelConnection : ConnectionContext
     public override async ValueTask DisposeAsync()
     {
         await output.Writer.CompleteAsync().ConfigureAwait(false);
+        await copying.WaitAsync(TimeSpan.FromMilliseconds(DrainTimeoutMs)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await closed.CancelAsync().ConfigureAwait(false); // The peer may never read the rest.
         await copying.ConfigureAwait(false);
         await input.Reader.CompleteAsync().ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
