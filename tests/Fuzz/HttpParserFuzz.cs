@@ -138,7 +138,7 @@ internal static partial class HttpParserFuzz
 
     private static void CheckStored(byte[] bytes)
     {
-        using var buffer = new PooledBuffer();
+        using var buffer = new BodyBuffer();
         using var json = buffer.CreateJsonWriter();
         new RecordJsonWriter(EmbeddedFormat.Text, EmbeddedFormat.Json, EmbeddedFormat.Binary)
             .Write(json, new ConsumeResult(new("t", 0), 0, 0, bytes, bytes, [new(Encoding.UTF8.GetString(bytes), bytes)], 0));

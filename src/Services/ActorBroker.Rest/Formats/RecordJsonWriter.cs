@@ -55,7 +55,7 @@ internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value
         HttpResponse response, List<ConsumeResult> records, (string Name, long Value)[]? envelope = null,
         Func<ConsumeResult, string>? receiptOf = null)
     {
-        using var buffer = new PooledBuffer();
+        using var buffer = new BodyBuffer();
         using (var json = buffer.CreateJsonWriter())
         {
             if (envelope is not null)

@@ -10,7 +10,7 @@ internal sealed class JsonStreamSplitter(int maxDepth) : IDisposable
 {
     private static readonly JsonReaderState Initial = new(new JsonReaderOptions { MaxDepth = int.MaxValue });
 
-    private readonly PooledBuffer buffer = new();
+    private readonly BodyBuffer buffer = new();
     private JsonReaderState state = Initial;
     private int start;
     private int scanned;

@@ -34,7 +34,7 @@ internal sealed class ProduceRoutes(RestNode node)
     private async Task ProduceV2Async(ServiceRequest request, bool hasPartition)
     {
         var name = request.Topic(AclOperation.Write);
-        using var body = new PooledBuffer();
+        using var body = new BodyBuffer();
         await body.ReadBodyAsync(request).ConfigureAwait(false);
         var clients = node.ClientsOf(request);
         var topic = await clients.GetTopicAsync(name, create: true, request.Cancellation).ConfigureAwait(false);
@@ -59,7 +59,7 @@ internal sealed class ProduceRoutes(RestNode node)
             throw RestErrors.Create(400, "This route has no query parameters. Use the headers Kafka-Key and Kafka-Partition.");
         }
 
-        using var body = new PooledBuffer();
+        using var body = new BodyBuffer();
         await body.ReadBodyAsync(request).ConfigureAwait(false);
         var clients = node.ClientsOf(request);
         var topic = await clients.GetTopicAsync(name, create: true, request.Cancellation).ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal sealed class ProduceRoutes(RestNode node)
     /// <summary>Writes the offsets. As in Confluent's proxy, a v2 response has status 200 even if records failed.</summary>
     private static async ValueTask RespondAsync(HttpContext http, DeliveryReport[] reports, bool isV2)
     {
-        using var buffer = new PooledBuffer();
+        using var buffer = new BodyBuffer();
         buffer.Write("{\"offsets\":["u8);
         for (var index = 0; index < reports.Length; index++)
         {
@@ -94,7 +94,7 @@ internal sealed class ProduceRoutes(RestNode node)
     }
 
     /// <summary>Formats directly, because this runs for every record.</summary>
-    private static void WriteReport(PooledBuffer buffer, DeliveryReport report, bool isFirst, bool isV2)
+    private static void WriteReport(BodyBuffer buffer, DeliveryReport report, bool isFirst, bool isV2)
     {
         var comma = isFirst ? ""u8 : ","u8;
         if (report.Metadata is { } stored)

@@ -48,7 +48,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
     {
         var name = request.Topic(AclOperation.Write);
         node.CheckCluster(request);
-        PooledBuffer.RejectCompressed(request.Http.Request);
+        BodyBuffer.RejectCompressed(request.Http.Request);
         return node.ClientsOf(request).GetTopicAsync(name, create: true, request.Cancellation);
     }
 
@@ -82,7 +82,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
 
     private async Task<V3Record[]> ReadEntriesAsync(ServiceRequest request)
     {
-        using var body = new PooledBuffer();
+        using var body = new BodyBuffer();
         await body.ReadBodyAsync(request).ConfigureAwait(false);
         var json = JsonBytes.Normalize(body.Written).Span;
 

@@ -83,7 +83,7 @@ internal sealed class TailRoutes(RestNode node)
         ServiceRequest request, KafkaConsumer consumer, Dictionary<TopicPartition, long> next, RecordJsonWriter writer, long count,
         CancellationToken cancellation)
     {
-        using var buffer = new PooledBuffer();
+        using var buffer = new BodyBuffer();
         consumer.Assign(next);
         var checkAt = Environment.TickCount64 + KeepAliveMs;
         while (count > 0)
@@ -125,7 +125,7 @@ internal sealed class TailRoutes(RestNode node)
         ? [new TopicPartition(topic.Name, RestErrors.CheckPartition(topic, only))]
         : [.. topic.AllPartitions()];
 
-    private static void WriteEvent(PooledBuffer buffer, RecordJsonWriter writer, ConsumeResult record, string id)
+    private static void WriteEvent(BodyBuffer buffer, RecordJsonWriter writer, ConsumeResult record, string id)
     {
         Encoding.UTF8.GetBytes($"id: {id}\ndata: ", buffer);
         var start = buffer.Length;

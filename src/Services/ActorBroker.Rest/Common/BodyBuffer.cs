@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Rest.Common;
 
 /// <summary>A growable buffer from the shared pool, which keeps large bodies off the large object heap.</summary>
-internal sealed class PooledBuffer(int capacity = 4096) : IBufferWriter<byte>, IDisposable
+internal sealed class BodyBuffer(int capacity = 4096) : IBufferWriter<byte>, IDisposable
 {
     private static readonly JsonWriterOptions WriterOptions = new()
     {
