@@ -14,6 +14,7 @@ public sealed class FilterExpressionTests
     [InlineData("value.customer.name == \"AnnA B\"")]
     [InlineData("value.items[1].sku == 'b' and value.items[1].count > 2")]
     [InlineData("value[\"customer\"][\"id\"] >= 17")]
+    [InlineData("value.items[-1].sku == 'b' and value.items[-3] == null")]
     [InlineData("value.paid")]
     [InlineData("value.paid == true")]
     [InlineData("value.note == null and value.nothing == null")]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
 
@@ -143,7 +144,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
                 return new Literal(FilterKind.Absent, "", 0);
             case TokenKind.Word when FieldOf(token.Text) is { } field:
                 var header = field == RecordField.Header ? ParseHeader() : "";
-                return new Field(field, header, field <= RecordField.Header ? ParsePath() : []);
+                return new Field(field, header, field <= RecordField.Header ? ParsePath() : null);
             default:
                 position--;
                 throw Expected(FieldNames);
@@ -177,7 +178,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
     }
 
     /// <summary><c>.customer.id</c>, <c>["a name"]</c> and <c>[0]</c>.</summary>
-    private JsonStep[] ParsePath()
+    private JsonQuery? ParsePath()
     {
         var path = new List<JsonStep>();
         while (true)
@@ -190,14 +191,14 @@ internal sealed class FilterParser(List<FilterToken> tokens)
             else if (TryTake("["))
             {
                 path.Add(Next.Kind == TokenKind.Text ? JsonStep.Property(Next.Text)
-                    : Next.Kind == TokenKind.Number && int.TryParse(Next.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? JsonStep.Element(index)
+                    : Next.Kind == TokenKind.Number && int.TryParse(Next.Text, CultureInfo.InvariantCulture, out var index) ? JsonStep.Element(index)
                     : throw Expected("a quoted field name or an array index"));
                 position++;
                 Take("]");
             }
             else
             {
-                return [.. path];
+                return path.Count == 0 ? null : new JsonQuery([.. path]);
             }
         }
     }
