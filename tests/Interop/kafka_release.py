@@ -35,7 +35,7 @@ class KafkaRelease:
     def java(self, *more_classpath: str) -> list[str]:
         """Returns the command that starts a JVM with Kafka's jars, tuned for a short run."""
         logging = os.path.join(self.peers, FOLDERS[PREVIOUS], "log4j2-tool.properties")
-        return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Dlog4j2.configurationFile={logging}",
+        return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", f"-Dlog4j2.configurationFile={logging}",
                 "-cp", ":".join([self.classpath, *more_classpath])]
 
     def tool_classes(self) -> dict[str, str]:
