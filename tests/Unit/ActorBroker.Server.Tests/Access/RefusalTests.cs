@@ -65,6 +65,7 @@ public sealed class RefusalTests : ClusterNodeTests
         (ErrorCode.GroupAuthorizationFailed, new StreamsGroupHeartbeatRequest { GroupId = "g" }),
         (ErrorCode.GroupAuthorizationFailed, new StreamsGroupTopologyDescriptionUpdateRequest { GroupId = "g" }),
         (ErrorCode.GroupAuthorizationFailed, new StreamsGroupDescribeRequest { GroupIds = ["g"] }),
+        (ErrorCode.ClusterAuthorizationFailed, new UnregisterControllerRequest { ControllerId = 2 }),
         (ErrorCode.GroupAuthorizationFailed, new DeleteGroupsRequest { GroupsNames = ["g"] }),
         (ErrorCode.GroupAuthorizationFailed, new ShareGroupHeartbeatRequest { GroupId = "g", MemberId = "m" }),
         (ErrorCode.GroupAuthorizationFailed, new ShareGroupDescribeRequest { GroupIds = ["g"] }),
