@@ -8,7 +8,7 @@ public sealed class LiveGroupSettingsTests
     [Fact]
     public void Warm_up_tasks_wait_for_the_metadata_version_that_rules_out_older_nodes()
     {
-        var cluster = new ClusterState("c", ClusterImage.Empty);
+        var cluster = new ClusterState("c", ClusterImage.Empty with { IsFirstReleaseShutOut = true });
         var settings = new LiveGroupSettings(cluster, new LiveOptions(new BrokerOptions(), cluster));
         cluster.Image = cluster.Image.Apply(new FeatureLevelSet(Feature.MetadataVersion.Name, 30));
         Assert.Equal(0, settings.OfStreamsGroup("g").WarmupReplicas);
