@@ -239,7 +239,7 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
             CoordinatorError.None, null, member.Current.Epoch, intervalMs, null, status,
             endpointEpoch, knowsEndpoints ? null : EndpointsOf(group, topology), configured.MissingTopics)
         {
-            TaskOffsetIntervalMs = now.TaskOffsetIntervalMs,
+            TaskOffsetIntervalMs = reports.IntervalMsOf(member.Id, now),
             AcceptableRecoveryLag = now.AcceptableRecoveryLag,
             IsDescriptionRequired = request.Version > 0 && group.Description is null && member.Details.TopologyEpoch == topology.Epoch
                 && descriptionBackoff.TryRequest(nowMs),

@@ -9,6 +9,15 @@ internal sealed class TaskOffsetReports
     /// <summary>The number of report intervals after which a warm-up task with an unknown lag is no longer awaited.</summary>
     private const long MaxIntervalsWithoutLag = 3;
 
+    /// <summary>The report interval of a member that has a warm-up task with an unknown lag.</summary>
+    private const int ProbeIntervalMs = 5_000;
+
+    /// <summary>
+    /// The time without progress after which a task with an unknown end offset has caught up. Kafka Streams never learns the
+    /// end offset of an empty changelog.
+    /// </summary>
+    private const int MaxIdleMs = 20_000;
+
     private readonly Dictionary<string, Report> reports = [];
 
     public IReadOnlyDictionary<TaskId, long> OffsetsOf(string memberId) =>
@@ -23,9 +32,19 @@ internal sealed class TaskOffsetReports
         var before = reports.GetValueOrDefault(request.MemberId);
         reports[request.MemberId] = new Report(
             request.Version, request.TaskOffsets ?? before?.Offsets, request.TaskEndOffsets ?? before?.EndOffsets,
-            warmup.ToImmutableDictionary(static task => task, task =>
-                before is not null && LagOf(request.MemberId, task) is null ? before.LagAwaitedSinceMs.GetValueOrDefault(task, nowMs) : nowMs));
+            warmup.ToImmutableDictionary(static task => task, WaitOf));
+
+        LagWait WaitOf(TaskId task) =>
+            before is null || LagOf(request.MemberId, task) is not null || !before.Waits.TryGetValue(task, out var wait) ? new(nowMs, nowMs)
+            : Known(request.TaskOffsets ?? before.Offsets, task) == Known(before.Offsets, task) ? wait
+            : wait with { ProgressAtMs = nowMs };
     }
+
+    /// <summary>Returns how often the member is to report its offsets.</summary>
+    public int IntervalMsOf(string memberId, StreamsGroupSettings settings) =>
+        reports[memberId].Waits.Keys.Any(task => LagOf(memberId, task) is null)
+            ? Math.Min(ProbeIntervalMs, settings.TaskOffsetIntervalMs)
+            : settings.TaskOffsetIntervalMs;
 
     public void Remove(string memberId) => reports.Remove(memberId);
 
@@ -42,9 +61,10 @@ internal sealed class TaskOffsetReports
             return true; // the coordinator has just loaded the group, and the member's next heartbeat decides
         }
 
-        if (report.LagAwaitedSinceMs.TryGetValue(task, out var sinceMs) && (report.Version > 0 || report.Offsets is not null))
+        if (report.Waits.TryGetValue(task, out var wait) && (report.Version > 0 || report.Offsets is not null))
         {
-            return nowMs - sinceMs < MaxIntervalsWithoutLag * settings.TaskOffsetIntervalMs;
+            var isIdle = report.EndOffsets?.GetValueOrDefault(task) == long.MaxValue && nowMs - wait.ProgressAtMs >= MaxIdleMs;
+            return !isIdle && nowMs - wait.SinceMs < MaxIntervalsWithoutLag * settings.TaskOffsetIntervalMs;
         }
 
         // A member without any state may have had nothing to report yet. Clients before Kafka 4.4 never report.
@@ -63,5 +83,8 @@ internal sealed class TaskOffsetReports
         int Version,
         IReadOnlyDictionary<TaskId, long>? Offsets,
         IReadOnlyDictionary<TaskId, long>? EndOffsets,
-        ImmutableDictionary<TaskId, long> LagAwaitedSinceMs);
+        ImmutableDictionary<TaskId, LagWait> Waits);
+
+    /// <summary>Since when the lag of a warm-up task has been unknown, and when its offset last changed.</summary>
+    private readonly record struct LagWait(long SinceMs, long ProgressAtMs);
 }

@@ -46,12 +46,15 @@ public sealed class TaskPlacementTests : StreamsFixture
         Assert.All(Describe().Members, static member => Assert.Equal((2, 0), (member.Target.Active.Count, member.Target.Warmup.Count)));
     }
 
-    [Fact]
-    public void A_warm_up_task_whose_lag_is_never_reported_becomes_active_after_three_intervals()
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(1, 17)]
+    public void A_warm_up_task_with_an_unknown_end_becomes_active_when_idle_or_after_three_intervals(int speed, int rounds)
     {
         Start(new("a"));
-        var b = Start(new("b") { ReportedEnd = long.MaxValue });
-        Run(17, stepMs: 10_000);
+        var b = Start(new("b") { ReportedEnd = long.MaxValue, Speed = speed });
+        Run(rounds, stepMs: 10_000);
+        Assert.Equal(5_000, Send(Heartbeat("b", b.Epoch)).TaskOffsetIntervalMs);
         Assert.Empty(b.Owned.Active);
         Run(8, stepMs: 10_000);
         Assert.Equal(2, b.Owned.Active.Count);
