@@ -5,32 +5,32 @@ namespace ActorBroker.Model.Configs;
 /// <summary>What DescribeConfigs tells of logins: of the first listener that has any, since others may have settings of their own.</summary>
 public static partial class BrokerConfigs
 {
-    private static IEnumerable<Entry> OfLogins =>
+    internal static IEnumerable<Entry> OfLogins =>
     [
         new("sasl.enabled.mechanisms", ConfigType.List, "SASL mechanisms that clients may choose from.", options => Join(SaslOf(options).EnabledMechanisms)),
         new("sasl.server.max.receive.size", ConfigType.Int, "The maximum request size before authentication, in bytes.", options =>
-            Text(SaslOf(options).MaxReceiveBytes)),
+            Format(SaslOf(options).MaxReceiveBytes)),
         new("connections.max.reauth.ms", ConfigType.Long,
             "The time in milliseconds after which a client must re-authenticate; 0 disables re-authentication.",
-            options => Text(SaslOf(options).SessionMaxMs)),
+            options => Format(SaslOf(options).SessionMaxMs)),
         new("connection.failed.authentication.delay.ms", ConfigType.Int,
             "The time in milliseconds by which the response to a failed authentication is delayed.",
-            options => Text(SaslOf(options).FailureDelayMs)),
+            options => Format(SaslOf(options).FailureDelayMs)),
         new("sasl.oauthbearer.jwks.endpoint.url", ConfigType.String, "The URL of the token issuer's JSON Web Key Set (JWKS).", options =>
             OAuthOf(options).JwksUrl),
         new("sasl.oauthbearer.jwks.endpoint.refresh.ms", ConfigType.Long, "The interval in milliseconds between JWKS refreshes.",
-            options => Text(OAuthOf(options).JwksRefreshMs)),
+            options => Format(OAuthOf(options).JwksRefreshMs)),
         new("sasl.oauthbearer.expected.issuer", ConfigType.String, "The expected token issuer.", options =>
             OAuthOf(options).ExpectedIssuer),
         new("sasl.oauthbearer.expected.audience", ConfigType.List, "The accepted token audiences.", options =>
             Join(OAuthOf(options).ExpectedAudience)),
         new("sasl.oauthbearer.allow.unverified.issuer", ConfigType.Boolean, "Whether the expected issuer is deliberately unset.",
-            options => Text(OAuthOf(options).AllowsUnverifiedIssuer)),
+            options => Format(OAuthOf(options).AllowsUnverifiedIssuer)),
         new("sasl.oauthbearer.allow.unverified.audience", ConfigType.Boolean, "Whether the expected audience is deliberately unset.",
-            options => Text(OAuthOf(options).AllowsUnverifiedAudience)),
+            options => Format(OAuthOf(options).AllowsUnverifiedAudience)),
         new("sasl.oauthbearer.clock.skew.seconds", ConfigType.Int,
             "The allowed clock skew between the token issuer and the broker, in seconds.",
-            options => Text(OAuthOf(options).ClockSkewMs / 1_000)),
+            options => Format(OAuthOf(options).ClockSkewMs / 1_000)),
         new("sasl.oauthbearer.sub.claim.name", ConfigType.String, "The claim that names the user.", options => OAuthOf(options).SubClaim),
         new("sasl.kerberos.service.name", ConfigType.String, "The Kerberos service name of the brokers.", options =>
             SaslOf(options).Kerberos.ServiceName),
@@ -39,13 +39,13 @@ public static partial class BrokerConfigs
         new("delegation.token.secret.key", ConfigType.Password, "The secret key used to generate and verify delegation tokens.", options =>
             options.DelegationTokens.SecretKey?.ToString()),
         new("delegation.token.max.lifetime.ms", ConfigType.Long, "The maximum lifetime of a delegation token, in milliseconds.", options =>
-            Text(options.DelegationTokens.MaxLifetimeMs)),
+            Format(options.DelegationTokens.MaxLifetimeMs)),
         new("delegation.token.expiry.time.ms", ConfigType.Long,
             "The time in milliseconds after which a delegation token expires unless it is renewed.",
-            options => Text(options.DelegationTokens.ExpiryTimeMs)),
+            options => Format(options.DelegationTokens.ExpiryTimeMs)),
         new("delegation.token.expiry.check.interval.ms", ConfigType.Long,
             "The interval in milliseconds between checks for expired delegation tokens.",
-            options => Text(options.DelegationTokens.ExpiryCheckIntervalMs)),
+            options => Format(options.DelegationTokens.ExpiryCheckIntervalMs)),
     ];
 
     private static OAuthBearerOptions OAuthOf(BrokerOptions options) =>
