@@ -40,7 +40,7 @@ internal sealed class PatternCondition : Condition
         }
         catch (NotSupportedException)
         {
-            throw new FilterException("backreferences, lookaround and atomic groups are not supported", position);
+            throw new FilterException("backreferences, lookahead, lookbehind and atomic groups are not supported", position);
         }
     }
 
