@@ -17,6 +17,15 @@ public sealed record Acl(ResourceType ResourceType, string ResourceName, AclPatt
     public const string AnyHost = "*";
 
     public AclPattern Pattern => new(ResourceType, PatternType, ResourceName);
+
+    /// <summary>
+    /// Gets the range that a host with leading zeros matches. Null for other hosts, and for ACLs that were stored before
+    /// <see cref="MetadataLevel.AclHostRanges"/>: such a host matches no client.
+    /// </summary>
+    internal string? DecimalRange { get; init; }
+
+    /// <summary>Gets the host that clients are matched against.</summary>
+    internal string EffectiveHost => DecimalRange ?? Host;
 }
 
 /// <summary>Picks ACLs as Kafka's filters do. Null stands for any text.</summary>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Text.RegularExpressions;
 using ActorBroker.Metadata;
+using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model.Configs;
 
 namespace ActorBroker.Migration;
@@ -23,9 +23,16 @@ internal static class ImageTranslation
 
         // Higher levels stay opt-in, as after an upgrade.
         var metadataLevel = Math.Max(image.Features.GetValueOrDefault(MetadataVersion), MetadataLevel.CordonedDirectories);
-        if (metadataLevel >= MetadataLevel.AclHostRanges)
+        foreach (var (id, acl) in image.Acls.ById.Where(static rule => rule.Value.Host.Contains('/')))
         {
-            image = NormalizeRanges(image, notes);
+            if (metadataLevel >= MetadataLevel.AclHostRanges)
+            {
+                image = image with { Acls = image.Acls.Add(id, AclHostSyntax.WithDecimalRange(acl)) };
+            }
+            else
+            {
+                notes.Add($"{Describe(acl)}: Kafka before 4.4 matches no client with {acl.Host}, but ActorBroker applies valid ranges");
+            }
         }
 
         return image with
@@ -61,7 +68,7 @@ internal static class ImageTranslation
                 notes.Add(
                     $"{owner}: Kafka {target.Version} does not support address ranges, so {acl.Host} matches no client there{UpgradeHint}");
             }
-            else if (WithoutLeadingZeros(acl.Host) is var range && range != acl.Host)
+            else if (AclHostSyntax.WithDecimalRange(acl).DecimalRange is var range && range != acl.DecimalRange)
             {
                 notes.Add($"{owner}: Kafka reads {acl.Host} as {range}");
             }
@@ -75,26 +82,6 @@ internal static class ImageTranslation
             .Select(level => $"{level.Key} is lowered to {level.Value} for Kafka {target.Version}{UpgradeHint}"));
         return image with { IsFirstReleaseShutOut = false, Configs = configs, Features = levels };
     }
-
-    /// <summary>Kafka reads the octets of <c>010.0.0.0/8</c> as decimal numbers. Here, that range would match no client.</summary>
-    private static ClusterImage NormalizeRanges(ClusterImage image, List<string> notes)
-    {
-        foreach (var (id, acl) in image.Acls.ById)
-        {
-            if (WithoutLeadingZeros(acl.Host) is var range && range != acl.Host)
-            {
-                var normalized = acl with { Host = range };
-                image = image.Apply(new AclDeleted(id));
-                image = image.Acls.ById.Values.Contains(normalized) ? image : image.Apply(new AclCreated(id, normalized));
-                notes.Add($"{Describe(acl)}: {acl.Host} is rewritten as {range}");
-            }
-        }
-
-        return image;
-    }
-
-    private static string WithoutLeadingZeros(string host) =>
-        host.Contains('/') && !host.Contains(':') ? Regex.Replace(host, @"\b0+(?=[0-9])", "") : host;
 
     private static string Describe(Acl acl) => $"ACL of {acl.Principal} on {acl.ResourceType} {acl.ResourceName}";
 

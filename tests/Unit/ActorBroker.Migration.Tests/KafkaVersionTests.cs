@@ -83,8 +83,25 @@ public sealed class KafkaVersionTests : IDisposable
     }
 
     [Fact]
-    public void A_range_with_leading_zeros_keeps_its_meaning() =>
-        Assert.Equal("10.100.0.0/16", ImageTranslation.ToActorBroker(WithAclHost("010.100.000.0/16"), []).Acls.ById.Single().Value.Host);
+    public void A_range_with_leading_zeros_keeps_its_text_and_its_meaning()
+    {
+        var imported = ImageTranslation.ToActorBroker(WithAclHost("010.100.000.0/16"), []);
+        Write(imported, Read(kafka.Source).End);
+
+        var acl = Read(kafka.Source).Image.Acls.ById.Single().Value;
+
+        Assert.Equal(("010.100.000.0/16", "10.100.0.0/16"), (acl.Host, acl.EffectiveHost));
+    }
+
+    [Fact]
+    public void An_import_reports_a_range_that_an_older_Kafka_ignored()
+    {
+        var notes = new List<string>();
+
+        ImageTranslation.ToActorBroker(WithAclHost("10.0.0.0/8").Apply(new FeatureLevelSet("metadata.version", 30)), notes);
+
+        Assert.Contains("10.0.0.0/8", Assert.Single(notes));
+    }
 
     [Theory]
     [InlineData("010.0.0.0/8")]

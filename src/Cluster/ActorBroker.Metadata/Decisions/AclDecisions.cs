@@ -16,10 +16,11 @@ internal static class AclDecisions
     public static CreateAclsReply Decide(Draft draft, CreateAcls command)
     {
         var verdicts = ImmutableArray.CreateBuilder<Verdict>(command.Acls.Length);
-        foreach (var (id, acl) in command.Acls)
+        foreach (var (id, requested) in command.Acls)
         {
-            var validatesHost = draft.Allows(MetadataLevel.AclHostRanges) && !draft.Image.Acls.Contains(acl);
-            var problem = ProblemOf(acl) ?? (validatesHost ? AclHostSyntax.Validate(acl.Host) : null);
+            var validatesHost = draft.Allows(MetadataLevel.AclHostRanges) && !draft.Image.Acls.Contains(requested);
+            var acl = validatesHost ? AclHostSyntax.WithDecimalRange(requested) : requested;
+            var problem = ProblemOf(acl) ?? (validatesHost ? AclHostSyntax.Validate(acl.EffectiveHost) : null);
             verdicts.Add(problem is null ? Verdict.Ok : new Verdict(MetadataError.InvalidRequest, problem));
             if (problem is null && !draft.Image.Acls.Contains(acl))
             {
