@@ -56,7 +56,8 @@ public sealed partial class Broker
         catch (ControllerUnreachableException e)
         {
             // Kafka's admin client retries UnregisterBroker only on REQUEST_TIMED_OUT.
-            return new(null, command is UnregisterBroker ? ErrorCode.RequestTimedOut : ErrorCode.NotController, e.Message);
+            var isUnregistration = command is UnregisterBroker or SetControllerRegistration;
+            return new(null, isUnregistration ? ErrorCode.RequestTimedOut : ErrorCode.NotController, e.Message);
         }
         catch (AskTimeoutException)
         {

@@ -31,7 +31,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         typeof(RegisterBroker), typeof(BrokerHeartbeat), typeof(FenceBroker), typeof(ExpireSessions), typeof(UnregisterBroker),
         typeof(AlterPartition), typeof(FailReplicas), typeof(ElectLeaders), typeof(AlterPartitionReassignments), typeof(BalanceLeaders),
         typeof(CreateAcls), typeof(DeleteAcls), typeof(CreateAclsReply), typeof(DeleteAclsReply),
-        typeof(DescribeQuorum), typeof(AddQuorumVoter), typeof(RemoveQuorumVoter),
+        typeof(DescribeQuorum), typeof(AddQuorumVoter), typeof(RemoveQuorumVoter), typeof(SetControllerRegistration),
         typeof(CreateTopicsReply), typeof(DeleteTopicsReply), typeof(CreatePartitionsReply), typeof(AlterConfigsReply), typeof(AlterQuotasReply), typeof(ProducerIdBlock),
         typeof(BrokerRegistration), typeof(BrokerHeartbeatReply), typeof(VerdictReply), typeof(ExpireSessionsReply), typeof(AlterPartitionReply),
         typeof(ElectLeadersReply), typeof(AlterPartitionReassignmentsReply), typeof(BalanceLeadersReply), typeof(QuorumDescription),
@@ -139,6 +139,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
 [JsonSerializable(typeof(CreateAclsReply))]
 [JsonSerializable(typeof(DeleteAclsReply))]
 [JsonSerializable(typeof(DescribeQuorum))]
+[JsonSerializable(typeof(SetControllerRegistration))]
 [JsonSerializable(typeof(AddQuorumVoter))]
 [JsonSerializable(typeof(RemoveQuorumVoter))]
 [JsonSerializable(typeof(CreateTopicsReply))]

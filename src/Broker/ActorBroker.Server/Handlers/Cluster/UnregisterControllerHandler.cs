@@ -9,8 +9,8 @@ using ActorBroker.Server.Network;
 namespace ActorBroker.Server.Handlers;
 
 /// <summary>
-/// UnregisterController, version 0 (KIP-1312). The metadata holds no controller registrations, so a controller never
-/// blocks a feature upgrade, and the request only validates the id against the quorum and <c>cluster.voters</c>.
+/// UnregisterController, version 0 (KIP-1312). A controller counts as registered while it is a voter or is listed in
+/// <c>cluster.voters</c>, until this request unregisters it.
 /// Errors: CONTROLLER_ID_NOT_REGISTERED, INVALID_REQUEST for the active controller, UNSUPPORTED_VERSION below
 /// metadata.version 33, REQUEST_TIMED_OUT without a controller.
 /// </summary>
@@ -21,11 +21,11 @@ internal sealed class UnregisterControllerHandler(Broker broker)
 
     protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, UnregisterControllerRequest request)
     {
-        var (error, message) = await ValidateAsync(new NodeId(request.ControllerId)).ConfigureAwait(false);
+        var (error, message) = await UnregisterAsync(new NodeId(request.ControllerId)).ConfigureAwait(false);
         return new UnregisterControllerResponse { ErrorCode = error, ErrorMessage = message };
     }
 
-    private async Task<(ErrorCode Error, string? Message)> ValidateAsync(NodeId id)
+    private async Task<(ErrorCode Error, string? Message)> UnregisterAsync(NodeId id)
     {
         if (broker.Cluster.Image.LevelOf(Feature.MetadataVersion) < MetadataLevel.ControllerUnregistration)
         {
@@ -44,7 +44,7 @@ internal sealed class UnregisterControllerHandler(Broker broker)
         }
 
         return quorum.Voters.Any(voter => voter.Node == id) || broker.Options.Cluster.Voters.Any(voter => voter.Id == id)
-            ? (ErrorCode.None, null)
+            ? await broker.AskVerdict(new SetControllerRegistration(id, IsRegistered: false)).ConfigureAwait(false)
             : (ErrorCode.ControllerIdNotRegistered, $"Controller ID {id} is not currently registered.");
     }
 }
