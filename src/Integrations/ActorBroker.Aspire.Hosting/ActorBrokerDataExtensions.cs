@@ -52,6 +52,7 @@ public static class ActorBrokerDataExtensions
     internal static IResourceBuilder<T> WithProcess<T>(this IResourceBuilder<T> builder, ActorBrokerResource cluster, ActorBrokerNode node)
         where T : ExecutableResource => builder
         .WithEndpoint(port: node.Port, name: ActorBrokerNode.ClientsEndpoint, isProxied: false)
+        .WithEnvironment(cluster.Cluster.AddCookie)
         .WithArgs(context =>
         {
             var volume = cluster.DataDirectory ?? Path.Combine(Path.GetTempPath(), "ActorBroker", PlaceOf(builder.ApplicationBuilder, cluster));
@@ -73,6 +74,7 @@ public static class ActorBrokerDataExtensions
         return builder
             .WithImage(cluster.Image)
             .WithEndpoint(port: node.Port, targetPort: ActorBrokerContainer.OutsidePort, name: ActorBrokerNode.ClientsEndpoint, isProxied: false)
+            .WithEnvironment(cluster.Cluster.AddCookie)
             .WithArgs(context => Add(context, ["start", "--data-dir", ActorBrokerContainer.DataDirectory, .. cluster.Cluster.SettingsOf(node)]))
             .ExcludeFromManifest();
     }
