@@ -61,7 +61,8 @@ internal sealed class GroupWhy(CommandContext context, NodeDirectories node)
                 ["CONSUMER-ID", "HOST", "CLIENT-ID", "#LAST-SEEN", "PENDING-ACTION", "#WITHIN", "WAITS-FOR"],
                 report.Members.Select(static member => (string[])
                 [
-                    member.MemberId, member.ClientHost, member.ClientId, Seconds(DateTimeOffset.UtcNow - member.HeardOfAt), member.HasTo ?? "-", Seconds(member.Until - DateTimeOffset.UtcNow),
+                    member.MemberId, member.ClientHost, member.ClientId, Seconds(DateTimeOffset.UtcNow - member.HeardOfAt),
+                    member.PendingAction ?? "-", Seconds(member.Until - DateTimeOffset.UtcNow),
                     member.WaitsFor.Count == 0 ? "-" : string.Join(", ", member.WaitsFor),
                 ]));
         }

@@ -17,6 +17,6 @@ internal static class GroupStories
     private static string Sentence(MemberReport member)
     {
         var within = member.Until is { } until ? $" within {Math.Max(0, (int)(until - DateTimeOffset.UtcNow).TotalSeconds)} s" : "";
-        return $"{member.ClientId} ({member.MemberId}) must {member.HasTo}{within}";
+        return $"{member.ClientId} ({member.MemberId}) must {member.PendingAction}{within}";
     }
 }

@@ -34,7 +34,7 @@ internal sealed class GroupReporter(ClusterState cluster, GroupCoordinators grou
         MissingStep.None => null,
         MissingStep.Join => "rejoin",
         MissingStep.Assign => "assign the partitions",
-        MissingStep.Sync => "ask for its partitions",
+        MissingStep.Sync => MemberReport.ToSync,
         MissingStep.GiveUp => MemberReport.ToGiveUp(member.GivesUp.Select(NameOf)),
         MissingStep.Heartbeat => MemberReport.ToAsk,
         _ => member.Missing.ToString(),
