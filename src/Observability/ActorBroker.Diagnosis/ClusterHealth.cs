@@ -150,7 +150,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
                 "Restart the missing brokers, or temporarily lower the setting")
             : least == count && count > 1
             ? Finding.Warning(
-                $"a single broker failure would block writes to {topic.Name} with acks=all: it has {count} replicas, and {Least} is "
+                $"a single broker failure would block writes to {topic.Name} with acks=all: its replication factor is {count}, and {Least} is "
                 + $"{least}",
                 $"Set {Least} to {count - 1}")
             : null;

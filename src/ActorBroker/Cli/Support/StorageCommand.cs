@@ -96,7 +96,7 @@ internal sealed class StorageCommand
             return;
         }
 
-        context.Line($"Node {report.NodeId} of cluster {report.ClusterId} ({report.Brokers} brokers, {report.Topics} topics)");
+        context.Line($"Node {report.NodeId} of cluster {report.ClusterId} (brokers: {report.Brokers}, topics: {report.Topics})");
         context.Table(["WHAT", "#NUMBER"],
         [
             ["replicas on this node", Text(report.Partitions)],

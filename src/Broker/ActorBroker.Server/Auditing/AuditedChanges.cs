@@ -12,10 +12,13 @@ internal static class AuditedChanges
     private static readonly FrozenDictionary<ApiKey, Func<IApiRequest, IApiResponse, IEnumerable<AuditedChange>>> Tellers = new[]
     {
         Of<CreateTopicsRequest, CreateTopicsResponse>(static (request, response) => request.ValidateOnly ? [] : response.Topics.Select(static topic =>
-            new AuditedChange($"topic {topic.Name}", topic.NumPartitions > 0 ? $"{topic.NumPartitions} partitions, {topic.ReplicationFactor} replicas" : null, topic.ErrorCode))),
+            new AuditedChange(
+                $"topic {topic.Name}",
+                topic.NumPartitions > 0 ? $"{Count(topic.NumPartitions, "partition")}, {Count(topic.ReplicationFactor, "replica")}" : null,
+                topic.ErrorCode))),
         Of<DeleteTopicsRequest, DeleteTopicsResponse>(static (_, response) => response.Responses.Select(static topic => new AuditedChange($"topic {topic.Name ?? topic.TopicId.ToString()}", "deleted", topic.ErrorCode))),
         Of<CreatePartitionsRequest, CreatePartitionsResponse>(static (request, response) => request.ValidateOnly ? [] : response.Results.Select(topic =>
-            new AuditedChange($"topic {topic.Name}", $"{request.Topics.Find(asked => asked.Name == topic.Name)?.Count} partitions", topic.ErrorCode))),
+            new AuditedChange($"topic {topic.Name}", Count(request.Topics.Find(asked => asked.Name == topic.Name)?.Count, "partition"), topic.ErrorCode))),
         Of<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(static (request, response) => request.Topics.Select(topic =>
             new AuditedChange($"topic {topic.Name}", string.Join("; ", topic.Partitions.Select(static partition => $"{partition.PartitionIndex}: {(partition.Replicas is { } replicas ? string.Join(",", replicas) : "cancelled")}")), ErrorOf(response, topic.Name)))),
         Of<ElectLeadersRequest, ElectLeadersResponse>(static (_, response) => response.ReplicaElectionResults.SelectMany(static topic =>
@@ -70,6 +73,8 @@ internal static class AuditedChanges
     private static KeyValuePair<ApiKey, Func<IApiRequest, IApiResponse, IEnumerable<AuditedChange>>> Of<TRequest, TResponse>(Func<TRequest, TResponse, IEnumerable<AuditedChange>> tell)
         where TRequest : IApiRequest, new()
         where TResponse : IApiResponse => new(new TRequest().ApiKey, (request, response) => tell((TRequest)request, (TResponse)response));
+
+    private static string Count(int? count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
 
     private static string Text(sbyte type, string name) => $"settings of {((ConfigResourceType)type).ToString().ToLowerInvariant()} {(name.Length == 0 ? "<default>" : name)}";
 

@@ -149,7 +149,8 @@ internal static class CsvRecordFile
             || cells.Where((cell, index) => cell.Length > 0 && (index >= columns.Length || columns[index].Length == 0)).Any())
         {
             var named = columns.Count(static name => name.Length > 0);
-            throw new FormatException($"expected {named} cells as in the header row, but found {cells.Length}.");
+            throw new FormatException(
+                $"expected {named} {(named == 1 ? "cell" : "cells")} as in the header row, but found {cells.Length}.");
         }
 
         var key = Cell("key") is "" && Cell("keyEncoding") is null or "" ? null : Cell("key");

@@ -28,6 +28,7 @@ public sealed class RecordUploadTests
     [InlineData("[1]", "Line 1: expected an object")]
     [InlineData("value,value\n1,2", "Line 1: the field 'value' appears twice")]
     [InlineData("key,value\na,\"b\nc\"\n\na,b,c", "Line 5: expected 2 cells")]
+    [InlineData("value\na,b", "Line 2: expected 1 cell as")]
     [InlineData("key,value\na", "Line 2: expected 2 cells")]
     [InlineData("key,value\na,\"open\nb,c\n", "Line 2: invalid quoting")]
     [InlineData("value,valueEncoding\n!,base64", "Line 2: the value is not valid base64")]
