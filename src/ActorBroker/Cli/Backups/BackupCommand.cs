@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Node.Status;
+using ActorBroker.Protocol;
 using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Files;
 
@@ -48,6 +49,18 @@ internal sealed class BackupCommand(CommandContext context)
             $"The broker in {dataDirectory} belongs to cluster {owner}, not {clusterId}. Check --data-dir.");
     }
 
+    private static async Task<IReadOnlyList<AclBinding>> ReadAclsAsync(KafkaAdmin admin, CancellationToken cancellation)
+    {
+        try
+        {
+            return await admin.Acls.DescribeAsync(new AclFilter(), cancellation);
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.SecurityDisabled)
+        {
+            throw new CommandException("The cluster has no authorizer, so its ACLs cannot be read. Run the backup without --acls.");
+        }
+    }
+
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var root = CommonOptions.Required(arguments, path);
@@ -88,7 +101,7 @@ internal sealed class BackupCommand(CommandContext context)
         var available = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).ToDictionary(static topic => topic.Name);
         var selected = topics.Apply(arguments, available.Keys, "the cluster");
         var credentials = arguments.GetValue(dataDir) is { } node ? ExportUsers(node, clusterId) : null;
-        var bindings = arguments.GetValue(acls) ? await client.Admin.Acls.DescribeAsync(new AclFilter(), cancellation) : null;
+        var bindings = arguments.GetValue(acls) ? await ReadAclsAsync(client.Admin, cancellation) : null;
 
         using var directory = BackupDirectory.OpenForWriting(root);
         var run = new BackupRun(client, directory, progress);

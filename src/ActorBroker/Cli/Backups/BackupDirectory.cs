@@ -36,6 +36,11 @@ internal sealed class BackupDirectory : IDisposable
 
     public static BackupDirectory OpenForWriting(string root)
     {
+        if (File.Exists(root))
+        {
+            throw new CommandException($"{root} is a file. Set --dir to a directory.");
+        }
+
         CreatePrivateDirectory(root);
         var names = Directory.GetFileSystemEntries(root).Select(Path.GetFileName).ToList();
         if (!names.Contains(ManifestName) && !names.Contains(LockName)

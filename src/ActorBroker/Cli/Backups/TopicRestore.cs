@@ -37,6 +37,11 @@ internal sealed class TopicRestore(BatchClient client, TransferProgress progress
     {
         ReplicationFactor = replicationFactor ?? Math.Min(saved.ReplicationFactor, brokers);
         var found = (await client.Admin.DescribeTopicsAsync([name], cancellation))[0];
+        if (found.Error == ErrorCode.InvalidTopicException)
+        {
+            throw new CommandException($"'{name}' is not a valid topic name. Use up to 249 ASCII letters, digits, '.', '_' and '-'.");
+        }
+
         var defaults = found.Error == ErrorCode.UnknownTopicOrPartition
             ? await ReadDefaultsAsync(cancellation)
             : await InspectAsync(found, cancellation);

@@ -40,7 +40,7 @@ internal sealed class TopicSelection
         }
         catch (Exception error) when (error is ArgumentException or NotSupportedException)
         {
-            throw CommandException.Usage($"{option.Name}: {error.Message}");
+            throw CommandException.Usage($"{option.Name} requires a regular expression, such as 'orders.*'. {error.Message}");
         }
     }
 }

@@ -26,6 +26,18 @@ public sealed class BackupTests(BackupClusters clusters) : IClassFixture<BackupC
     }
 
     [Fact]
+    public async Task Errors_explain_how_to_correct_the_options()
+    {
+        await Create();
+        Failed(await clusters.Source.Run("", ["backup", "--dir", directory, "--acls"]), "without --acls");
+        Succeeded(await clusters.Source.Run("", ["backup", "--dir", directory, "--topic", topic, "--json"]));
+
+        Failed(await clusters.Source.Run("", ["backup", "--dir", Path.Combine(directory, "backup.json")]), "is a file");
+        Failed(await Restore("--as", "a b"), "is not a valid topic name");
+        Assert.Contains("requires a regular expression", (await Restore("--include", "*")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_backup_under_load_restores_every_record_committed_before_it_into_a_smaller_cluster()
     {
         await using var three = new ThreeNodes();
