@@ -14,6 +14,8 @@ internal static class CsvRecordFile
     private const int FlushChars = 64 * 1024;
     private const string FormulaPrefixes = "=+-@\uFF1D\uFF0B\uFF0D\uFF20";
 
+    private static readonly string[] DataFields = ["timestamp", "key", "value", "headers", "valueEncoding"];
+
     public static async Task WriteAsync(IAsyncEnumerable<ConsumeResult> records, Stream output, CancellationToken cancellation)
     {
         // Excel needs the byte order mark to recognize UTF-8.
@@ -151,6 +153,11 @@ internal static class CsvRecordFile
             var named = columns.Count(static name => name.Length > 0);
             throw new FormatException(
                 $"expected {named} {(named == 1 ? "cell" : "cells")} as in the header row, but found {cells.Length}.");
+        }
+
+        if ($"{Cell("topic")}{Cell("offset")}".Length > 0 && DataFields.All(name => string.IsNullOrEmpty(Cell(name))))
+        {
+            throw new FormatException("the row has no record data. Remove it if it is a total or a note, or set valueEncoding to text.");
         }
 
         var key = Cell("key") is "" && Cell("keyEncoding") is null or "" ? null : Cell("key");

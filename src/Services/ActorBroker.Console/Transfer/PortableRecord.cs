@@ -12,6 +12,9 @@ namespace ActorBroker.WebConsole.Transfer;
 internal sealed record PortableRecord(
     ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, RecordHeader[] Headers, int? Partition, long? TimestampMs)
 {
+    // Data frames write 3 as 3.0. An exponent is rejected, because it means that a spreadsheet has rounded the number.
+    private const NumberStyles WholeNumber = NumberStyles.Integer | NumberStyles.AllowDecimalPoint;
+
     public static readonly string[] Fields =
         ["topic", "partition", "offset", "timestamp", "key", "value", "headers", "keyEncoding", "valueEncoding"];
 
@@ -74,12 +77,12 @@ internal sealed record PortableRecord(
 
     public static int? ParsePartition(string? text) =>
         string.IsNullOrWhiteSpace(text) ? null
-        : int.TryParse(text, CultureInfo.InvariantCulture, out var partition) && partition >= 0 ? partition
+        : int.TryParse(text, WholeNumber, CultureInfo.InvariantCulture, out var partition) && partition >= 0 ? partition
         : throw new FormatException($"the partition '{TextInput.Excerpt(text)}' is not a non-negative integer.");
 
     public static long? ParseTimestamp(string? text) =>
         string.IsNullOrWhiteSpace(text) ? null
-        : long.TryParse(text, CultureInfo.InvariantCulture, out var milliseconds) ? milliseconds
+        : long.TryParse(text, WholeNumber, CultureInfo.InvariantCulture, out var milliseconds) ? milliseconds
         : DateTimeOffset.TryParseExact(
             text.Trim().Replace(' ', 'T'), "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal,
             out var time) ? time.ToUnixTimeMilliseconds()
