@@ -13,9 +13,7 @@ switch (options.Text("target", "broker"))
         return NodeFuzz.Run(target, options);
     case "login":
         return LoginFuzz.Run(options);
-    case "http":
-        return HttpParserFuzz.Run(options);
     default:
-        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link and http");
+        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster and link");
         return 2;
 }

@@ -47,9 +47,7 @@ internal sealed class AkkaLogActor : HandlerActor
         }
         else if (repeated.IsDue(source, line.Message.ToString() ?? "", out var leftOut))
         {
-            NodeTrace.Actor(logger, level, line.Cause, source, leftOut == 0
-                ? line.Message
-                : $"{line.Message} ({leftOut} similar messages were suppressed)");
+            NodeTrace.Actor(logger, level, line.Cause, source, leftOut == 0 ? line.Message : $"{line.Message} ({leftOut} lines of this kind were left out before)");
         }
     }
 

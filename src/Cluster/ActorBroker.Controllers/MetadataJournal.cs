@@ -223,8 +223,7 @@ public sealed class MetadataJournal
         var start = snapshot is null ? JournalOutline.Empty : JournalOutline.OfSnapshot(snapshot.Position, snapshot.Voters);
         if (log.View.LogStartOffset > start.Start.Offset)
         {
-            throw new InvalidDataException(
-                $"its records start at offset {log.View.LogStartOffset}, and no snapshot covers the earlier offsets");
+            throw new InvalidDataException($"its records begin at offset {log.View.LogStartOffset}, and no snapshot holds what was before");
         }
 
         if (log.View.LogEndOffset < start.Start.Offset || !ContinuesFrom(start.Start))

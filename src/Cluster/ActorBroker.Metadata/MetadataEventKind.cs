@@ -44,7 +44,6 @@ public static class MetadataEventKinds
     [
         .. FeatureEvents.Kinds,
         .. BrokerEvents.Kinds,
-        .. ControllerRegistrationEvents.Kinds,
         .. TopicEvents.Kinds,
         .. ConfigEvents.Kinds,
         .. ProducerIdEvents.Kinds,

@@ -48,17 +48,17 @@ public static class RecordBatch
         sequence == NoSequence ? NoSequence : (int)(((long)sequence + delta) & int.MaxValue);
 }
 
-/// <summary>The source of a batch's timestamps (message.timestamp.type, KIP-32).</summary>
+/// <summary>What a batch's timestamps mean (message.timestamp.type, KIP-32).</summary>
 public enum TimestampType
 {
-    /// <summary>The time when the producer created the record.</summary>
+    /// <summary>The producer's time of creation.</summary>
     CreateTime = 0,
 
-    /// <summary>The time when the broker appended the batch, shared by all its records.</summary>
+    /// <summary>The broker's time of append, the same for all records of the batch.</summary>
     LogAppendTime = 1,
 }
 
-/// <summary>The compression codec of a record batch. The values match bits 0-2 of the batch attributes.</summary>
+/// <summary>Codec of a batch's record array, by its number in the attribute bits 0-2.</summary>
 public enum CompressionCodec
 {
     None = 0,
@@ -66,7 +66,7 @@ public enum CompressionCodec
     Snappy = 2,
     Lz4 = 3,
 
-    /// <summary>Zstandard. Requires record format v2 (KIP-110).</summary>
+    /// <summary>Magic 2 only (KIP-110).</summary>
     Zstd = 4,
 }
 

@@ -25,9 +25,7 @@ internal sealed class OAuthBearerClient(string token) : ISaslClient
             return [1];
         }
 
-        IsComplete = !IsComplete
-            ? true
-            : throw new SaslException($"The server sent a response after the {Mechanism} exchange had finished.");
+        IsComplete = !IsComplete ? true : throw new SaslException($"The server answered {Mechanism} after its end.");
         return [];
     }
 }

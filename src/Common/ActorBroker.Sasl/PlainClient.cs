@@ -19,9 +19,7 @@ internal sealed class PlainClient(string userName, string password) : ISaslClien
             return Encoding.UTF8.GetBytes($"\0{userName}\0{password}");
         }
 
-        IsComplete = challenge.IsEmpty && !IsComplete
-            ? true
-            : throw new SaslException($"The server sent an unexpected {Mechanism} response.");
+        IsComplete = challenge.IsEmpty && !IsComplete ? true : throw new SaslException($"The server answered {Mechanism} with something unexpected.");
         return [];
     }
 }

@@ -46,7 +46,7 @@ public sealed class ExportTests : IDisposable
             .Apply(new ConfigChanged(ConfigResource.Topic("orders"), TopicConfigNames.FlushMode, "group-commit"))
             .Apply(new ConfigChanged(ConfigResource.Topic("orders"), TopicConfigNames.RetentionMs, "5"));
 
-        var result = ImageTranslation.ToKafka(image, ExportTarget.Default, notes);
+        var result = ImageTranslation.ToKafka(image, notes);
 
         Assert.Equal(TopicConfigNames.RetentionMs, Assert.Single(Assert.Single(result.Configs).Value).Key);
         Assert.Equal(["group queue: Kafka has no share.priority.header.name", "topic orders: Kafka has no flush.mode"], notes.Order(StringComparer.Ordinal));
@@ -59,7 +59,6 @@ public sealed class ExportTests : IDisposable
         var ours = typeof(TopicConfigNames).GetFields().Concat(typeof(GroupConfigs).GetFields()).Where(static field => field.IsLiteral).Select(static field => (string)field.GetRawConstantValue()!);
         var ofOlderKafkas = new[] { TopicConfigNames.MessageDownconversionEnable, TopicConfigNames.MessageFormatVersion, TopicConfigNames.MessageTimestampDifferenceMaxMs };
 
-        Assert.Equal(ours.Except(known).Except(ofOlderKafkas).Order(), ExportTarget.Default.UnknownSettings.Intersect(ours).Order());
-        Assert.Empty(ExportTarget.Default.UnknownSettings.Intersect(known));
+        Assert.Equal(ours.Except(known).Except(ofOlderKafkas).Order(), ImageTranslation.OursAlone.Order());
     }
 }

@@ -8,24 +8,18 @@ namespace ActorBroker.Client;
 public sealed record ConsumeResult(
     TopicPartition Partition, long Offset, long TimestampMs, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, IReadOnlyList<RecordHeader> Headers, int LeaderEpoch)
 {
-    /// <summary>Gets whether the producer or the broker set the timestamp.</summary>
+    /// <summary>The producer's clock or the broker's.</summary>
     public TimestampType TimestampType { get; init; }
 
-    /// <summary>
-    /// Gets the number of times the share group has delivered the record, including this delivery; null outside share
-    /// groups.
-    /// </summary>
+    /// <summary>How often its share group has delivered the record, with this time; null for readers of other kinds.</summary>
     public short? DeliveryCount { get; init; }
 
-    /// <summary>
-    /// Gets the time when a share consumer's lock on the record expires, in <see cref="Environment.TickCount64"/>
-    /// milliseconds. No other member receives the record before then unless the partition leader changes.
-    /// </summary>
+    /// <summary>For a member of a share group: nobody else gets the record before, while its partition keeps its leader. In milliseconds, as <see cref="Environment.TickCount64"/> counts them.</summary>
     public long? LockedUntil { get; init; }
 
-    /// <summary>Gets the key decoded as UTF-8, or null if the key is null.</summary>
+    /// <summary>The key as UTF-8; null when there is none.</summary>
     public string? KeyText => Key is { } key ? Encoding.UTF8.GetString(key.Span) : null;
 
-    /// <summary>Gets the value decoded as UTF-8, or null if the value is null.</summary>
+    /// <summary>The value as UTF-8; null when there is none.</summary>
     public string? ValueText => Value is { } value ? Encoding.UTF8.GetString(value.Span) : null;
 }

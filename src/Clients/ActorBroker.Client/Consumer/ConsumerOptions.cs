@@ -3,40 +3,36 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>Specifies where to start when a partition has no committed offset or the offset is out of range.</summary>
+/// <summary>Where to start in a partition without a committed offset, or when that offset is gone.</summary>
 public enum AutoOffsetReset
 {
-    /// <summary>Starts at the end of the partition.</summary>
+    /// <summary>With records that come from now on.</summary>
     Latest,
 
-    /// <summary>Starts at the earliest available record.</summary>
+    /// <summary>With the first record that is there.</summary>
     Earliest,
 
-    /// <summary>Throws a <see cref="KafkaException"/> when consuming.</summary>
+    /// <summary>Consuming fails.</summary>
     None,
 }
 
-/// <summary>The strategy that the group leader uses to assign partitions.</summary>
+/// <summary>How the group's leader shares out the partitions.</summary>
 public enum PartitionAssignor
 {
-    /// <summary>Assigns each member a contiguous range of each topic's partitions.</summary>
+    /// <summary>Neighbouring partitions of each topic.</summary>
     Range,
 
-    /// <summary>Assigns partitions to members in rotation.</summary>
+    /// <summary>One partition after the other in turn.</summary>
     RoundRobin,
 
-    /// <summary>
-    /// Balances partitions with as few moves as possible, without pausing partitions that do not move (KIP-429).
-    /// </summary>
+    /// <summary>As even as possible with as few moves as possible, and without stopping partitions that stay (KIP-429).</summary>
     CooperativeSticky,
 }
 
-/// <summary>The options of a <see cref="KafkaConsumer"/>. Names and defaults follow Kafka's.</summary>
+/// <summary>Settings of a consumer; names and defaults follow Kafka's.</summary>
 public sealed class ConsumerOptions : ReadingOptions
 {
-    /// <summary>
-    /// Creates options with default values. To use Kafka property names, call <see cref="FromProperties"/>.
-    /// </summary>
+    /// <summary>Typed options; <see cref="FromProperties"/> takes names.</summary>
     public ConsumerOptions()
     {
     }
@@ -62,71 +58,43 @@ public sealed class ConsumerOptions : ReadingOptions
         ReadCommitted = values.OneOf("isolation.level", ReadCommitted, ("read_uncommitted", false), ("read_committed", true));
     }
 
-    /// <summary>Gets the consumer group id, which is required to subscribe and to commit offsets.</summary>
+    /// <summary>Needed to subscribe and to commit.</summary>
     public string? GroupId { get; init; }
 
-    /// <summary>
-    /// Gets the static member id (KIP-345). A static member keeps its partitions if it restarts within the session
-    /// timeout. The default, null, uses dynamic membership.
-    /// </summary>
+    /// <summary>A static member keeps its partitions through a restart within the session timeout (KIP-345).</summary>
     public string? GroupInstanceId { get; init; }
 
-    /// <summary>Gets the rebalance protocol. The default is <see cref="GroupProtocol.Classic"/>.</summary>
+    /// <summary>Who shares out the partitions.</summary>
     public GroupProtocol GroupProtocol { get; init; } = GroupProtocol.Classic;
 
-    /// <summary>
-    /// Gets the server-side assignor for <see cref="GroupProtocol.Consumer"/>, such as <c>uniform</c> or <c>range</c>
-    /// (<c>group.remote.assignor</c>). The default, null, lets the broker choose.
-    /// </summary>
+    /// <summary>With <see cref="GroupProtocol.Consumer"/>: how the coordinator shares out, as <c>uniform</c> or <c>range</c>; null leaves it to the broker (<c>group.remote.assignor</c>).</summary>
     public string? GroupRemoteAssignor { get; init; }
 
-    /// <summary>
-    /// Gets the position to start from when a partition has no valid committed offset. The default is
-    /// <see cref="AutoOffsetReset.Latest"/>.
-    /// </summary>
+    /// <summary>Where to start in a partition without a committed offset.</summary>
     public AutoOffsetReset AutoOffsetReset { get; init; } = AutoOffsetReset.Latest;
 
-    /// <summary>
-    /// Gets whether offsets are committed periodically. A record is considered processed when the application requests
-    /// the next record. The default is true.
-    /// </summary>
+    /// <summary>Whether positions are committed now and then. A record counts once the next one is asked for.</summary>
     public bool EnableAutoCommit { get; init; } = true;
 
-    /// <summary>Gets the commit interval for <see cref="EnableAutoCommit"/>. The default is 5,000 ms.</summary>
+    /// <summary>How often, with <see cref="EnableAutoCommit"/>.</summary>
     public int AutoCommitIntervalMs { get; init; } = 5_000;
 
-    /// <summary>
-    /// Gets the session timeout for <see cref="GroupProtocol.Classic"/>. With the consumer protocol, the broker sets
-    /// it. The default is 45,000 ms.
-    /// </summary>
+    /// <summary>With <see cref="GroupProtocol.Classic"/>; otherwise the broker says it, as the interval of heartbeats.</summary>
     public int SessionTimeoutMs { get; init; } = 45_000;
 
-    /// <summary>
-    /// Gets the heartbeat interval for <see cref="GroupProtocol.Classic"/>. With the consumer protocol, the broker sets
-    /// it. The default is 3,000 ms.
-    /// </summary>
+    /// <summary>With <see cref="GroupProtocol.Classic"/>: how often the member says that it is there.</summary>
     public int HeartbeatIntervalMs { get; init; } = 3_000;
 
-    /// <summary>
-    /// Gets the assignors for <see cref="GroupProtocol.Classic"/>, in order of preference. All members must have an
-    /// assignor in common, and cooperative and eager assignors cannot be mixed. The default is
-    /// <see cref="PartitionAssignor.Range"/>.
-    /// </summary>
+    /// <summary>With <see cref="GroupProtocol.Classic"/>, in order of preference; all members must have one in common, and cooperative and eager ones do not mix.</summary>
     public IReadOnlyList<PartitionAssignor> Assignors { get; init; } = [PartitionAssignor.Range];
 
-    /// <summary>
-    /// Gets the maximum amount of data per partition in a fetch. A single larger batch is still returned. The default
-    /// is 1,048,576 bytes (1 MiB).
-    /// </summary>
+    /// <summary>The most that one fetch brings of a partition; a larger batch comes alone.</summary>
     public int MaxPartitionFetchBytes { get; init; } = 1_048_576;
 
-    /// <summary>
-    /// Gets the amount of fetched but unconsumed data above which fetching pauses. The default is 16,777,216 bytes (16
-    /// MiB).
-    /// </summary>
+    /// <summary>Fetched bytes that were not consumed yet; above it nothing more is fetched.</summary>
     public long QueuedMaxBytes { get; init; } = 16_777_216;
 
-    /// <summary>Gets whether records of open and aborted transactions are excluded. The default is false.</summary>
+    /// <summary>Whether records of open and aborted transactions are left out.</summary>
     public bool ReadCommitted { get; init; }
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
@@ -141,7 +109,7 @@ public sealed class ConsumerOptions : ReadingOptions
             "range" or "org.apache.kafka.clients.consumer.rangeassignor" => PartitionAssignor.Range,
             "roundrobin" or "org.apache.kafka.clients.consumer.roundrobinassignor" => PartitionAssignor.RoundRobin,
             "cooperative-sticky" or "org.apache.kafka.clients.consumer.cooperativestickyassignor" => PartitionAssignor.CooperativeSticky,
-            _ => throw values.Wrong(name, $"supports only range, roundrobin and cooperative-sticky, found \"{word}\"."),
+            _ => throw values.Wrong(name, $"may have range, roundrobin and cooperative-sticky, found \"{word}\"."),
         }).ToList();
     }
 
@@ -159,7 +127,7 @@ public sealed class ConsumerOptions : ReadingOptions
 
         if (Assignors.Count == 0 || (Assignors.Contains(PartitionAssignor.CooperativeSticky) && Assignors.Count > 1))
         {
-            throw new ArgumentException("Assignors must contain either one cooperative assignor or one or more eager assignors");
+            throw new ArgumentException("Assignors must be one cooperative or some eager ones");
         }
     }
 }

@@ -2,20 +2,15 @@ using ActorBroker.Model;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// Receives rebalance notifications. The methods run on a background thread, and the rebalance waits for them.
-/// </summary>
+/// <summary>Is told when a group shares its partitions out anew. Called on a background thread; the rebalance waits for it.</summary>
 public interface IRebalanceListener
 {
-    /// <summary>Called when partitions are assigned, before they are consumed.</summary>
+    /// <summary>These partitions are this consumer's now; reading starts afterwards.</summary>
     Task OnAssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 
-    /// <summary>Called before partitions are revoked. Their offsets can still be committed.</summary>
+    /// <summary>These partitions go to others; their positions may still be committed.</summary>
     Task OnRevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 
-    /// <summary>
-    /// Called after partitions were lost, for example after a session timeout. Their offsets can no longer be
-    /// committed.
-    /// </summary>
+    /// <summary>These partitions were taken away already, for example after a session timeout; commits would be refused.</summary>
     Task OnLostAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 }

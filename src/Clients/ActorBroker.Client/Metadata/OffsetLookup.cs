@@ -30,9 +30,7 @@ internal static class OffsetLookup
                 }
 
                 left.RemoveAll(static one => one.IsFound);
-                return left.Count == 0
-                    ? found
-                    : throw new KafkaException(ErrorCode.LeaderNotAvailable, $"failed to look up the offset of {left[0].Partition}");
+                return left.Count == 0 ? found : throw new KafkaException(ErrorCode.LeaderNotAvailable, $"no offset of {left[0].Partition} could be found");
             },
             cancellation).ConfigureAwait(false);
         return found;

@@ -21,9 +21,6 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     /// <inheritdoc cref="BrokerConnection.Selector"/>
     public BrokerSelector? Selector { get; init; }
 
-    /// <summary>Gets the check for new connections; null if it is disabled.</summary>
-    public ClusterCheck? Check { get; init; }
-
     /// <summary>Gets a token that is cancelled when the pool is disposed.</summary>
     public CancellationToken Stopping => stopping.Token;
 
@@ -83,12 +80,6 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     public void Dispose()
     {
         stopping.Cancel();
-        CloseAll();
-    }
-
-    /// <summary>Closes all connections. Later calls open new connections.</summary>
-    public void CloseAll()
-    {
         List<Slot> closed;
         lock (gate)
         {
@@ -115,8 +106,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
         {
             foreach (var slot in ofHost)
             {
-                if (slot.Port == address.Port && slot.Purpose == purpose
-                    && (slot.NodeId == address.NodeId || !Dialer.RoutesByNodeId(options)))
+                if (slot.Port == address.Port && slot.Purpose == purpose)
                 {
                     return slot;
                 }
@@ -133,7 +123,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
             slots.Add(address.Host, ofHost = []);
         }
 
-        var slot = new Slot(address.NodeId, address.Port, purpose);
+        var slot = new Slot(address.Port, purpose);
         ofHost.Add(slot);
         return slot;
     }
@@ -163,8 +153,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
 
         try
         {
-            var connection = await BrokerConnection.OpenAsync(address, options, stopping.Token, inTurn, Check?.ExpectedAt(address))
-                .ConfigureAwait(false);
+            var connection = await BrokerConnection.OpenAsync(address, options, stopping.Token, inTurn).ConfigureAwait(false);
             slot.Failures = 0;
             connection.Figures = figures;
             connection.Selector = Selector;
@@ -182,19 +171,12 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
             var pauseMs = (long)options.ReconnectPause(slot.Failures).TotalMilliseconds;
             slot.NotBeforeTicks = Environment.TickCount64 + pauseMs;
             ClientTrace.Unreachable(options.Log, address, pauseMs, problem.Message);
-            if (problem.InnerException is KafkaException { Error: Protocol.ErrorCode.RebootstrapRequired })
-            {
-                Check?.OnMismatch();
-            }
-
             throw;
         }
     }
 
-    private sealed class Slot(int nodeId, int port, ConnectionPurpose purpose)
+    private sealed class Slot(int port, ConnectionPurpose purpose)
     {
-        public int NodeId => nodeId;
-
         public int Port => port;
 
         public ConnectionPurpose Purpose => purpose;

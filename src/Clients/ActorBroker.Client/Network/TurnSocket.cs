@@ -44,7 +44,7 @@ internal sealed class TurnSocket(Socket socket, int maxBytes)
             var received = socket.Receive(bytes);
             if (received == 0)
             {
-                throw new IOException("closed by the peer");
+                throw new IOException("the peer closed it");
             }
 
             bytes = bytes[received..];

@@ -48,8 +48,7 @@ internal sealed class BufferMemory
     {
         if (bytes > limit)
         {
-            throw new KafkaException(ErrorCode.MessageTooLarge,
-                $"a record of {bytes} bytes is larger than the buffer of {limit} bytes (buffer.memory)");
+            throw new KafkaException(ErrorCode.MessageTooLarge, $"a record of {bytes} bytes is larger than the buffer of {limit}");
         }
 
         LinkedListNode<(long Bytes, TaskCompletionSource Granted)> waiter;

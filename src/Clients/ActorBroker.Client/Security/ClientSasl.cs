@@ -2,32 +2,26 @@ using ActorBroker.Sasl;
 
 namespace ActorBroker.Client;
 
-/// <summary>The SASL mechanism and credentials of a client.</summary>
+/// <summary>Who logs in on connections, and how.</summary>
 public sealed class ClientSasl
 {
-    /// <summary>Gets the mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.</summary>
+    /// <summary>PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.</summary>
     public required string Mechanism { get; init; }
 
-    /// <summary>Gets the user name for PLAIN and SCRAM, or the id of a delegation token.</summary>
+    /// <summary>For PLAIN and SCRAM; of a delegation token its id.</summary>
     public string? UserName { get; init; }
 
-    /// <summary>Gets the password for PLAIN and SCRAM, or the base64 HMAC of a delegation token.</summary>
+    /// <summary>For PLAIN and SCRAM; of a delegation token its HMAC in base64.</summary>
     public string? Password { get; init; }
 
-    /// <summary>
-    /// Gets the callback that returns a valid OAUTHBEARER token. It is called for each authentication and
-    /// re-authentication. If it fails, the client retries only after a retriable <see cref="KafkaException"/>.
-    /// <see cref="OAuthTokenEndpoint"/> provides an implementation.
-    /// </summary>
+    /// <summary>For OAUTHBEARER: gets a token that is valid now. Asked for each login, and so again before a session ends. Only a <see cref="KafkaException"/> that is retriable lets the
+    /// client try again. <see cref="OAuthTokenEndpoint"/> has one.</summary>
     public Func<CancellationToken, ValueTask<string>>? Token { get; init; }
 
-    /// <summary>
-    /// Gets whether the user name and password belong to a delegation token (KIP-48). Requires SCRAM. The default is
-    /// false.
-    /// </summary>
+    /// <summary>Whether name and password are those of a delegation token (KIP-48); needs SCRAM.</summary>
     public bool IsDelegationToken { get; init; }
 
-    /// <summary>Gets the GSSAPI settings; null uses the current user's tickets.</summary>
+    /// <summary>For GSSAPI; null for the tickets of whoever runs the program.</summary>
     public ClientKerberos? Kerberos { get; init; }
 
     /// <summary>For messages.</summary>

@@ -1,16 +1,13 @@
 namespace ActorBroker.Client;
 
 /// <summary>
-/// The encryption and authentication settings. They determine Kafka's security protocol: SSL with only
-/// <see cref="Tls"/>, SASL_PLAINTEXT with only <see cref="Sasl"/>, and SASL_SSL with both.
+/// What Kafka calls the security protocol follows from what is set: <see cref="Tls"/> alone is SSL, <see cref="Sasl"/> alone is SASL_PLAINTEXT, both are SASL_SSL.
 /// </summary>
 public sealed class ClientSecurity
 {
-    /// <summary>Gets the TLS settings; null for plaintext.</summary>
+    /// <summary>Encrypts connections; null for plain text.</summary>
     public ClientTls? Tls { get; init; }
 
-    /// <summary>
-    /// Gets the SASL settings. If null, the client is anonymous or is identified by its <see cref="Tls"/> certificate.
-    /// </summary>
+    /// <summary>Logs in on connections; null for nobody, or who the certificate of <see cref="Tls"/> names.</summary>
     public ClientSasl? Sasl { get; init; }
 }

@@ -4,9 +4,8 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// A member of a share group (KIP-932). Several members can consume one partition, and each record is locked to one
-/// member until it is acknowledged or the lock expires. Only one task may consume at a time; all other methods are
-/// thread-safe. Heartbeats and acknowledgements are sent in the background.
+/// A member of a share group (KIP-932): several may read one partition, and each record is one member's until it says what became of it, or is late with that.
+/// One task consumes; everything else is safe for several threads. Heartbeats and what is said of records go in the background.
 /// </summary>
 public sealed class KafkaShareConsumer : RecordConsumer
 {
@@ -16,7 +15,7 @@ public sealed class KafkaShareConsumer : RecordConsumer
     private readonly ShareFetcher fetcher;
     private volatile IReadOnlyList<TopicPartition> assigned = [];
 
-    /// <summary>Creates a share consumer. It connects when it subscribes.</summary>
+    /// <summary>Connects when it subscribes.</summary>
     public KafkaShareConsumer(ShareConsumerOptions options)
         : base(options, options.GroupId)
     {
@@ -26,22 +25,20 @@ public sealed class KafkaShareConsumer : RecordConsumer
         fetcher = new ShareFetcher(Cluster, options, held, () => session.MemberId, Arrived);
     }
 
-    /// <summary>Gets the currently assigned partitions, which other members may also consume.</summary>
+    /// <summary>The partitions that are read at the moment; other members may read them too.</summary>
     public IReadOnlyList<TopicPartition> Assignment => assigned;
 
-    /// <summary>Gets the group member id; empty until the consumer has joined.</summary>
+    /// <summary>This member's id in its group; empty before it joined.</summary>
     public string MemberId => session.MemberId;
 
-    /// <summary>
-    /// Gets the lock duration last reported by the broker, in milliseconds; 0 until records have been acquired.
-    /// </summary>
+    /// <summary>How long a record is this member's, in milliseconds, as the broker said last; 0 before it gave any.</summary>
     public int AcquisitionLockTimeoutMs => held.LockMs;
 
     private protected override int PartitionCount => assigned.Count;
 
     private protected override IEnumerable<string> AssignedTopics => assigned.Select(static partition => partition.Topic);
 
-    /// <summary>Subscribes to topics and joins the group. Replaces any previous subscription.</summary>
+    /// <summary>Joins the group and reads the partitions that it gets. Replaces an earlier subscription.</summary>
     public async Task SubscribeAsync(params string[] topics)
     {
         await UnsubscribeAsync().ConfigureAwait(false);
@@ -50,20 +47,16 @@ public sealed class KafkaShareConsumer : RecordConsumer
         Join(leaving => Task.WhenAll(ReadAsync(leaving), membership.RunAsync(leaving)));
     }
 
-    /// <summary>Sends pending acknowledgements, releases all other records and leaves the group.</summary>
+    /// <summary>Says what is left to say, gives back all other records, and leaves the group.</summary>
     public Task UnsubscribeAsync(CancellationToken cancellation = default)
     {
         held.FinishInHand();
         return LeaveAsync().WaitAsync(cancellation);
     }
 
-    /// <summary>
-    /// Acknowledges a record returned by this consumer, and completes when the broker has stored the acknowledgement.
-    /// Concurrent acknowledgements are batched.
-    /// </summary>
+    /// <summary>Says what becomes of a record that this consumer handed out. Completes when the broker has stored it; what is said of several records meanwhile goes together.</summary>
     /// <exception cref="KafkaException">
-    /// With <see cref="ErrorCode.InvalidRecordState"/>, the lock has expired or the record was already acknowledged.
-    /// With any other error, the outcome is unknown and the record may be redelivered.
+    /// <see cref="ErrorCode.InvalidRecordState"/>: this member has the record no more, because it was late or something was said before. After other errors it is unknown whether it was stored, and others may get the record.
     /// </exception>
     public async Task AcknowledgeAsync(ConsumeResult record, AcknowledgeType type = AcknowledgeType.Accept, CancellationToken cancellation = default)
     {
@@ -73,11 +66,8 @@ public sealed class KafkaShareConsumer : RecordConsumer
         KafkaException.ThrowIf(await answer.WaitAsync(cancellation).ConfigureAwait(false), $"{type} of {record.Partition} offset {record.Offset}");
     }
 
-    /// <summary>
-    /// Waits until all acknowledgements are stored. With <see cref="ShareAcknowledgementMode.Implicit"/>, the last
-    /// consumed record is accepted.
-    /// </summary>
-    /// <exception cref="KafkaException">An acknowledgement was rejected.</exception>
+    /// <summary>Waits until all is stored that was said of records. With <see cref="ShareAcknowledgementMode.Implicit"/> the last record consumed counts as processed.</summary>
+    /// <exception cref="KafkaException">Something of it was refused.</exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
         var results = held.BeginCommit();

@@ -11,7 +11,6 @@ public static partial class BrokerConfigs
     [
         TopicConfigNames.MessageFormatVersion, TopicConfigNames.MessageDownconversionEnable, TopicConfigNames.Preallocate,
         TopicConfigNames.LocalRetentionBytes, TopicConfigNames.LocalRetentionMs,
-        TopicConfigNames.RemoteCopyLagBytes, TopicConfigNames.RemoteCopyLagMs,
     ];
 
     private static readonly Dictionary<string, Dynamic> Dynamics = new List<Dynamic>

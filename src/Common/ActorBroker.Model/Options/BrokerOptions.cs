@@ -31,10 +31,6 @@ public sealed record BrokerOptions
 
     public ConsoleOptions Console { get; init; } = new();
 
-    internal HttpOptions Http { get; init; } = new();
-
-    internal RestOptions Rest { get; init; } = new();
-
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
 
     public TopicOptions Topics { get; init; } = new();

@@ -46,9 +46,7 @@ public sealed class JaasEntry
             throw new FormatException("expected a semicolon at the end.");
         }
 
-        return !SkipSpace(text, ref position)
-            ? entry
-            : throw new FormatException("unexpected text after the login module; only one module is allowed.");
+        return !SkipSpace(text, ref position) ? entry : throw new FormatException("expected one login module, and something follows it.");
     }
 
     /// <returns>Whether anything is left.</returns>
@@ -84,6 +82,6 @@ public sealed class JaasEntry
             value.Append(text[position]);
         }
 
-        return position++ < text.Length ? value.ToString() : throw new FormatException("a quoted value has no closing quote.");
+        return position++ < text.Length ? value.ToString() : throw new FormatException("a value in quotes has no end.");
     }
 }

@@ -18,9 +18,7 @@ internal sealed class TaskOwner
 
     public HashSet<TaskId> Standby { get; } = [];
 
-    public HashSet<TaskId> Warmup { get; } = [];
-
-    public int Count => Active.Count + Standby.Count + Warmup.Count;
+    public int Count => Active.Count + Standby.Count;
 
     /// <summary>When it was chosen last; among equals, who waits longest is next.</summary>
     public long Turn { get; set; }

@@ -34,7 +34,4 @@ public enum RebalanceCause
 
     /// <summary>Nobody can know whether an assignment is stored.</summary>
     NotStored,
-
-    /// <summary>A streams group reassigned its tasks among the same members, for example because a warm-up task caught up.</summary>
-    TasksReassigned,
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using ActorBroker.Coordination.ShareGroups;
 using ActorBroker.Engine;
 using ActorBroker.Metadata;
@@ -20,11 +19,8 @@ public sealed class NodeShares
 {
     private const string ServiceName = "share-service";
 
-    private readonly DeadLetterMetrics metrics;
-
-    private NodeShares(SharePartitions partitions, ShareStates states, ShareGroups groups, LeaderAppends appends, DeadLetterMetrics metrics)
+    private NodeShares(SharePartitions partitions, ShareStates states, ShareGroups groups, LeaderAppends appends)
     {
-        this.metrics = metrics;
         Appends = appends;
         Partitions = partitions;
         States = states;
@@ -38,8 +34,6 @@ public sealed class NodeShares
     public ShareGroups Groups { get; }
 
     public LeaderAppends Appends { get; }
-
-    public void DeclareMetrics(Meter meter) => metrics.Declare(meter);
 
     /// <summary>Has the states of a group's partitions made, and tells the group.</summary>
     public void Begin(BeginShareStates task, IActorRef group) => _ = ShareGroups.BeginAsync(States, task, group);
@@ -63,7 +57,6 @@ public sealed class NodeShares
         await startPart(ActorProps.Of(() => new ShareServiceActor(coordinators, partitions)), ServiceName).ConfigureAwait(false);
         var settings = new LiveGroupSettings(cluster, live);
         var manager = await startPart(ActorProps.Of(() => new ShareManagerActor(partitions, new SharePartitionParts(states, deadLetters, settings.OfShareGroup, clocks.Policy))), "shares").ConfigureAwait(false);
-        return new NodeShares(
-            new SharePartitions(manager, settings.OfShareGroup), states, new ShareGroups(groups, states), appends, deadLetters.Metrics);
+        return new NodeShares(new SharePartitions(manager, settings.OfShareGroup), states, new ShareGroups(groups, states), appends);
     }
 }

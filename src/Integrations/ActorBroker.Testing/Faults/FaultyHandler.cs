@@ -33,7 +33,7 @@ internal sealed class FaultyHandler(IApiHandler inner, FaultTable faults, int no
         }
         else if (action.Closes || action.Error is not null)
         {
-            context.Refuse("fault injected by a test");
+            context.Refuse("a test wants it so");
         }
         else if (action.Delay > TimeSpan.Zero)
         {

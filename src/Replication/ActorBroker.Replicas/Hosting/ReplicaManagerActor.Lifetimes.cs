@@ -122,9 +122,7 @@ public sealed partial class ReplicaManagerActor
     {
         if (ended.Equals(region))
         {
-            hasRegionEnded = settings.Region is not null
-                ? true
-                : throw new InvalidOperationException("the shard of this node's replicas has terminated");
+            hasRegionEnded = settings.Region is not null ? true : throw new InvalidOperationException("the shard of this node's replicas has ended");
         }
         else if (byActor.Remove(ended, out var partition))
         {

@@ -21,7 +21,6 @@ public static class LogConfigs
         RetentionMs = topic.RetentionMs,
         RetentionBytes = topic.RetentionBytes,
         FileDeleteDelayMs = topic.FileDeleteDelayMs,
-        MaxDecompressedMessageBytes = topic.MaxDecompressedMessageBytes,
         DeleteRetentionMs = topic.DeleteRetentionMs,
         MinCleanableDirtyRatio = topic.MinCleanableDirtyRatio,
         MinCompactionLagMs = topic.MinCompactionLagMs,

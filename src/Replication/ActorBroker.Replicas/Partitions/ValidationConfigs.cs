@@ -20,7 +20,6 @@ internal static class ValidationConfigs
         TimestampBeforeMaxMs = topic.MessageTimestampBeforeMaxMs,
         TimestampAfterMaxMs = topic.MessageTimestampAfterMaxMs,
         MaxMessageBytes = topic.MaxMessageBytes,
-        MaxDecompressedMessageBytes = topic.MaxDecompressedMessageBytes,
         SegmentBytes = topic.SegmentBytes,
         IsCompacted = topic.IsCompacted,
     };

@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorBroker.Http.Connections;
-using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Options;
+using ActorBroker.WebConsole.Http;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.WebConsole.Hosting;
@@ -18,22 +17,19 @@ public sealed class ConsoleServer(Socket listener, ConsoleOptions options, ICons
     /// <param name="first">The connection that has come already.</param>
     public async Task ServeAsync(Socket first, CancellationToken stopping)
     {
-        var console = new ConsoleService(node, encryption?.AsksForCertificates == true);
-        var mount = new ServiceMount(ConsoleService.Name, ConsoleService.Prefix, () => console, IsConsole: true);
-        var port = new HttpPort((IPEndPoint)listener.LocalEndPoint!, null, encryption is null ? null : encryption.AcceptAsync);
-        var server = await HttpHost.StartAsync(new ExternalNode(options, node), [mount], loggers).ConfigureAwait(false);
+        var server = await WebServer.StartAsync((IPEndPoint)listener.LocalEndPoint!, options, node, loggers, ApiRoutes.Create(), encryption).ConfigureAwait(false);
         await using (server.ConfigureAwait(false))
         {
-            server.Serve(first, port);
+            server.Take(first);
             while (!stopping.IsCancellationRequested)
             {
                 using var idle = CancellationTokenSource.CreateLinkedTokenSource(stopping);
                 idle.CancelAfter(IdleTime);
                 if (await TryAcceptAsync(idle.Token).ConfigureAwait(false) is { } socket)
                 {
-                    server.Serve(socket, port);
+                    server.Take(socket);
                 }
-                else if (server.Connections == 0 && !console.HasSessions)
+                else if (!server.IsBusy)
                 {
                     return;
                 }

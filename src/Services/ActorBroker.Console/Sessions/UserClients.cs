@@ -13,22 +13,19 @@ internal static class UserClients
     {
         BootstrapServers = user.BootstrapServers,
         Security = user.Security,
-        Connect = user.Connect,
         ClientId = user.ClientId,
         ApiTimeoutMs = ApiTimeoutMs,
         BootstrapTimeoutMs = ApiTimeoutMs,
         RequestTimeoutMs = ApiTimeoutMs,
     };
 
-    /// <summary>For records of any size that the cluster takes.</summary>
+    /// <summary>For a single record, of any size that the cluster takes.</summary>
     /// <param name="transactionalId">Null for a producer without transactions.</param>
-    /// <param name="isBulk">Enables batching and idempotence, so that retries neither reorder nor duplicate records.</param>
-    public static ProducerOptions Producer(this ConsoleUser user, string? transactionalId = null, bool isBulk = false) => new()
+    public static ProducerOptions Producer(this ConsoleUser user, string? transactionalId = null) => new()
     {
         TransactionalId = transactionalId,
         BootstrapServers = user.BootstrapServers,
         Security = user.Security,
-        Connect = user.Connect,
         ClientId = user.ClientId,
         ApiTimeoutMs = ApiTimeoutMs,
         BootstrapTimeoutMs = ApiTimeoutMs,
@@ -37,8 +34,8 @@ internal static class UserClients
         MaxBlockMs = ApiTimeoutMs,
         MaxRequestBytes = 64 * 1024 * 1024,
         BufferMemoryBytes = 64 * 1024 * 1024,
-        EnableIdempotence = isBulk || transactionalId is not null, // Partitions would remember a producer for each record.
-        LingerMs = isBulk ? 5 : 0,
+        EnableIdempotence = transactionalId is not null, // Partitions would remember a producer for each record.
+        LingerMs = 0,
         AllowAutoCreateTopics = false,
     };
 }

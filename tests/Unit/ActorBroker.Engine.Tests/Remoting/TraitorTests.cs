@@ -41,7 +41,7 @@ public sealed class TraitorTests : IAsyncLifetime
         traitor.ActorSelection($"{Path}/user/bootstrap").Tell(canary);
         Remote().Tell(canary);
 
-        await log.Says("its type is not bound to a broker serializer");
+        await log.Says("its type is bound to no serialiser of the broker");
         Assert.Equal(0, Canary.Made);
     }
 
@@ -54,7 +54,7 @@ public sealed class TraitorTests : IAsyncLifetime
         Remote().Tell(new Identify(canary));
         Remote().Tell(new Status.Success(canary));
 
-        await log.Says("its type is not bound to a broker serializer");
+        await log.Says("its type is bound to no serialiser of the broker");
         Assert.Equal(0, Canary.Made);
     }
 
@@ -66,7 +66,7 @@ public sealed class TraitorTests : IAsyncLifetime
 
         Remote().Tell(failure);
 
-        await log.Says("manifest 'STF' was rejected");
+        await log.Says("manifest 'STF' was refused");
         Assert.Equal(0, CanaryException.Made);
     }
 
@@ -75,7 +75,7 @@ public sealed class TraitorTests : IAsyncLifetime
     {
         traitor.ActorOf(Props.Create<CanaryActor>().WithDeploy(new Deploy(new RemoteScope(Address.Parse(Path)))), "deployed");
 
-        await log.Says("nodes do not deploy remote actors");
+        await log.Says("nodes start no actors on others");
         Assert.Equal(0, CanaryActor.Made);
     }
 
@@ -83,7 +83,7 @@ public sealed class TraitorTests : IAsyncLifetime
     public async Task PoisonPill_and_Kill_stop_nobody()
     {
         Remote().Tell(PoisonPill.Instance);
-        await log.Says("manifest 'PP' was rejected");
+        await log.Says("manifest 'PP' was refused");
         traitor.ActorSelection($"{Path}/user/bootstrap").Tell(Kill.Instance);
 
         await log.Says("Manifest=K]");
@@ -99,7 +99,7 @@ public sealed class TraitorTests : IAsyncLifetime
     {
         traitor.ActorSelection(Path + path).Tell("hello");
 
-        await log.Says("that path cannot be selected remotely");
+        await log.Says("nodes select nobody there");
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class TraitorTests : IAsyncLifetime
     {
         traitor.Stop(Remote());
 
-        await log.Says("nodes have no remote child actors");
+        await log.Says("nodes have no children on others");
         await Lives();
     }
 

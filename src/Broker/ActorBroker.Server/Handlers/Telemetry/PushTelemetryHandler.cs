@@ -15,6 +15,9 @@ namespace ActorBroker.Server.Handlers;
 internal sealed class PushTelemetryHandler(TelemetryClients clients, IClientMetricsReceiver receiver, int maxBytes)
     : ApiHandler<PushTelemetryRequest>(PushTelemetryRequest.MinVersion, PushTelemetryRequest.MaxVersion)
 {
+    /// <summary>What a push may grow to: metrics compress well, but not so well.</summary>
+    private const int MaxExpansion = 32;
+
     public override IReadOnlyList<Need> Needs { get; } = [];
 
     protected override void Handle(RequestContext context, PushTelemetryRequest request) => context.Complete(new PushTelemetryResponse { ErrorCode = Take(context, request) });
@@ -37,10 +40,10 @@ internal sealed class PushTelemetryHandler(TelemetryClients clients, IClientMetr
     {
         using var metrics = new PooledBytes();
         var problem = Compression.Decompress(
-            (CompressionCodec)request.CompressionType, RecordBatch.CurrentMagic, request.Metrics.Span, maxBytes, metrics);
+            (CompressionCodec)request.CompressionType, RecordBatch.CurrentMagic, request.Metrics.Span, (int)Math.Min((long)maxBytes * MaxExpansion, int.MaxValue), metrics);
         if (problem != RecordsProblem.None)
         {
-            return ErrorCode.InvalidRecord;
+            return problem == RecordsProblem.TooLarge ? ErrorCode.TelemetryTooLarge : ErrorCode.InvalidRecord;
         }
 
         var connection = context.Connection;

@@ -1,1 +1,0 @@
-@dotnet "%~dp0lib\actorbroker.dll" %*
