@@ -7,48 +7,33 @@ import argparse, json, mmap, os, re, shutil, signal, statistics, subprocess, sys
 here = os.path.dirname(os.path.realpath(__file__))
 root = os.path.realpath(os.path.join(here, ".."))
 peers = os.environ.get("PEERS") or os.path.join(os.path.dirname(root), "shared", "peers")
-sys.path.insert(0, peers)
+sys.path[:0] = [peers, os.path.join(root, "tests", "Harness")]
 import wire
+from launcher import Launcher
 
 CPU_OF_PROCESS = 2  # which of a process's clocks: the time that the scheduler gave it
 
 
-class Cluster:
+class Cluster(Launcher):
     """Running nodes in a new directory."""
 
     def __init__(self, launcher, nodes, port, settings=None):
-        self.launcher, self.nodes, self.port, self.info = launcher, nodes, port, None
-        self.settings = [word for setting in (settings(self.is_ours, port) if settings else []) for word in ("--set", setting)]
-        self.replication, self.dir = min(nodes, 3), tempfile.mkdtemp(prefix="beside.", dir=os.environ.get("BENCHMARK_DIR"))
-
-    def run(self, verb, *more):
-        return subprocess.run([self.launcher, verb, "--dir", self.dir, *more], stdout=subprocess.PIPE, text=True, check=True).stdout
+        super().__init__(tempfile.mkdtemp(prefix="beside.", dir=os.environ.get("BENCHMARK_DIR")), port, nodes, script=launcher)
+        self.settings = settings(self.is_ours, port) if settings else []
+        self.replication = min(nodes, 3)
 
     def __enter__(self):
-        self.info = json.loads(self.run("start", "--nodes", str(self.nodes), "--port", str(self.port), *self.settings).splitlines()[-1])
+        self.start()
         end = time.time() + 60
-        for node in self.info["nodes"]:
+        for node in self.processes:
             wire.first_metadata("127.0.0.1:%d" % node["port"])
         while len(wire.metadata(wire.connect(self.bootstrap.split(",")[0]))[0]) < self.nodes and time.time() < end:
             time.sleep(0.05)
         return self
 
     def __exit__(self, *_):
-        self.run("stop")
+        self.stop()
         shutil.rmtree(self.dir, ignore_errors=True)
-
-    bootstrap = property(lambda self: self.info["bootstrap"])
-
-    is_ours = property(lambda self: self.launcher.endswith("local-cluster"))
-
-    def address(self, node):
-        return "127.0.0.1:%d" % (self.port + node - 1)
-
-    def data(self, node):
-        return os.path.join(self.dir, "data-%d" % node)
-
-    def pid(self, node):
-        return next(one["pid"] for one in self.info["nodes"] if one["id"] == node)
 
     def end(self, node, how):
         """Sends the signal and waits until the process is gone."""
@@ -61,7 +46,7 @@ class Cluster:
 
     def restart(self, node):
         self.await_end(node)
-        self.info = json.loads(self.run("restart", "--node", str(node)).splitlines()[-1])
+        super().restart(node)
 
     def topic(self, name, partitions):
         wire.create_topic(self.bootstrap, name, partitions, self.replication)
@@ -69,11 +54,11 @@ class Cluster:
 
     def cpu(self):
         """Seconds of processor time that the nodes have taken, to the nanosecond."""
-        return sum(time.clock_gettime(~node["pid"] << 3 | CPU_OF_PROCESS) for node in self.info["nodes"] if is_running(node["pid"]))
+        return sum(time.clock_gettime(~node["pid"] << 3 | CPU_OF_PROCESS) for node in self.processes if is_running(node["pid"]))
 
     def resident(self):
         """MiB of memory that the nodes have."""
-        return sum(int(re.search(r"VmRSS:\s+(\d+)", open("/proc/%d/status" % node["pid"]).read())[1]) for node in self.info["nodes"]) / 1024
+        return sum(int(re.search(r"VmRSS:\s+(\d+)", open("/proc/%d/status" % node["pid"]).read())[1]) for node in self.processes) / 1024
 
 
 def is_running(pid):

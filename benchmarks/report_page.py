@@ -37,6 +37,12 @@ def verdict(key, systems):
     return "", ""
 
 
+def label(key: str) -> str:
+    for wording, replacement in report_text.LABELS.items():
+        key = key.replace(wording, replacement)
+    return key
+
+
 def cell(values):
     if not values:
         return ""
@@ -47,7 +53,7 @@ def cell(values):
 def table(figures):
     yield "| measure | Kafka | ActorBroker | ratio | goal | met |\n|---|---|---|---|---|---|"
     for key, systems in figures.items():
-        yield "| %s |" % " | ".join([key, cell(systems.get(THEIRS)), cell(systems.get(OURS)), "" if ratio(systems) is None else "%.2f" % ratio(systems), *verdict(key, systems)])
+        yield "| %s |" % " | ".join([label(key), cell(systems.get(THEIRS)), cell(systems.get(OURS)), "" if ratio(systems) is None else "%.2f" % ratio(systems), *verdict(key, systems)])
 
 
 def own_table(figures):
@@ -55,7 +61,7 @@ def own_table(figures):
     yield "| measure | ActorBroker | goal | met |\n|---|---|---|---|"
     for key, systems in figures.items():
         goal, met = verdict(key, {OURS: systems[OURS]})
-        yield "| %s |" % " | ".join([key, cell(systems[OURS]), goal if met else "", met])
+        yield "| %s |" % " | ".join([label(key), cell(systems[OURS]), goal if met else "", met])
 
 
 def plot(figures):
@@ -71,7 +77,7 @@ def plot(figures):
     for i, (key, better) in enumerate(bars):
         y, length = top + 20 * i, max(-2.2, min(6.2, math.log2(better))) * step
         parts.append('<text x="%d" y="%d" text-anchor="end">%s</text><rect x="%.0f" y="%d" width="%.0f" height="14" fill="%s"/><text x="%.0f" y="%d">%.3g</text>' % (
-            axis - 2.4 * step, y + 11, html.escape(key), axis + min(0, length), y, max(1, abs(length)), "#2a7ab0" if length >= 0 else "#c8552b", axis + max(0, length) + 5, y + 11, better))
+            axis - 2.4 * step, y + 11, html.escape(label(key)), axis + min(0, length), y, max(1, abs(length)), "#2a7ab0" if length >= 0 else "#c8552b", axis + max(0, length) + 5, y + 11, better))
     return "\n".join(parts) + "\n</svg>\n" if bars else None
 
 

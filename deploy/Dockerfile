@@ -1,6 +1,7 @@
 # ActorBroker in a container:  docker build -f deploy/Dockerfile -t actorbroker .
-# One node with one listener on port 9092; docker-compose.yml in the root shows a cluster, and addresses for clients outside.
-# --build-arg RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiselled makes one without a shell; deploy/release makes both.
+# By default it runs one node on port 9092. docker-compose.yml adds a cluster, external addresses and the console.
+# For an image without a shell, add --build-arg RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiselled.
+# deploy/release builds both images.
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
@@ -9,15 +10,17 @@ COPY tools tools
 COPY hocon hocon
 COPY src src
 COPY web web
-# Docker says here which processor the image is for, where it knows of several.
+# BuildKit sets the target architecture.
 ARG TARGETARCH
 RUN dotnet publish src/ActorBroker -c Release -r "linux-$(echo "${TARGETARCH:-amd64}" | sed s/amd64/x64/)" --self-contained false -p:PublishReadyToRun=true -o /app --nologo && mkdir /data
 
 FROM $RUNTIME
-# uid 1654 is the one that the published images use for their user `app`
+# 1654 is the user `app` of the base images.
 COPY --from=build --chown=1654:1654 /data /var/lib/actorbroker
+COPY --from=build --chown=1654:1654 /data /var/lib/actorbroker-secrets
 COPY --from=build /app /opt/actorbroker
 COPY deploy/bin /opt/actorbroker/bin
+COPY deploy/compose/with-cookie /usr/local/bin/
 COPY hocon /etc/actorbroker
 ENV PATH=/opt/actorbroker:/opt/actorbroker/bin:$PATH
 USER 1654

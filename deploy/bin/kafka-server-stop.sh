@@ -15,16 +15,17 @@ done
 
 # Prints the id and the command line of each actorbroker process. Container images often have no ps.
 # A node with crash-dump-directory is named exe, because it restarts itself through /proc/self/exe.
+# A node of the portable archive is named dotnet.
 processes() {
   local path pid name
   if [[ -r /proc/self/comm ]]; then
     for path in /proc/[0-9]*; do
-      if read -r name <"$path/comm" && [[ $name == actorbroker || $name == exe ]]; then
+      if read -r name <"$path/comm" && [[ $name == actorbroker || $name == exe || $name == dotnet ]]; then
         echo "${path#/proc/} $(tr '\0\n' '  ' <"$path/cmdline")"
       fi
     done 2>/dev/null
   else
-    for pid in $(pgrep -x actorbroker); do ps -ww -o pid= -o args= -p "$pid"; done
+    for pid in $(pgrep -x 'actorbroker|dotnet'); do ps -ww -o pid= -o args= -p "$pid"; done
   fi
 }
 
@@ -39,6 +40,7 @@ sorted() { tr ',' '\n' <<<"$1" | sort; }
 
 pids=()
 while read -r pid command; do
+  command=${command/actorbroker.dll start /actorbroker start }
   [[ $command == *"actorbroker start --properties "* ]] || continue
   options=${command#*actorbroker start --properties }
   file=${options%% --*}

@@ -1,7 +1,7 @@
-# The three nodes of docker-compose.yml with Prometheus (http://127.0.0.1:9090, with the alerts of deploy/prometheus) and Grafana (http://127.0.0.1:3000, with the
-# dashboards of deploy/grafana; anybody may look).
+# Adds Prometheus (http://127.0.0.1:9090) and Grafana (http://127.0.0.1:3000, no login) to docker-compose.yml, with the
+# alerts in deploy/prometheus and the dashboards in deploy/grafana.
 #   docker compose -f docker-compose.yml -f deploy/compose/monitoring.yml up --build
-# Paths begin in the folder of the first file.
+# Paths are relative to the first file.
 x-metrics: &metrics
   environment:
     ACTORBROKER__METRICS__LISTENER: 0.0.0.0:9404

@@ -1,14 +1,17 @@
-# Three nodes that only let in whom they know (hocon/secure.conf). Certificates and the first user are made on the way:
+# Three nodes with TLS, authentication and ACLs (hocon/secure.conf). The first start creates the certificates and the
+# user admin. Set ADMIN_PASSWORD to replace the default password below.
 #   docker compose -f deploy/compose/secure.yml up --build --wait
-# A client on this machine needs ca.pem and a password; admin.properties has both, for --command-config of our commands and of Kafka's:
+# admin.properties has the client settings for our commands and Kafka's tools:
 #   docker compose -f deploy/compose/secure.yml cp broker-1:/certificates ./certificates
 #   actorbroker topics --bootstrap-server 127.0.0.1:19092 --command-config certificates/admin.properties --list
-# ADMIN_PASSWORD and CLUSTER_COOKIE in the environment take the place of those below.
+# The console is at https://127.0.0.1:18080, and on ports 28080 and 38080. Its certificates are issued by ca.pem.
+# The first node generates the cluster's cookie. Set CLUSTER_COOKIE to use your own.
 x-node: &node
   image: actorbroker:local
   build:
     context: ../..
     dockerfile: deploy/Dockerfile
+  entrypoint: ["with-cookie", "/var/lib/actorbroker-secrets/cookie", "actorbroker"]
   command: ["start", "--config", "/etc/actorbroker/secure.conf", "--data-dir", "/var/lib/actorbroker"]
   depends_on:
     certificates:
@@ -25,14 +28,17 @@ x-node: &node
 x-settings: &settings
   ACTORBROKER__NODE__CLUSTER_ID: s3cureThreeNodesAAAAAQ
   ACTORBROKER__CLUSTER__VOTERS: 1@broker-1:9093,2@broker-2:9093,3@broker-3:9093
-  ACTORBROKER__CLUSTER__COOKIE: ${CLUSTER_COOKIE:-change-me-outside-of-this-machine}
+  ACTORBROKER__CLUSTER__COOKIE: ${CLUSTER_COOKIE:-}
   ACTORBROKER__CLUSTER__TLS__TRUSTSTORE__LOCATION: /certificates/ca.pem
   ACTORBROKER__FIRST_USERS: admin:${ADMIN_PASSWORD:-change-me-outside-of-this-machine}
   ACTORBROKER__LISTENER_SECURITY_PROTOCOLS: INSIDE:SASL_SSL,OUTSIDE:SASL_SSL
   ACTORBROKER__TOPICS__DEFAULT_REPLICATION_FACTOR: 3
+  ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
+  ACTORBROKER__CONSOLE__TLS: "true"
+  ACTORBROKER__TLS__TRUSTSTORE__LOCATION: /certificates/ca.pem
 
 services:
-  # Makes an authority and the nodes' certificates at the first start, and ends.
+  # Creates a CA and the nodes' certificates on the first start, then exits.
   certificates:
     image: actorbroker:local
     build:
@@ -56,7 +62,7 @@ services:
         sasl.mechanism=SCRAM-SHA-512
         sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="$$ADMIN_PASSWORD";
         END
-        chown 1654 . *.pem admin.properties # the nodes may read all but the authority's key
+        chown 1654 . *.pem admin.properties # the nodes can read everything except the CA's key
     volumes: ["certificates:/certificates"]
 
   broker-1:
@@ -69,8 +75,9 @@ services:
       ACTORBROKER__CLUSTER__TLS__KEYSTORE__LOCATION: /certificates/broker-1.pem
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:19092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-1:9092,OUTSIDE://127.0.0.1:19092
-    ports: ["127.0.0.1:19092:19092"]
-    volumes: ["data-1:/var/lib/actorbroker", "certificates:/certificates:ro"]
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:18080
+    ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:18080"]
+    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro"]
 
   broker-2:
     <<: *node
@@ -82,8 +89,9 @@ services:
       ACTORBROKER__CLUSTER__TLS__KEYSTORE__LOCATION: /certificates/broker-2.pem
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:29092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-2:9092,OUTSIDE://127.0.0.1:29092
-    ports: ["127.0.0.1:29092:29092"]
-    volumes: ["data-2:/var/lib/actorbroker", "certificates:/certificates:ro"]
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:28080
+    ports: ["127.0.0.1:29092:29092", "127.0.0.1:28080:28080"]
+    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro"]
 
   broker-3:
     <<: *node
@@ -95,11 +103,13 @@ services:
       ACTORBROKER__CLUSTER__TLS__KEYSTORE__LOCATION: /certificates/broker-3.pem
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:39092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-3:9092,OUTSIDE://127.0.0.1:39092
-    ports: ["127.0.0.1:39092:39092"]
-    volumes: ["data-3:/var/lib/actorbroker", "certificates:/certificates:ro"]
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:38080
+    ports: ["127.0.0.1:39092:39092", "127.0.0.1:38080:38080"]
+    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro"]
 
 volumes:
   certificates:
   data-1:
   data-2:
   data-3:
+  secrets:

@@ -1,10 +1,13 @@
-# Three controllers that serve no clients, and five brokers at 127.0.0.1:19092, 29092, 39092, 49092 and 59092.
+# Three dedicated controllers, and five brokers at 127.0.0.1:19092, 29092, 39092, 49092 and 59092.
 #   docker compose -f deploy/compose/separate-controllers.yml up --build
+# The console is at http://127.0.0.1:18080, and on ports 28080 and 38080.
+# The first node generates the cluster's cookie. Set CLUSTER_COOKIE to use your own.
 x-node: &node
   image: actorbroker:local
   build:
     context: ../..
     dockerfile: deploy/Dockerfile
+  entrypoint: ["with-cookie", "/var/lib/actorbroker-secrets/cookie", "actorbroker"]
   command: ["start", "--config", "/etc/actorbroker/cluster.conf", "--data-dir", "/var/lib/actorbroker"]
   stop_grace_period: 60s
   restart: unless-stopped
@@ -12,8 +15,10 @@ x-node: &node
 x-settings: &settings
   ACTORBROKER__NODE__CLUSTER_ID: vC0ntr0llersSeparateQQ
   ACTORBROKER__CLUSTER__VOTERS: 101@controller-1:9093,102@controller-2:9093,103@controller-3:9093
-  ACTORBROKER__CLUSTER__COOKIE: change-me-outside-of-this-machine
+  ACTORBROKER__CLUSTER__COOKIE: ${CLUSTER_COOKIE:-}
   ACTORBROKER__TOPICS__DEFAULT_REPLICATION_FACTOR: 3
+  # The console has no login here, so publish its port on 127.0.0.1 only.
+  ACTORBROKER__CONSOLE__ALLOW_REMOTE_ANONYMOUS: "true"
 
 services:
   controller-1:
@@ -25,8 +30,8 @@ services:
       ACTORBROKER__NODE__ROLES: controller
       ACTORBROKER__CLUSTER__LISTENER: controller-1:9093
     healthcheck:
-      disable: true # it serves no clients
-    volumes: ["data-101:/var/lib/actorbroker"]
+      disable: true # controllers have no client listener
+    volumes: ["data-101:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   controller-2:
     <<: *node
@@ -37,8 +42,8 @@ services:
       ACTORBROKER__NODE__ROLES: controller
       ACTORBROKER__CLUSTER__LISTENER: controller-2:9093
     healthcheck:
-      disable: true # it serves no clients
-    volumes: ["data-102:/var/lib/actorbroker"]
+      disable: true # controllers have no client listener
+    volumes: ["data-102:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   controller-3:
     <<: *node
@@ -49,8 +54,8 @@ services:
       ACTORBROKER__NODE__ROLES: controller
       ACTORBROKER__CLUSTER__LISTENER: controller-3:9093
     healthcheck:
-      disable: true # it serves no clients
-    volumes: ["data-103:/var/lib/actorbroker"]
+      disable: true # controllers have no client listener
+    volumes: ["data-103:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-1:
     <<: *node
@@ -63,8 +68,10 @@ services:
       ACTORBROKER__LISTENER_SECURITY_PROTOCOLS: INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:19092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-1:9092,OUTSIDE://127.0.0.1:19092
-    ports: ["127.0.0.1:19092:19092"]
-    volumes: ["data-1:/var/lib/actorbroker"]
+      ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:18080
+    ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:18080"]
+    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-2:
     <<: *node
@@ -77,8 +84,10 @@ services:
       ACTORBROKER__LISTENER_SECURITY_PROTOCOLS: INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:29092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-2:9092,OUTSIDE://127.0.0.1:29092
-    ports: ["127.0.0.1:29092:29092"]
-    volumes: ["data-2:/var/lib/actorbroker"]
+      ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:28080
+    ports: ["127.0.0.1:29092:29092", "127.0.0.1:28080:28080"]
+    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-3:
     <<: *node
@@ -91,8 +100,10 @@ services:
       ACTORBROKER__LISTENER_SECURITY_PROTOCOLS: INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:39092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-3:9092,OUTSIDE://127.0.0.1:39092
-    ports: ["127.0.0.1:39092:39092"]
-    volumes: ["data-3:/var/lib/actorbroker"]
+      ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:38080
+    ports: ["127.0.0.1:39092:39092", "127.0.0.1:38080:38080"]
+    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-4:
     <<: *node
@@ -106,7 +117,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:49092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-4:9092,OUTSIDE://127.0.0.1:49092
     ports: ["127.0.0.1:49092:49092"]
-    volumes: ["data-4:/var/lib/actorbroker"]
+    volumes: ["data-4:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-5:
     <<: *node
@@ -120,7 +131,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:59092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-5:9092,OUTSIDE://127.0.0.1:59092
     ports: ["127.0.0.1:59092:59092"]
-    volumes: ["data-5:/var/lib/actorbroker"]
+    volumes: ["data-5:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
 volumes:
   data-101:
@@ -131,3 +142,4 @@ volumes:
   data-3:
   data-4:
   data-5:
+  secrets:

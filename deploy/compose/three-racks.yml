@@ -1,11 +1,14 @@
-# Six nodes in three racks, two in each: every partition with three replicas has one in each rack, and consumers with client.rack read from
-# their own. At 127.0.0.1:19092, 29092, … 59092, and 60092.
+# Six nodes in three racks, at 127.0.0.1:19092, 29092, 39092, 49092, 59092 and 60092. A partition with three replicas
+# has one in each rack, and consumers with client.rack read from their own rack.
 #   docker compose -f deploy/compose/three-racks.yml up --build
+# The console is at http://127.0.0.1:18080, and on ports 28080 and 38080.
+# The first node generates the cluster's cookie. Set CLUSTER_COOKIE to use your own.
 x-node: &node
   image: actorbroker:local
   build:
     context: ../..
     dockerfile: deploy/Dockerfile
+  entrypoint: ["with-cookie", "/var/lib/actorbroker-secrets/cookie", "actorbroker"]
   command: ["start", "--config", "/etc/actorbroker/cluster.conf", "--data-dir", "/var/lib/actorbroker"]
   stop_grace_period: 60s
   restart: unless-stopped
@@ -13,10 +16,13 @@ x-node: &node
 x-settings: &settings
   ACTORBROKER__NODE__CLUSTER_ID: vThr33RacksSixNodesQQQ
   ACTORBROKER__CLUSTER__VOTERS: 1@broker-1:9093,2@broker-2:9093,3@broker-3:9093
-  ACTORBROKER__CLUSTER__COOKIE: change-me-outside-of-this-machine
+  ACTORBROKER__CLUSTER__COOKIE: ${CLUSTER_COOKIE:-}
   ACTORBROKER__LISTENER_SECURITY_PROTOCOLS: INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
   ACTORBROKER__TOPICS__DEFAULT_REPLICATION_FACTOR: 3
   ACTORBROKER__CLUSTER__REPLICATION__REPLICA_SELECTOR: rack-aware
+  ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
+  # The console has no login here, so publish its port on 127.0.0.1 only.
+  ACTORBROKER__CONSOLE__ALLOW_REMOTE_ANONYMOUS: "true"
 
 services:
   broker-1:
@@ -28,8 +34,9 @@ services:
       ACTORBROKER__NODE__RACK: rack-1
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:19092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-1:9092,OUTSIDE://127.0.0.1:19092
-    ports: ["127.0.0.1:19092:19092"]
-    volumes: ["data-1:/var/lib/actorbroker"]
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:18080
+    ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:18080"]
+    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-2:
     <<: *node
@@ -40,8 +47,9 @@ services:
       ACTORBROKER__NODE__RACK: rack-2
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:29092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-2:9092,OUTSIDE://127.0.0.1:29092
-    ports: ["127.0.0.1:29092:29092"]
-    volumes: ["data-2:/var/lib/actorbroker"]
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:28080
+    ports: ["127.0.0.1:29092:29092", "127.0.0.1:28080:28080"]
+    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-3:
     <<: *node
@@ -52,8 +60,9 @@ services:
       ACTORBROKER__NODE__RACK: rack-3
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:39092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-3:9092,OUTSIDE://127.0.0.1:39092
-    ports: ["127.0.0.1:39092:39092"]
-    volumes: ["data-3:/var/lib/actorbroker"]
+      ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:38080
+    ports: ["127.0.0.1:39092:39092", "127.0.0.1:38080:38080"]
+    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-4:
     <<: *node
@@ -67,7 +76,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:49092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-4:9092,OUTSIDE://127.0.0.1:49092
     ports: ["127.0.0.1:49092:49092"]
-    volumes: ["data-4:/var/lib/actorbroker"]
+    volumes: ["data-4:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-5:
     <<: *node
@@ -81,7 +90,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:59092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-5:9092,OUTSIDE://127.0.0.1:59092
     ports: ["127.0.0.1:59092:59092"]
-    volumes: ["data-5:/var/lib/actorbroker"]
+    volumes: ["data-5:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
   broker-6:
     <<: *node
@@ -95,7 +104,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:60092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-6:9092,OUTSIDE://127.0.0.1:60092
     ports: ["127.0.0.1:60092:60092"]
-    volumes: ["data-6:/var/lib/actorbroker"]
+    volumes: ["data-6:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
 
 volumes:
   data-1:
@@ -104,3 +113,4 @@ volumes:
   data-4:
   data-5:
   data-6:
+  secrets:

@@ -1,18 +1,19 @@
-# Three nodes, each controller and broker. Nodes have the ids 0, 1 and 2. Needs Kubernetes 1.28 (for the pod index) and an image:
+# Three nodes with the ids 0, 1 and 2, each a controller and a broker. Needs Kubernetes 1.28 or later, and an image:
 #   docker build -f deploy/Dockerfile -t REGISTRY/actorbroker:0.3.0 . && docker push REGISTRY/actorbroker:0.3.0
-# Write that name into `image:` below. actorbroker:local, which docker compose builds, is only there where the nodes have it already (kind load, minikube image load). Then:
+# Set `image:` below to that name, or load actorbroker:local with `kind load` or `minikube image load`. Then run:
 #   kubectl create namespace actorbroker
 #   kubectl -n actorbroker create secret generic actorbroker --from-literal=cookie="$(head -c 24 /dev/urandom | base64)"
 #   kubectl -n actorbroker apply -f deploy/kubernetes
-# Clients of all namespaces use actorbroker-0.actorbroker.actorbroker.svc:9092 and the others as bootstrap servers (pod, service, namespace), or
-# actorbroker-bootstrap.actorbroker.svc:9092. The nodes tell them the same names.
+# Clients in any namespace bootstrap from actorbroker-bootstrap.actorbroker.svc:9092. The nodes advertise names such as
+# actorbroker-0.actorbroker.actorbroker.svc:9092. To open the console at http://127.0.0.1:8080:
+#   kubectl -n actorbroker port-forward actorbroker-0 8080
 apiVersion: v1
 kind: Service
 metadata:
   name: actorbroker
   labels: { app.kubernetes.io/name: actorbroker }
 spec:
-  # Gives each pod a name. Nodes must find each other before they are ready.
+  # Gives each pod a DNS name. Nodes must find each other before they are ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: actorbroker }
@@ -35,7 +36,7 @@ kind: PodDisruptionBudget
 metadata:
   name: actorbroker
 spec:
-  # With three replicas and min.insync.replicas=2 one node may be away; a node that is not in sync yet is not ready and counts as away.
+  # Three replicas with min.insync.replicas=2 tolerate one unavailable node. A node that is catching up is unavailable.
   maxUnavailable: 1
   selector:
     matchLabels: { app.kubernetes.io/name: actorbroker }
@@ -48,7 +49,8 @@ metadata:
 spec:
   serviceName: actorbroker
   replicas: 3
-  # All start together: the very first start needs all controllers once, every later one a majority. Updates still go one pod at a time, each waiting for readiness.
+  # Pods start together, because the first start needs all controllers and later starts need a majority.
+  # Updates still replace one pod at a time, and wait until it is ready.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }
   selector:
@@ -74,6 +76,7 @@ spec:
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: cluster, containerPort: 9093 }
+            - { name: metrics, containerPort: 9404 }
           env:
             - name: ACTORBROKER__NODE__ID
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
@@ -91,18 +94,17 @@ spec:
               value: PLAINTEXT://$(POD_NAME).actorbroker.$(POD_NAMESPACE).svc:9092
             - name: ACTORBROKER__TOPICS__DEFAULT_REPLICATION_FACTOR
               value: "3"
-          # Ready when every partition that has a replica here counts it as in sync.
+            - name: ACTORBROKER__METRICS__LISTENER
+              value: ":9404"
+          # /health/ready would let an update stop the next pod while this pod's replicas are still catching up.
           readinessProbe:
-            exec:
-              command: ["sh", "-c", "exec actorbroker cluster --bootstrap-server 127.0.0.1:9092 --in-sync $ACTORBROKER__NODE__ID"]
+            httpGet: { path: /health/in-sync, port: metrics }
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 3
-          # Alive when the process answers in its data directory, as it does also while it recovers its logs or waits for a majority of the controllers: its port is
-          # closed then, and a restart would only begin the recovery anew.
+          # Succeeds during log recovery and while the node waits for the controllers, when a restart would not help.
           livenessProbe:
-            exec:
-              command: ["actorbroker", "status", "--data-dir", "/var/lib/actorbroker"]
+            httpGet: { path: /health/live, port: metrics }
             initialDelaySeconds: 30
             periodSeconds: 20
             timeoutSeconds: 10

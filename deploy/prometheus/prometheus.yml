@@ -1,4 +1,4 @@
-# Prometheus for the nodes of deploy/compose/monitoring.yml. For others, name their metrics.listener among the targets.
+# Scrapes the nodes of deploy/compose/monitoring.yml. For other nodes, add their metrics.listener to the targets.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -6,6 +6,6 @@ global:
 rule_files: [alerts.yml]
 
 scrape_configs:
-  - job_name: kafka # as dashboards for Kafka expect it
+  - job_name: kafka # the job name that Kafka dashboards expect
     static_configs:
       - targets: ["broker-1:9404", "broker-2:9404", "broker-3:9404"]

@@ -1,16 +1,22 @@
 using System.Text.Json.Serialization.Metadata;
-using ActorBroker.WebConsole.Hosting;
+using ActorBroker.Http;
+using ActorBroker.Http.Hosting;
+using ActorBroker.Model.Options;
+using ActorBroker.Services;
 
 namespace ActorBroker.Compatibility;
 
 /// <summary>Lists the routes of the HTTP API with their query parameters and the JSON fields of requests and responses.</summary>
 internal static class HttpRoutes
 {
-    public static IEnumerable<string> Read() => ApiRoutes.Create().Routes.SelectMany(static route =>
-        route.QueryNames.Select(static name => $" query {name}")
+    public static IEnumerable<string> Read() =>
+        from service in ServiceCatalog.Of(new BrokerOptions())
+        from route in new ServiceRouter(service.Name, ((INodeService)service.Create(static () => null)).Routes).Routes
+        from part in route.Query.Select(static name => $" query {name}")
             .Concat(Fields(route.Body?.Invoke(), " request ", []))
-            .Concat(Fields(route.Answer?.Invoke(), " response ", []))
-            .Prepend("").Select(part => $"{route.Method} /api/v1{route.Path}{part}"));
+            .Concat(Fields(route.Response?.Invoke(), " response ", []))
+            .Prepend("")
+        select $"{route.Method} {service.Prefix}{route.Pattern}{part}";
 
     private static IEnumerable<string> Fields(JsonTypeInfo? type, string path, Type[] enclosing)
     {

@@ -10,7 +10,7 @@ namespace ActorBroker.Compatibility;
 internal static class InfrastructureTypes
 {
     /// <summary>Generated from Kafka's message schemas, which only grow.</summary>
-    private const string GeneratedNamespace = "ActorBroker.Protocol.Messages";
+    private static readonly string[] GeneratedNamespaces = ["ActorBroker.Protocol.Messages", "ActorBroker.Protocol.MetadataRecords"];
 
     public static IEnumerable<string> Check()
     {
@@ -39,7 +39,7 @@ internal static class InfrastructureTypes
         [
             .. from type in metadata.TypeDefinitions.Select(metadata.GetTypeDefinition)
                where (type.Attributes & TypeAttributes.VisibilityMask) == TypeAttributes.Public
-               where metadata.GetString(type.Namespace) != GeneratedNamespace
+               where !GeneratedNamespaces.Contains(metadata.GetString(type.Namespace))
                select $"{metadata.GetString(type.Namespace)}.{metadata.GetString(type.Name)}",
         ];
     }

@@ -130,5 +130,11 @@ async function readOnly({ browser, base, check, eventually }) {
     const { csrf } = await (await page.request.get(`${base}/api/v1/session`)).json();
     const answer = await page.request.delete(`${base}/api/v1/topics/ledger`, { headers: { "X-CSRF-Token": csrf } });
     check("a console that only shows changes nothing", buttons === 0 && answer.status() === 403 && (await answer.json()).error === "READ_ONLY", `${buttons} buttons, status ${answer.status()}`);
+    await page.goto("/topics/ledger/messages");
+    await page.getByRole("button", { name: "Export" }).waitFor();
+    const statuses = await Promise.all(["export", "import", "copy"].map(async (action) =>
+        (await page.request.post(`${base}/api/v1/topics/ledger/${action}`, { data: {}, headers: { "X-CSRF-Token": csrf } })).status()));
+    const writes = await page.getByRole("button", { name: /Import|Copy to/ }).count();
+    check("a read-only console exports, but does not import or copy", writes === 0 && statuses.join() === "200,403,403", statuses.join());
     await close();
 }

@@ -12,7 +12,7 @@ export async function newcomer({ browser, base, check }) {
     await page.getByRole("spinbutton", { name: "Partitions" }).fill("2");
     await page.getByRole("button", { name: "Create", exact: true }).click();
     await page.getByRole("heading", { name: "first.steps" }).waitFor();
-    await page.getByRole("navigation", { name: "Parts of the topic" }).getByRole("link", { name: "Messages" }).click();
+    await page.getByRole("navigation", { name: "Topic sections" }).getByRole("link", { name: "Messages" }).click();
     await page.getByRole("button", { name: "Produce" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByRole("textbox", { name: "Key" }).fill("greeting");
@@ -90,7 +90,7 @@ export async function losesNode({ browser, base, cluster, check, eventually, get
     await page.goto("/");
     await page.getByRole("table", { name: "Nodes" }).waitFor();
     cluster.kill(3);
-    await page.getByRole("table", { name: "Nodes" }).getByText("away").waitFor({ timeout: 60_000 });
+    await page.getByRole("table", { name: "Nodes" }).getByText("offline").waitFor({ timeout: 60_000 });
     check("an open overview shows that a node is lost", !(await page.locator(".health").getAttribute("class")).endsWith("ok"));
     for (const view of views.filter((one) => routes.has(one.route))) {
         await page.goto(view.path);
@@ -101,7 +101,7 @@ export async function losesNode({ browser, base, cluster, check, eventually, get
     cluster.restart(3);
     await eventually(() => get("/overview"), (overview) => overview.nodes.every((node) => node.alive) && overview.underReplicated === 0, 120);
     await page.goto("/");
-    await page.getByText("away").waitFor({ state: "detached" });
+    await page.getByRole("table", { name: "Nodes" }).getByText("offline").waitFor({ state: "detached" });
     check("the cluster is whole again", complaints.length === 0, complaints.join("; "));
     await close();
 }

@@ -7,6 +7,7 @@ import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
 import { logins } from "./logins.mjs";
 import { hostileValues, losesNode, newcomer, tail } from "./stories.mjs";
+import { paging, transfers, uncommitted } from "./transfers.mjs";
 import { views } from "./views.mjs";
 
 const work = process.argv[process.argv.indexOf("--work") + 1];
@@ -188,6 +189,9 @@ async function everything() {
     await part("a newcomer creates, fills, reads and deletes a topic", () => newcomer(stories));
     await part("hostile values do nothing", () => hostileValues(stories));
     await part("new records are followed", () => tail(stories));
+    await part("older records are loaded", () => paging(stories));
+    await part("records are imported, exported and copied", () => transfers(stories));
+    await part("a group shows uncommitted partitions", () => uncommitted(stories));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));
     }

@@ -13,7 +13,9 @@ switch (options.Text("target", "broker"))
         return NodeFuzz.Run(target, options);
     case "login":
         return LoginFuzz.Run(options);
+    case "http":
+        return HttpParserFuzz.Run(options);
     default:
-        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster and link");
+        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link and http");
         return 2;
 }

@@ -7,6 +7,12 @@ namespace ActorBroker.Harness;
 /// <summary>One node, or a cluster of which the first one is meant where none is named, driven through deploy/local-cluster or any program with the same verbs.</summary>
 public sealed class Launcher(string program, string directory, int port, IReadOnlyList<string> settings, int nodes = 1)
 {
+    /// <summary>Gets the build of ActorBroker that the nodes run, or null for the launcher's default.</summary>
+    public string? Executable { get; init; }
+
+    /// <summary>Gets the configuration file of a new cluster, or null for the launcher's default.</summary>
+    public string? ConfigFile { get; init; }
+
     /// <summary>Where the node listens.</summary>
     public IPEndPoint Address => AddressOf(1);
 
@@ -20,20 +26,30 @@ public sealed class Launcher(string program, string directory, int port, IReadOn
     public string LogFile => LogFileOf(1);
 
     /// <summary>Where it keeps its partitions.</summary>
-    public string DataDirectory => Path.Combine(directory, "data-1");
+    public string DataDirectory => DataDirectoryOf(1);
+
+    public string DataDirectoryOf(int id) => Path.Combine(directory, $"data-{id}");
 
     public IPEndPoint AddressOf(int id) => new(IPAddress.Loopback, port + id - 1);
 
     public string LogFileOf(int id) => Path.Combine(directory, $"{id}.log");
 
-    public void Start() => Spawned(Run("start", "--port", port.ToString(), settings, nodes > 1 ? ["--nodes", nodes.ToString()] : []));
+    public void Start()
+    {
+        string[] config = ConfigFile is null ? [] : ["--config", ConfigFile];
+        var sets = settings.SelectMany(static setting => new[] { "--set", setting });
+        Spawned(Run("start", ["--port", $"{port}", "--nodes", $"{nodes}", .. config, .. sets]));
+    }
 
-    public void Restart() => Spawned(Run("restart", "--node", "1", []));
+    public void Restart() => Spawned(Run("restart", "--node", "1"));
+
+    /// <summary>Sends a signal, such as STOP, to a node.</summary>
+    public void Signal(int id, string signal) => Run("kill", "--node", $"{id}", "--signal", signal);
 
     /// <summary>kill -9, and waits until the process is gone.</summary>
     public void Kill()
     {
-        Run("kill", "--node", "1", []);
+        Signal(1, "KILL");
         var clock = Stopwatch.StartNew();
         while (IsAlive && clock.Elapsed < TimeSpan.FromSeconds(10))
         {
@@ -48,7 +64,7 @@ public sealed class Launcher(string program, string directory, int port, IReadOn
     public double ResidentMiB => Processes[0].ResidentMiB;
 
     /// <summary>SIGTERM, and SIGKILL after ten seconds.</summary>
-    public void Stop() => Run("stop", "--dir", directory, []);
+    public void Stop() => Run("stop");
 
     private void Spawned(string json)
     {
@@ -56,14 +72,13 @@ public sealed class Launcher(string program, string directory, int port, IReadOn
         Processes = [.. document.RootElement.GetProperty("nodes").EnumerateArray().Select(node => new LaunchedProcess(node.GetProperty("pid").GetInt32()))];
     }
 
-    private string Run(string verb, string option, string value, IReadOnlyList<string> sets, IReadOnlyList<string>? more = null)
+    private string Run(string verb, params string[] arguments)
     {
         // Standard error is not redirected: the broker inherits nothing of ours, and the launcher's own words reach the terminal.
-        var start = new ProcessStartInfo(program) { RedirectStandardOutput = true };
-        string[] arguments = [verb, "--dir", directory, .. option == "--dir" ? Array.Empty<string>() : [option, value], .. more ?? [], .. sets.SelectMany(set => new[] { "--set", set })];
-        foreach (var argument in arguments)
+        var start = new ProcessStartInfo(program, [verb, "--dir", directory, .. arguments]) { RedirectStandardOutput = true };
+        if (Executable is not null)
         {
-            start.ArgumentList.Add(argument);
+            start.Environment["ACTORBROKER"] = Executable;
         }
 
         using var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");

@@ -1,8 +1,9 @@
-"""Apache Kafka itself (../shared/peers/kafka): nodes of it in a directory, and its tools."""
-import os, shutil, socket, subprocess, tempfile
+"""Apache Kafka itself: nodes of it in a directory, and its tools."""
+import os, shutil, socket, tempfile
 
 from checks import ACCESS, BOOTSTRAP, await_condition, expect
 from free_port import free_port
+from launcher import Launcher
 from tools import KAFKA, Tools
 
 TOOLS = Tools()
@@ -20,24 +21,18 @@ def listens(port):
         return s.connect_ex(("127.0.0.1", port)) == 0
 
 
-class Kafka:
+class Kafka(Launcher):
     """A new cluster of Apache Kafka, or one that starts with the log directories that stand in `dir`."""
 
     def __init__(self, nodes=1, settings=None):
-        self.nodes, self.settings = nodes, settings or {}
+        port = free_port(*range(1, nodes), *range(CONTROLLERS, CONTROLLERS + nodes))
+        super().__init__(tempfile.mkdtemp(prefix="interop-kafka."), port, nodes, settings or {}, script=KAFKA + "/cluster")
 
     def __enter__(self):
-        self.dir = tempfile.mkdtemp(prefix="interop-kafka.")
-        self.port = free_port(*range(1, self.nodes), *range(CONTROLLERS, CONTROLLERS + self.nodes))
-        self.bootstrap = ",".join("127.0.0.1:%d" % (self.port + i) for i in range(self.nodes))
         return self
 
-    def data(self, node=1):
-        return os.path.join(self.dir, "data-%d" % node)
-
     def start(self):
-        sets = [word for name, value in self.settings.items() for word in ("--set", "%s=%s" % (name, value))]
-        subprocess.run([KAFKA + "/cluster", "start", "--dir", self.dir, "--port", str(self.port), "--nodes", str(self.nodes), *sets], stdout=subprocess.DEVNULL, check=True)
+        super().start()
         for node in range(1, self.nodes + 1):
             await_condition(lambda: self.serves(node), "Kafka listens", seconds=120)
 
@@ -53,9 +48,6 @@ class Kafka:
                 return command.read() != ""  # that of a process that nobody has waited for is empty
         except FileNotFoundError:
             return False
-
-    def stop(self):
-        subprocess.run([KAFKA + "/cluster", "stop", "--dir", self.dir], stdout=subprocess.DEVNULL, check=True)
 
     def __exit__(self, *_):
         self.stop()

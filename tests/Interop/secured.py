@@ -3,6 +3,8 @@ Programs that need one start nodes of their own. For `run --secure`, which has t
 import base64, http.server, json, os, random, shutil, subprocess, sys, tempfile, threading, time, urllib.parse
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", ".."))
+sys.path.insert(0, os.path.join(ROOT, "tests", "Harness"))
+from launcher import Launcher
 
 
 def built(client):
@@ -92,12 +94,11 @@ def encode(data):
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
-class Nodes:
+class Nodes(Launcher):
     """One node or several in a directory of their own, started with `settings` (deploy/local-cluster). The user admin may do everything."""
 
     def __init__(self, count, settings, first_users=("admin",)):
-        self.dir, self.count = tempfile.mkdtemp(prefix="interop-secured."), count
-        self.port = random.randrange(15000, 25000)  # a row of ports, which nobody can be asked for
+        super().__init__(tempfile.mkdtemp(prefix="interop-secured."), random.randrange(15000, 25000), count)
         self.issuer = Issuer(self.dir)
         self.store = self.certify()
         self.settings = {"ssl.keystore.location": self.store, "ssl.truststore.location": self.issuer.certificate, "super.users": "User:admin",
@@ -109,20 +110,16 @@ class Nodes:
         return self.issuer.issue("node", "subjectAltName=IP:127.0.0.1,DNS:localhost")
 
     def __enter__(self):
-        sets = [word for name, value in self.settings.items() for word in ("--set", "%s=%s" % (name, value))]
-        self.run("start", "--nodes", str(self.count), "--port", str(self.port), *sets)
+        self.start()
         return self
 
-    def run(self, verb, *arguments):
-        subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), verb, "--dir", self.dir, *arguments], check=True, stdout=subprocess.DEVNULL)
-
     def addresses(self, offset=0):
-        return ",".join("127.0.0.1:%d" % (self.port + offset + i) for i in range(self.count))
+        return ",".join("127.0.0.1:%d" % (self.port + offset + i) for i in range(self.nodes))
 
     def create(self, topic, access):
         """Whether a topic with one partition, and a replica on each node, could be made: not before all of them are there."""
         try:
-            self.command("topics", "--create", "--if-not-exists", "--topic", topic, "--partitions", "1", "--replication-factor", str(self.count), *access)
+            self.command("topics", "--create", "--if-not-exists", "--topic", topic, "--partitions", "1", "--replication-factor", str(self.nodes), *access)
             return True
         except OSError:
             return False
@@ -136,8 +133,8 @@ class Nodes:
         return done.stdout
 
     def __exit__(self, *_):
-        self.run("stop")
-        for i in range(self.count):
+        self.stop()
+        for i in range(self.nodes):
             shutil.copy(os.path.join(self.dir, "%d.log" % (i + 1)), os.path.join(ROOT, "artifacts", "interop", "secured-%d.log" % (i + 1)))
         shutil.rmtree(self.dir, ignore_errors=True)
 

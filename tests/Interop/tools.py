@@ -1,29 +1,25 @@
 """Apache Kafka's command-line tools in one process: most of a tool's time is the start of its Java."""
-import json, os, re, subprocess, threading
+import json, os, subprocess, threading
 
 from checks import ACCESS, BOOTSTRAP, expect
+from kafka_release import KafkaRelease
 
-KAFKA = os.environ["INTEROP_KAFKA"]
+RELEASE = KafkaRelease.selected()
+KAFKA = RELEASE.home
 RUNNER = os.path.join(os.path.dirname(os.path.realpath(__file__)), "clients", "KafkaTools.java")
-
-
-def classes():
-    """The main class of each tool, from the script that starts them."""
-    with open(os.path.join(KAFKA, "tool")) as file:
-        return {name: main.replace("$t", "org.apache.kafka.tools") for name, main in re.findall(r"\[([\w-]+)\]=([\w.$]+)", file.read())}
 
 
 class Tools:
     """Runs one tool after the other. The process begins with the first one, and ends with this program."""
 
-    CLASSES = classes()
+    CLASSES = RELEASE.tool_classes()
 
     def __init__(self):
         self.process = None
 
     def call(self, name, arguments, text="", seconds=60):
         """`name` may also be a class. -> the exit code and what the tool printed, errors among the rest; no code when it had to be ended"""
-        self.process = self.process or subprocess.Popen(["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j2.configurationFile=" + KAFKA + "/log4j2-tool.properties", "-cp", KAFKA + "/libs/*", RUNNER],
+        self.process = self.process or subprocess.Popen([*RELEASE.java(), "-Xmx256m", RUNNER],
                                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.process.stdin.write(json.dumps({"class": self.CLASSES.get(name, name), "args": arguments, "input": text}) + "\n")
         self.process.stdin.flush()

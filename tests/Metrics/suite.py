@@ -14,6 +14,10 @@ import urllib.request
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 ROOT = os.path.realpath(os.path.join(HERE, "..", ".."))
+sys.path.insert(0, os.path.join(ROOT, "tests", "Harness"))
+from launcher import Launcher
+
+SETTINGS = ["actorbroker.metrics.listener=127.0.0.1:{port+400}"]
 RULES = os.path.join(ROOT, "deploy", "prometheus", "alerts.yml")
 DASHBOARDS = os.path.join(ROOT, "deploy", "grafana", "dashboards")
 PROGRAM = os.environ.get("ACTORBROKER", os.path.join(ROOT, "artifacts", "actorbroker", "actorbroker"))
@@ -65,10 +69,6 @@ class Suite:
     def firing(self):
         return {alert["metric"]["alertname"] for alert in self.query('ALERTS{alertstate="firing"}')}
 
-    def cluster(self, verb, *arguments):
-        output = subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), verb, "--dir", self.work, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout
-        return json.loads(output) if output else None
-
     def run(self, *arguments, **options):
         return subprocess.run([PROGRAM, *arguments], check=True, stdout=subprocess.DEVNULL, **options)
 
@@ -110,9 +110,10 @@ class Suite:
             stop.wait(0.5)
 
     def watched(self):
-        started = self.cluster("start", "--nodes", "3", "--port", str(self.port), "--set", "actorbroker.metrics.listener=127.0.0.1:{port+400}")
-        prometheus = self.start_prometheus(started["nodes"])
-        bootstrap, stop = started["bootstrap"], threading.Event()
+        cluster = Launcher(self.work, self.port, 3, SETTINGS)
+        cluster.start()
+        prometheus = self.start_prometheus(cluster.processes)
+        bootstrap, stop = cluster.bootstrap, threading.Event()
         load = threading.Thread(target=self.produce, args=(bootstrap, stop))
         try:
             self.eventually("Prometheus scrapes three nodes", lambda: len(self.query('up{job="kafka"} == 1')) == 3)
@@ -127,11 +128,11 @@ class Suite:
             self.dashboards()
             self.eventually("one node is the controller", lambda: self.query("sum(kafka_controller_kafkacontroller_activecontrollercount) == 1"))
             self.eventually("no alert while all is well", lambda: not self.firing())
-            self.cluster("kill", "--node", "3")
+            cluster.kill(3)
             for name in OF_A_LOST_NODE:
                 self.eventually(f"{name} when a node is killed", lambda asked=name: asked in self.firing())
             self.eventually("the others tell how long the failover took", lambda: self.query("sum(actorbroker_failover_commit_count) > 0 and sum(actorbroker_failover_takeover_count) > 0"))
-            self.cluster("restart", "--node", "3")
+            cluster.restart(3)
             self.eventually("no alert when it is back", lambda: not self.firing() and len(self.query('up{job="kafka"} == 1')) == 3)
         finally:
             stop.set()
@@ -139,7 +140,7 @@ class Suite:
                 load.join()
             prometheus.terminate()
             prometheus.wait()
-            self.cluster("stop")
+            cluster.stop()
 
     def dashboards(self):
         """Each question of the dashboards is one that Prometheus understands."""
@@ -159,13 +160,12 @@ class Suite:
 
     def costs(self):
         """Of one node with 1,000 partitions."""
-        work, port = os.path.join(self.work, "many"), self.port + 50
-        command = [os.path.join(ROOT, "deploy", "local-cluster")]
-        started = json.loads(subprocess.run([*command, "start", "--dir", work, "--port", str(port), "--set", "actorbroker.metrics.listener=127.0.0.1:{port+400}"], check=True, stdout=subprocess.PIPE).stdout)
-        node, address = started["nodes"][0], f"http://127.0.0.1:{port + 400}"
+        cluster = Launcher(os.path.join(self.work, "many"), self.port + 50, settings=SETTINGS)
+        cluster.start()
+        node, address = cluster.processes[0], f"http://127.0.0.1:{cluster.port + 400}"
         try:
             self.eventually("a node alone is ready", lambda: urllib.request.urlopen(f"{address}/health/ready", timeout=10).status == 200)
-            self.run("topics", "--bootstrap-server", started["bootstrap"], "--create", "--topic", "many", "--partitions", "1000", "--replication-factor", "1")
+            self.run("topics", "--bootstrap-server", cluster.bootstrap, "--create", "--topic", "many", "--partitions", "1000", "--replication-factor", "1")
             self.eventually("it has its partitions", lambda: urllib.request.urlopen(f"{address}/metrics", timeout=10).read().count(b"kafka_log_log_size{") >= 1000)
             self.scrape(address, 40)  # the first ones are compiled
             idle = self.processor(node["pid"], lambda: time.sleep(20))
@@ -176,7 +176,7 @@ class Suite:
             hundred = self.processor(node["pid"], lambda: self.hundred(address))
             print(f"  {per_scrape * 1000:.1f} ms for a scrape of {size:,} bytes; a hundred scrapers at once, each again and again: {hundred[0] / hundred[1] * 1000:.0f} ms in a second")
         finally:
-            subprocess.run([*command, "stop", "--dir", work], check=True)
+            cluster.stop()
 
     @staticmethod
     def scrape(address, times):

@@ -15,19 +15,22 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>For a busy machine: nothing here says how fast anything is.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
+    private Launcher launcher = new(LocalCluster, directory, port, [], count);
+
     public string Bootstrap { get; } = string.Join(',', Enumerable.Range(port, count).Select(static port => $"127.0.0.1:{port}"));
 
     /// <summary>A port of a first node: those of the others, and those at which nodes talk to each other, are free as well.</summary>
     public static int FreePort() => FreePorts.With(1, 2, 101, 102, 103, 201, 202, 203);
 
-    public string DataOf(int id) => Path.Combine(directory, $"data-{id}");
+    public string DataOf(int id) => launcher.DataDirectoryOf(id);
 
-    public string LogOf(int id) => File.ReadAllText(Path.Combine(directory, $"{id}.log"));
+    public string LogOf(int id) => File.ReadAllText(launcher.LogFileOf(id));
 
     /// <summary>Starts all, and waits until they are a whole cluster.</summary>
     public Task StartAsync(string program, params IEnumerable<string> settings)
     {
-        Run(program, LocalCluster, ["start", "--dir", directory, "--nodes", $"{count}", "--port", $"{port}", .. config is null ? Array.Empty<string>() : ["--config", config], .. settings.SelectMany(static set => new[] { "--set", set })]);
+        launcher = new Launcher(LocalCluster, directory, port, [.. settings], count) { Executable = program, ConfigFile = config };
+        launcher.Start();
         return AwaitWholeAsync();
     }
 
@@ -47,12 +50,12 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
         {
             for (var id = 1; id <= count; id++)
             {
-                Run("", LocalCluster, ["kill", "--dir", directory, "--node", $"{id}", "--signal", signal]);
+                launcher.Signal(id, signal);
             }
         }
     }
 
-    public void Stop() => Run("", LocalCluster, ["stop", "--dir", directory]);
+    public void Stop() => launcher.Stop();
 
     /// <summary>Done when a condition holds.</summary>
     /// <exception cref="TimeoutException">It does not in time.</exception>

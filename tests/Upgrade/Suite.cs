@@ -13,7 +13,10 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private const string Feature = "metadata.version";
 
     /// <summary>The highest level of this version.</summary>
-    private const short Newest = 30;
+    private const short Newest = 33;
+
+    private const string ShareFeature = "share.version";
+    private const short NewestShareLevel = 2;
 
     /// <summary>Whatever is another after so long stays so.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
@@ -44,7 +47,7 @@ internal sealed class Suite(string program, string work, CheckReport report)
         await using var load = await Load.StartAsync(nodes.Bootstrap, 3);
 
         Roll(nodes, load, "later", program, 1, 2);
-        Raise(nodes); // too early: it is refused, or an earlier version says yes to what it does not know, and nothing comes of it
+        Raise(nodes, Feature, Newest); // too early: it is refused, or an earlier version says yes to what it does not know, and nothing comes of it
         Roll(nodes, load, "later", program, 3);
         await LevelIsAsync(nodes, release.Level);
         Roll(nodes, load, "earlier", earlier, 3, 2, 1);
@@ -63,10 +66,14 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private async Task CheckRejectedAsync(Nodes nodes, string earlier)
     {
         nodes.Replace(3, earlier);
-        const string refusal = "which this broker does not know";
-        await Nodes.Await("the earlier version says why it cannot run", () => Task.FromResult(nodes.LogOf(3).Contains(refusal, StringComparison.Ordinal)));
-        report.Add("then the earlier version is refused", true, nodes.LogOf(3).Split('\n').First(static line => line.Contains(refusal, StringComparison.Ordinal)).Trim());
+        await Nodes.Await("the earlier version says why it cannot run", () => Task.FromResult(Rejection() is not null));
+        report.Add("then the earlier version is refused", true, Rejection()!.Trim());
         nodes.Replace(3, program);
+
+        // 0.1.0 stops at an unknown record, and later releases at an unknown level.
+        string? Rejection() => nodes.LogOf(3).Split('\n').FirstOrDefault(static line =>
+            line.Contains("which this broker does not know", StringComparison.Ordinal)
+            || line.Contains("the version that ran here before", StringComparison.Ordinal));
     }
 
     private void Roll(Nodes nodes, Load load, string version, string to, params int[] ids)
@@ -91,7 +98,11 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private async Task LevelIsAsync(Nodes nodes, short level)
     {
         await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = nodes.Bootstrap });
-        var found = (await admin.Features.DescribeAsync()).Single(static feature => feature.Name == Feature);
+        var features = await admin.Features.DescribeAsync();
+        var share = features.Single(static feature => feature.Name == ShareFeature).Level;
+        var expectedShare = level == Newest ? NewestShareLevel : 1;
+        report.Add($"{ShareFeature} is {expectedShare}", share == expectedShare, $"{ShareFeature} {share}");
+        var found = features.Single(static feature => feature.Name == Feature);
         report.Add($"the cluster is at level {level}", found.Level == level, $"{Feature} {found.Level}, known are {found.MinLevel} to {found.MaxLevel}");
     }
 
@@ -103,14 +114,18 @@ internal sealed class Suite(string program, string work, CheckReport report)
             return;
         }
 
-        var (isDone, output) = Raise(nodes);
-        report.Add("the level is raised", isDone, output);
+        foreach (var (feature, level) in new[] { (ShareFeature, NewestShareLevel), (Feature, Newest) })
+        {
+            var (isDone, output) = Raise(nodes, feature, level);
+            report.Add($"{feature} is raised", isDone, output);
+        }
+
         await LevelIsAsync(nodes, Newest);
     }
 
-    private (bool IsDone, string Output) Raise(Nodes nodes)
+    private (bool IsDone, string Output) Raise(Nodes nodes, string feature, short level)
     {
-        var start = new ProcessStartInfo(program, ["features", "--upgrade", "--feature", $"{Feature}={Newest}", "--bootstrap-server", nodes.Bootstrap]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, ["features", "--upgrade", "--feature", $"{feature}={level}", "--bootstrap-server", nodes.Bootstrap]) { RedirectStandardOutput = true, RedirectStandardError = true };
         using var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
         var output = process.StandardOutput.ReadToEnd() + process.StandardError.ReadToEnd();
         process.WaitForExit();

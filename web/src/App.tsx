@@ -41,7 +41,7 @@ export function App(): JSX.Element {
     const view = menu.find((one) => one.path === first) ?? (first === "" ? menu[0] : undefined);
     return (
         <div class="shell">
-            <a class="skip" href="#content">Skip to the content</a>
+            <a class="skip" href="#content">Skip to content</a>
             <Side menu={menu} now={view} />
             <div>
                 {session.value.notice && <div class="notice" role="note">{session.value.notice}</div>}
@@ -82,17 +82,17 @@ function Side({ menu, now }: { menu: readonly View[]; now: View | undefined }): 
 }
 
 const Unknown = (): JSX.Element => (
-    <Page title="There is nothing here">
-        <p>The address names no view that this broker has. <a href="/">Go to the overview</a></p>
+    <Page title="Page not found">
+        <p>This page does not exist. <a href="/">Go to the overview</a></p>
     </Page>
 );
 
 const Help = ({ menu, onClose }: { menu: readonly View[]; onClose: () => void }): JSX.Element => (
-    <Dialog title="Keys" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
         <dl class="shortcuts">
-            <dt><kbd>/</kbd></dt><dd>search in the view</dd>
+            <dt><kbd>/</kbd></dt><dd>Search this page</dd>
             {menu.map((view) => [<dt key={view.key}><kbd>g</kbd> <kbd>{view.key}</kbd></dt>, <dd>{view.name}</dd>])}
-            <dt><kbd>?</kbd></dt><dd>this list</dd>
+            <dt><kbd>?</kbd></dt><dd>Show shortcuts</dd>
         </dl>
     </Dialog>
 );

@@ -33,11 +33,11 @@ it("asks a node that is starting until it serves", async () => {
     const serving = fetch;
     let turns = 0;
     vi.stubGlobal("fetch", async (url: string, given: RequestInit) =>
-        turns++ === 0 ? new Response(JSON.stringify({ error: "NOT_SERVING", message: "the node is starting: it opens its logs" }), { status: 503 }) : serving(url, given));
+        turns++ === 0 ? new Response(JSON.stringify({ error: "NOT_SERVING", message: "the node is starting: opening logs" }), { status: 503 }) : serving(url, given));
     go("/topics");
     render(<App />);
 
-    await screen.findByText("the node is starting: it opens its logs");
+    await screen.findByText("the node is starting: opening logs");
     await screen.findByRole("heading", { level: 1 });
     expect(screen.queryByRole("alert")).toBeNull();
 });
@@ -79,6 +79,19 @@ it("deletes only what was named", async () => {
 
     await waitFor(() => expect(asked).toContain("DELETE /api/v1/topics/orders"));
     await waitFor(() => expect(location.pathname).toBe("/topics"));
+});
+
+it("reports a partition that failed instead of success", async () => {
+    const serving = fetch;
+    const results = [{ partition: 0, error: null }, { partition: 1, error: "POLICY_VIOLATION" }];
+    vi.stubGlobal("fetch", async (url: string, given: RequestInit) =>
+        url.endsWith("/delete-records") ? new Response(JSON.stringify(results)) : serving(url, given));
+    await open("/topics/orders");
+    fireEvent.click(await screen.findByRole("button", { name: "Delete records" }));
+    fireEvent.submit((await screen.findByLabelText("Before offset")).closest("form")!);
+
+    expect(await screen.findByText("The operation failed for 1 of 2 partitions.")).toBeTruthy();
+    expect(screen.getByText("Partition 1: POLICY_VIOLATION")).toBeTruthy();
 });
 
 it("leaves out what the broker has no route for", async () => {

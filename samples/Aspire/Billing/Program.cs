@@ -7,7 +7,7 @@ builder.Services.AddActorBrokerClient(builder.Configuration.GetSection("Kafka"))
 builder.Services.AddActorBrokerConsumer<Billing>("billing", ["orders"]);
 builder.Build().Run();
 
-/// <summary>Bills each order. When it throws, the order comes again.</summary>
+/// <summary>Bills each order. If the handler throws, the order is retried.</summary>
 internal sealed class Billing(ILogger<Billing> logger) : IRecordHandler
 {
     public Task HandleAsync(ConsumeResult record, CancellationToken cancellation)

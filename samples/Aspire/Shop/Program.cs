@@ -9,7 +9,7 @@ builder.Services.AddSingleton(new ProducerBuilder<string, string>(new ProducerCo
 builder.Services.AddHostedService<Shop>();
 builder.Build().Run();
 
-/// <summary>Somebody orders something each second.</summary>
+/// <summary>Produces one order per second.</summary>
 internal sealed class Shop(IProducer<string, string> producer, ILogger<Shop> logger) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Bills.Tests;
 
-/// <summary>The service as it is, with its own client, against a real broker in this process.</summary>
+/// <summary>Tests the unmodified service, with its own Kafka client, against a real in-process broker.</summary>
 public sealed class BillWriterTests : IAsyncLifetime
 {
     private TestKafka kafka = null!;

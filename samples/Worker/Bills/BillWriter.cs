@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace Bills;
 
-/// <summary>Writes a bill for each order. An order is done when its bill is written: whatever happens in between, it comes again.</summary>
+/// <summary>Writes a bill for each order. If the service fails before writing it, the order is redelivered.</summary>
 public sealed class BillWriter(IConsumer<string, string> orders, IProducer<string, string> bills, ILogger<BillWriter> logger) : BackgroundService
 {
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.Run(() => WriteAsync(stoppingToken), CancellationToken.None);
@@ -17,12 +17,12 @@ public sealed class BillWriter(IConsumer<string, string> orders, IProducer<strin
                 var order = orders.Consume(stopping);
                 await bills.ProduceAsync("bills", new Message<string, string> { Key = order.Message.Key, Value = $"to pay: {order.Message.Value}" }, stopping);
                 orders.Commit(order);
-                logger.LogInformation("Wrote the bill of {Customer}", order.Message.Key);
+                logger.LogInformation("Wrote the bill for {Customer}", order.Message.Key);
             }
         }
         catch (OperationCanceledException)
         {
-            orders.Close(); // another instance gets the partitions at once
+            orders.Close(); // another instance takes over the partitions immediately
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Cli.Backups;
 using ActorBroker.Cli.Certificates;
 using ActorBroker.Cli.Cluster;
 using ActorBroker.Cli.Completion;
@@ -26,13 +27,15 @@ internal static class CommandLine
         StartArguments.Verb, "cluster", "quorum", "status", "doctor", "bundle", "topics", "produce", "consume", "share-consume", "groups", "share-groups",
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
-        "completion",
+        "verify-share-consumer",
+        "backup", "restore", "completion",
     ];
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
     {
         try
         {
+            args = args is ["cluster", "api-versions", ..] ? args[1..] : args; // as in kafka-cluster
             var result = Meant(args, context) is { } command ? Parse(command, args[1..]) : Parse(Root(context), args);
             if (result.Errors.Count == 0)
             {
@@ -121,13 +124,16 @@ internal static class CommandLine
         "e2e-latency" => EndToEndLatencyCommand.Build(context),
         "verify-producer" => VerifyProducerCommand.Build(context),
         "verify-consumer" => VerifyConsumerCommand.Build(context),
+        "verify-share-consumer" => VerifyShareConsumerCommand.Build(context),
+        "backup" => BackupCommand.Build(context),
+        "restore" => RestoreCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),
         _ => null,
     };
 
     public static RootCommand Root(CommandContext context)
     {
-        var root = new RootCommand("ActorBroker, a broker that Kafka's clients talk to. Without a command it starts a node.");
+        var root = new RootCommand("ActorBroker, a Kafka-compatible message broker. Run it without a command to start a node.");
         foreach (var name in Names)
         {
             root.Subcommands.Add(Build(name, context)!);
@@ -165,16 +171,28 @@ internal static class CommandLine
     /// <summary>Only for the help text: a start without a question for help never comes here.</summary>
     private static Command Start()
     {
-        var command = new Command(StartArguments.Verb, "Starts a node and runs it until it is asked to stop (SIGTERM, Ctrl+C). The default command.")
+        var command = new Command(StartArguments.Verb, "Start a node and run until SIGTERM or Ctrl+C. This is the default command.")
         {
-            new Option<string>("--config") { Description = "A HOCON file with settings; reference.conf describes all.", HelpName = "file" },
+            new Option<string>("--config")
+            {
+                Description = "A HOCON configuration file. See reference.conf for all settings.", HelpName = "file",
+            },
             new Option<string>("--data-dir") { Description = "Directory for the logs (storage.data-dirs).", HelpName = "directory" },
-            new Option<string[]>("--listener") { Description = "Where to listen (listeners), [NAME://]host:port. May be given several times.", HelpName = "address" },
-            new Option<string[]>("--set") { Description = "One setting, by our key or by Kafka's property name. May be given several times.", HelpName = "key=value" },
-            new Option<string>("--properties") { Description = "A server.properties file of Kafka's. The file may also be given without this option.", HelpName = "file" },
+            new Option<string[]>("--listener")
+            {
+                Description = "An address to listen on (listeners), as [NAME://]host:port. Can be repeated.", HelpName = "address",
+            },
+            new Option<string[]>("--set")
+            {
+                Description = "A setting, by its ActorBroker key or Kafka property name. Can be repeated.", HelpName = "key=value",
+            },
+            new Option<string>("--properties")
+            {
+                Description = "A Kafka server.properties file. It can also be passed as a positional argument.", HelpName = "file",
+            },
             new Option<string[]>("--override")
             {
-                Description = "Replace a property of that file, as in kafka-server-start.sh. May be given several times.",
+                Description = "Override a property in server.properties, as in kafka-server-start.sh. Can be repeated.",
                 HelpName = "name=value",
             },
         };

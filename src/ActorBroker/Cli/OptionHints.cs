@@ -32,7 +32,6 @@ internal static class OptionHints
         ("topics", "--disable-rack-aware") => "use --replica-assignment to place the replicas yourself.",
         ("topics", "--partition-size-limit-per-response") or ("configs", "--force") => "remove it; it is not needed.",
         ("features", "--metadata" or "--upgrade-all" or "--downgrade-all") => "use --upgrade or --downgrade with --release-version.",
-        ("quorum", "--controller-id" or "--controller-directory-id") => "use --add ID or --remove ID.",
         ("quorum", "--human-readable") => "remove it; it is not supported.",
         ("reassign", "--timeout") or ("get-offsets", "--max-wait-ms") => "use --command-property default.api.timeout.ms=MS.",
         ("get-offsets", "--offsets") => "remove it; the command prints one offset for each partition.",

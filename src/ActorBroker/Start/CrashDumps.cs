@@ -28,7 +28,7 @@ internal static partial class CrashDumps
 
         if (!Directory.Exists(directory))
         {
-            return $"crash-dump-directory: there is no directory {directory}, so a crash leaves no dump";
+            return $"crash-dump-directory: {directory} does not exist, so crash dumps are disabled";
         }
 
         var variables = new Dictionary<string, string?>
@@ -46,7 +46,7 @@ internal static partial class CrashDumps
         // Each argument ends with a zero; the null at the end of both lists ends them.
         var arguments = Encoding.UTF8.GetString(File.ReadAllBytes("/proc/self/cmdline")).Split('\0')[..^1];
         _ = Execute("/proc/self/exe", [.. arguments, null], [.. variables.Select(static variable => $"{variable.Key}={variable.Value}"), null]);
-        return $"the program cannot start itself again for crash-dump-directory: {Marshal.GetLastPInvokeErrorMessage()}";
+        return $"Failed to restart the process to enable crash-dump-directory: {Marshal.GetLastPInvokeErrorMessage()}";
     }
 
     /// <summary>Does not return unless it fails.</summary>

@@ -4,7 +4,7 @@ using ActorBroker.Model.Options;
 using ActorBroker.Node;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Network;
-using ActorBroker.Start.Web;
+using ActorBroker.Services;
 using ActorBroker.Storage;
 
 namespace ActorBroker.Start;
@@ -68,18 +68,31 @@ internal static class StartCommand
         var options = loaded.Options;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var signals = new Signals(stop.Cancel);
-        await using var console = ConsoleStart.TryStart(options, log);
-        await using var node = await BrokerNode.StartAsync(options, new NodeEnvironment { HasConsole = options.Console.Enabled, Loggers = log, LogLevels = log.Levels, Settings = () => WithLevels(SettingsComparison.Compare(loaded, sources), options.LogLevel, log.Levels) }).ConfigureAwait(false);
-        console?.Follow(node);
+        await using var services = new NodeServices(options, ServiceCatalog.Of(options), log);
+        var environment = new NodeEnvironment
+        {
+            Loggers = log,
+            LogLevels = log.Levels,
+            Settings = () => WithLevels(SettingsComparison.Compare(loaded, sources), options.LogLevel, log.Levels),
+        };
+        await using var node = await BrokerNode.StartAsync(options, services.Attach(environment)).ConfigureAwait(false);
+        services.Follow(node);
+        _ = SystemdNotifier.FromEnvironment(log)?.ReportAsync(node.Ready, stop.Token);
         using var memory = new BurstMemory();
         signals.OnUser(() => StartTrace.Actors(log.CreateLogger("ActorBroker"), node.DescribeActors()));
-        await using var stopping = stop.Token.UnsafeRegister(static node => _ = ((BrokerNode)node!).StopAsync(), node).ConfigureAwait(false);
+        await using var stopping = stop.Token.Register(() => _ = StopAsync(services, node)).ConfigureAwait(false);
         if (options.LogFormat == LogFormat.Plain)
         {
-            _ = node.Ready.ContinueWith(_ => StartBanner.Write(Console.Out, options, node.ClusterId, node.Listeners, console?.Url), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+            _ = node.Ready.ContinueWith(_ => StartBanner.Write(Console.Out, options, node.ClusterId, node.Listeners, services.Url), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         }
 
         await node.Ended.ConfigureAwait(false);
+    }
+
+    private static async Task StopAsync(NodeServices services, BrokerNode node)
+    {
+        await services.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await node.StopAsync().ConfigureAwait(false);
     }
 
     /// <summary>With the levels of loggers that were set at run time: they do not outlive the process.</summary>

@@ -61,7 +61,9 @@ internal static class AkkaSection
         // Akka.NET's reader trims every text, and takes the word for null even in quotes.
         if (value.Text is { } text && (text == "null" || text.Trim() != text))
         {
-            problems.Add($"{SettingsReader.Place(value)}{path}: Akka.NET cannot take {HoconPrinter.Quote(text)}: a text must neither begin nor end with white space, nor be \"null\".");
+            problems.Add(
+                $"{SettingsReader.Place(value)}{path}: Akka.NET does not accept {HoconPrinter.Quote(text)}: "
+                + "a string must not start or end with whitespace, or be \"null\".");
         }
     }
 }

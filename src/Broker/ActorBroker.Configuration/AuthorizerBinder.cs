@@ -16,7 +16,8 @@ internal static class AuthorizerBinder
         var type = read.OptionalText(Type);
         if (type is not (null or "off" or "standard" or KafkasStandard))
         {
-            read.Add(Type, $"expected off or standard, found \"{type}\". Of Kafka's classes there is {KafkasStandard}, which is standard.");
+            read.Add(Type,
+                $"expected off or standard, found \"{type}\". The only supported Kafka class is {KafkasStandard}, an alias for standard.");
         }
 
         var superUsers = read.List("authorizer.super-users");
@@ -38,7 +39,7 @@ internal static class AuthorizerBinder
         var topic = read.OptionalText("audit.topic");
         if (topic is not null && (TopicName.Problem(topic) is not null || TopicName.IsInternal(topic)))
         {
-            read.Add("audit.topic", $"\"{topic}\" cannot be the name of a topic for it.");
+            read.Add("audit.topic", $"\"{topic}\" is invalid or reserved. Choose another name for the audit topic.");
         }
 
         return new AuditOptions

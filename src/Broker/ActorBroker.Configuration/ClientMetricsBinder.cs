@@ -30,7 +30,7 @@ internal static class ClientMetricsBinder
             return uri;
         }
 
-        read.Add(Endpoint, $"expected an address such as http://localhost:4318/v1/metrics or null, found \"{text}\".");
+        read.Add(Endpoint, $"expected a URL such as http://localhost:4318/v1/metrics or null, found \"{text}\".");
         return null;
     }
 
@@ -45,7 +45,7 @@ internal static class ClientMetricsBinder
             }
             else
             {
-                read.Add(Headers, $"expected name=value at place {headers.Count + 1}.");
+                read.Add(Headers, $"expected name=value in entry {headers.Count + 1}.");
             }
         }
 

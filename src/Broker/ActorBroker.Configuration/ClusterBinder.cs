@@ -141,31 +141,37 @@ internal static class ClusterBinder
         }
         else if (!cluster.IsClustered && options.Node.Roles != NodeRoles.All)
         {
-            read.Add(RolesKey, $"a node that is alone must be controller and broker; name the cluster's controllers in {SettingKey.Root}.{VotersKey} (Kafka: controller.quorum.voters).");
+            read.Add(RolesKey,
+                "a standalone node must be both controller and broker; "
+                + $"list the cluster's controllers in {SettingKey.Root}.{VotersKey} (Kafka: controller.quorum.voters).");
         }
         else if (cluster.IsClustered && isVoter && !isController)
         {
-            read.Add(RolesKey, $"node {options.Node.Id} is among the voters and must be a controller; remove it from {VotersKey} on all nodes, or add the role.");
+            read.Add(RolesKey,
+                $"node {options.Node.Id} is a voter and must be a controller; remove it from {VotersKey} on all nodes, or add the role.");
         }
 
         if (cluster.IsClustered && !isVoter && read.OptionalText(ListenerKey) is null)
         {
-            read.Add(ListenerKey, $"node {options.Node.Id} is not among the voters and must say where it listens for the other nodes: host:port.");
+            read.Add(ListenerKey,
+                $"node {options.Node.Id} is not a voter, so this setting is required. "
+                + "Set it to the host:port on which to listen for other nodes.");
         }
 
         if (cluster.IsClustered && cluster.Advertised.Host is "" or "0.0.0.0" or "::")
         {
-            read.Add(AdvertisedKey, "no node can connect to all interfaces; give the name or address by which the others reach this machine.");
+            read.Add(AdvertisedKey, "other nodes cannot connect to a wildcard address; set a host name or IP address that they can reach.");
         }
 
         if (cluster.IsClustered && cluster.Links.Advertised.Host is "" or "0.0.0.0" or "::")
         {
-            read.Add(LinksAdvertisedKey, "no node can connect to all interfaces; give the name or address by which the others reach this machine.");
+            read.Add(LinksAdvertisedKey,
+                "other nodes cannot connect to a wildcard address; set a host name or IP address that they can reach.");
         }
 
         if (cluster.IsClustered && cluster.Links.Listener == cluster.Listener)
         {
-            read.Add(LinksListenerKey, $"must not be cluster.listener ({cluster.Listener}); links need a port of their own.");
+            read.Add(LinksListenerKey, $"must differ from cluster.listener ({cluster.Listener}); links need a separate port.");
         }
 
         CheckOwnAddress(options, read);
@@ -176,7 +182,8 @@ internal static class ClusterBinder
 
         if (cluster.Replication.PushMaxBytes > cluster.Replication.WindowBytes)
         {
-            read.Add("cluster.replication.push-max-bytes", $"must not be more than cluster.replication.window-bytes ({cluster.Replication.WindowBytes} bytes).");
+            read.Add("cluster.replication.push-max-bytes",
+                $"must not exceed cluster.replication.window-bytes ({cluster.Replication.WindowBytes} bytes).");
         }
     }
 
@@ -191,11 +198,15 @@ internal static class ClusterBinder
 
         if (own.Address != cluster.Advertised)
         {
-            read.Add(AdvertisedKey, $"the others look for node {node} at {own.Address}, as {VotersKey} says, but it advertises {cluster.Advertised}; make both the same, or give this node an id of its own.");
+            read.Add(AdvertisedKey,
+                $"{VotersKey} lists node {node} at {own.Address}, but it advertises {cluster.Advertised}; use the same address for both, "
+                + "or give this node a unique id.");
         }
         else if (own.Address.Port != cluster.Listener.Port && read.OptionalText(AdvertisedKey) is null)
         {
-            read.Add(ListenerKey, $"the others look for node {node} at {own.Address}, as {VotersKey} says, but it listens at {cluster.Listener}; make both the same, or give this node an id of its own.");
+            read.Add(ListenerKey,
+                $"{VotersKey} lists node {node} at {own.Address}, but it listens on {cluster.Listener}; use the same address for both, "
+                + "or give this node a unique id.");
         }
     }
 
@@ -226,7 +237,7 @@ internal static class ClusterBinder
             {
                 if (voters.Exists(other => other.Id.Value == id || other.Address == address))
                 {
-                    read.Add(VotersKey, $"\"{text}\" repeats the id or the address of another voter.");
+                    read.Add(VotersKey, $"\"{text}\" has the same id or address as another voter.");
                 }
 
                 voters.Add(new VoterOptions(new NodeId(id), address));

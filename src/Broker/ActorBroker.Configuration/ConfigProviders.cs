@@ -71,7 +71,8 @@ internal sealed class ConfigProviders(IEnumerable<Property> properties, IDiction
                 ?? throw new FormatException($"{path} has no property {key}."),
             Package + "DirectoryConfigProvider" when Path.GetFileName(key) != key =>
                 throw new FormatException("the key must be a file name without a directory."),
-            Package + "DirectoryConfigProvider" => TextInput.ReadText(Path.Combine(AllowedPath(provider, path), key)).TrimEnd('\n'),
+            Package + "DirectoryConfigProvider" =>
+                TextInput.ReadText(AllowedPath(provider, Path.Combine(AllowedPath(provider, path), key))).TrimEnd('\n'),
             _ => throw new FormatException(
                 $"set {Key}.{provider}.class to {Package}EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider. "
                 + "Other Java classes cannot be loaded."),
@@ -98,7 +99,24 @@ internal sealed class ConfigProviders(IEnumerable<Property> properties, IDiction
             ? full
             : throw new FormatException($"{path} is outside {setting}.");
 
-        static string AsDirectory(string path) => Path.GetFullPath(path).TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
+        static string AsDirectory(string path) =>
+            ResolveLinks(Path.GetFullPath(path)).TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
+    }
+
+    /// <summary>Resolves the symbolic links in every part of an absolute path, in the order that the OS does.</summary>
+    private static string ResolveLinks(string path, int depth = 0)
+    {
+        const int MaxDepth = 40;
+        var resolved = Path.GetPathRoot(path)!;
+        foreach (var part in path[resolved.Length..].Split(Path.DirectorySeparatorChar, StringSplitOptions.RemoveEmptyEntries))
+        {
+            var next = Path.GetFullPath(Path.Combine(resolved, part));
+            resolved = new FileInfo(next).LinkTarget is not { } target ? next
+                : depth < MaxDepth ? ResolveLinks(Path.Combine(resolved, target), depth + 1)
+                : throw new IOException($"{next} has too many levels of symbolic links.");
+        }
+
+        return resolved;
     }
 
     private string? Declared(string name) => declarations.FindLast(property => property.Name == name)?.Value;

@@ -22,6 +22,7 @@ internal static class ConsoleBinder
         {
             Enabled = read.Bool("console.enabled"),
             Listener = address ?? new HostPort("127.0.0.1", 0),
+            AllowRemoteAnonymous = read.Bool("console.allow-remote-anonymous"),
             ClientListener = read.OptionalText("console.client-listener")?.ToUpperInvariant(),
             Tls = read.Bool("console.tls") ? TlsBinder.Bind(read, "of the console", SecurityProtocol.Ssl) : null,
             Hosts = read.List("console.hosts"),
@@ -41,7 +42,7 @@ internal static class ConsoleBinder
         var rule = MaskingRule.TryParse(text);
         if (rule is null)
         {
-            read.Add(Masking, $"expected topic:field with a field as key, value, headers.name or value.name.name, found \"{text}\".");
+            read.Add(Masking, $"expected topic:field, where field is key, value, headers.name or value.name.name, found \"{text}\".");
         }
 
         return rule;
@@ -59,7 +60,7 @@ internal static class ConsoleBinder
             return address;
         }
 
-        read.Add(SchemaRegistry, "expected an address as http://host:port.");
+        read.Add(SchemaRegistry, "expected a URL such as http://host:port.");
         return null;
     }
 }

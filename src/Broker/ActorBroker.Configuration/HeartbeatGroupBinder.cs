@@ -28,7 +28,7 @@ internal static class HeartbeatGroupBinder
         CheckLimits(read, $"{section}.assignment-interval", options.AssignmentIntervalMs, options.MinAssignmentIntervalMs, options.MaxAssignmentIntervalMs);
         if (options.HeartbeatIntervalMs >= options.SessionTimeoutMs)
         {
-            read.Add($"{section}.heartbeat-interval", "it must be shorter than session-timeout.");
+            read.Add($"{section}.heartbeat-interval", "must be shorter than session-timeout.");
         }
 
         return options;
@@ -38,7 +38,7 @@ internal static class HeartbeatGroupBinder
     {
         if (value < min || value > max)
         {
-            read.Add(key, $"{value} ms is not between the limits for single groups, {min} and {max} ms.");
+            read.Add(key, $"{value} ms is outside the range allowed for groups, {min} to {max} ms.");
         }
     }
 }

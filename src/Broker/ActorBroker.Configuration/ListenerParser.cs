@@ -24,7 +24,9 @@ internal static class ListenerParser
 
             if (address.Host is "" or "0.0.0.0" or "::")
             {
-                settings.Add("advertised-listeners", $"{address.Name} advertises all interfaces, to which no client can connect; give the name or address by which clients reach this machine.");
+                settings.Add("advertised-listeners",
+                    $"{address.Name} advertises a wildcard address, which clients cannot connect to; "
+                    + "set a host name or IP address that they can reach.");
             }
         }
 
@@ -38,7 +40,7 @@ internal static class ListenerParser
 
             if (result.Exists(other => other.Name == name))
             {
-                settings.Add("listeners", $"two listeners are called {name}.");
+                settings.Add("listeners", $"two listeners are named {name}.");
             }
 
             if (port != 0 && result.Exists(other => other.Host == host && other.Port == port))

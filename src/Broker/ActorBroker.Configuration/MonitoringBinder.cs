@@ -28,7 +28,7 @@ internal static class MonitoringBinder
         Uri? endpoint = null;
         if (text is not null && !(Uri.TryCreate(text, UriKind.Absolute, out endpoint) && endpoint.Scheme is "http" or "https"))
         {
-            read.Add(Endpoint, $"expected an address such as http://collector:4318, or null, found \"{text}\".");
+            read.Add(Endpoint, $"expected a URL such as http://collector:4318, or null, found \"{text}\".");
         }
 
         if (protocol is not ("http/protobuf" or "grpc"))

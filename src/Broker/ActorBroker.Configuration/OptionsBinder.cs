@@ -36,6 +36,8 @@ internal static class OptionsBinder
             Metrics = MonitoringBinder.BindMetrics(read),
             Otlp = MonitoringBinder.BindOtlp(read),
             Console = ConsoleBinder.Bind(read),
+            Rest = RestBinder.Bind(read),
+            Http = HttpBinder.Bind(read),
             ClientMetrics = ClientMetricsBinder.Bind(read),
             Topics = Topics(read),
             Groups = Groups(read),
@@ -171,7 +173,7 @@ internal static class OptionsBinder
         var limits = Counts(read, key, "listener");
         foreach (var (name, _) in limits.Where(static limit => limit.Value == 0))
         {
-            read.Add(key, $"0 lets nobody in at {name}; leave out the listener instead.");
+            read.Add(key, $"0 blocks all connections to {name}; remove the listener instead.");
         }
 
         return limits.ToDictionary(static limit => limit.Key.ToUpperInvariant(), static limit => limit.Value);
@@ -273,13 +275,13 @@ internal static class OptionsBinder
         var directories = read.List("storage.data-dirs");
         if (directories.Count == 0 || directories.Any(directory => directory.Length == 0))
         {
-            read.Add("storage.data-dirs", "expected at least one directory, and none without a name.");
+            read.Add("storage.data-dirs", "expected at least one directory, and no empty paths.");
         }
 
         var absolute = directories.Where(directory => directory.Length > 0).Select(Path.GetFullPath).ToArray();
         if (absolute.Distinct().Count() < absolute.Length)
         {
-            read.Add("storage.data-dirs", "the same directory is named twice.");
+            read.Add("storage.data-dirs", "the same directory is listed twice.");
         }
 
         var cordoned = read.List("storage.cordoned-dirs");
@@ -326,7 +328,8 @@ internal static class OptionsBinder
         ClusterBinder.CheckTogether(options, read);
         if (options.Groups.MinSessionTimeoutMs > options.Groups.MaxSessionTimeoutMs)
         {
-            read.Add("groups.min-session-timeout", $"must not be more than groups.max-session-timeout ({options.Groups.MaxSessionTimeoutMs} ms).");
+            read.Add("groups.min-session-timeout",
+                $"must not exceed groups.max-session-timeout ({options.Groups.MaxSessionTimeoutMs} ms).");
         }
 
         if (options.Limits.QueuedRequestMaxBytes < options.Limits.RequestMaxBytes)
@@ -336,7 +339,8 @@ internal static class OptionsBinder
 
         if (options.Limits.MaxConnectionsPerIp == 0 && options.Limits.MaxConnectionsPerIpOverrides.Count == 0)
         {
-            read.Add("limits.max-connections-per-ip", "0 lets nobody in; name those who may in limits.max-connections-per-ip-overrides.");
+            read.Add("limits.max-connections-per-ip",
+                "0 blocks all connections; list the allowed hosts in limits.max-connections-per-ip-overrides.");
         }
 
         if (TopicConfigs.Problem(new Dictionary<string, string>(), options.Topics.Defaults) is { } problem)

@@ -19,13 +19,14 @@ internal static class RebalanceProtocolBinder
 
         if (names.Contains(Share))
         {
-            read.Warn(Key, $"{Share} has no effect: the feature share.version switches share groups.");
+            read.Warn(Key, $"{Share} has no effect: the share.version feature controls share groups.");
         }
 
         var disabled = string.Join(" and ", Disabling.Except(names));
         read.Warn(Key, disabled.Length > 0
-            ? $"it is deprecated, and keeps groups of the type {disabled} away. Kafka 5.0 will not have it: the features group.version and streams.version say which types there are."
-            : "it is deprecated and has no effect. Remove it: Kafka 5.0 will not have it.");
+            ? $"this deprecated setting disables {disabled} groups. Kafka 5.0 will remove it; "
+                + "use the group.version and streams.version features instead."
+            : "this setting is deprecated and has no effect. Remove it; Kafka 5.0 will no longer support it.");
         return names;
     }
 }

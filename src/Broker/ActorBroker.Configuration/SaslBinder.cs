@@ -34,6 +34,8 @@ internal static class SaslBinder
                 JwksTimeoutMs = read.Int("sasl.oauthbearer.jwks-timeout"),
                 ExpectedIssuer = read.OptionalText("sasl.oauthbearer.expected-issuer"),
                 ExpectedAudience = read.List("sasl.oauthbearer.expected-audience"),
+                AllowsUnverifiedIssuer = read.Bool("sasl.oauthbearer.allow-unverified-issuer"),
+                AllowsUnverifiedAudience = read.Bool("sasl.oauthbearer.allow-unverified-audience"),
                 ClockSkewMs = read.Int("sasl.oauthbearer.clock-skew"),
                 SubClaim = read.OptionalText("sasl.oauthbearer.sub-claim") ?? "sub",
                 AllowsUnsecured = read.Bool("sasl.oauthbearer.allow-unsecured-tokens"),
@@ -42,12 +44,12 @@ internal static class SaslBinder
         };
         if (options.EnabledMechanisms.Contains(Plain) && options.PlainUsers.Count == 0)
         {
-            read.Add(PlainUsersKey, $"{Plain} is enabled, and nobody can log in with it; name users here, or take it out of {EnabledMechanisms}.");
+            read.Add(PlainUsersKey, $"{Plain} is enabled but has no users; add users here, or remove it from {EnabledMechanisms}.");
         }
 
         if (options.EnabledMechanisms.Contains(OAuthBearer) && options.OAuthBearer is { JwksUrl: null, AllowsUnsecured: false })
         {
-            read.Add(JwksUrl, $"{OAuthBearer} is enabled, and no token can be checked; say where the keys of their issuer are.");
+            read.Add(JwksUrl, $"{OAuthBearer} is enabled but cannot verify tokens; set the URL of the issuer's public keys.");
         }
 
         return options;
@@ -62,11 +64,11 @@ internal static class SaslBinder
             var colon = user.IndexOf(':');
             if (colon <= 0 || colon == user.Length - 1)
             {
-                read.Add(key, $"expected name:password at place {users.Count + 1}.");
+                read.Add(key, $"expected name:password in entry {users.Count + 1}.");
             }
             else if (!users.TryAdd(user[..colon], new Secret(user[(colon + 1)..])))
             {
-                read.Add(key, $"the user {user[..colon]} has two passwords.");
+                read.Add(key, $"the user {user[..colon]} is listed twice.");
             }
         }
 
@@ -78,7 +80,7 @@ internal static class SaslBinder
         var mechanisms = read.List(EnabledMechanisms).Select(static name => name.ToUpperInvariant()).Distinct().ToArray();
         if (mechanisms.Length == 0 || mechanisms.Except(Known).Any())
         {
-            read.Add(EnabledMechanisms, $"expected some of {string.Join(", ", Known)}, found \"{string.Join(", ", mechanisms)}\".");
+            read.Add(EnabledMechanisms, $"expected one or more of {string.Join(", ", Known)}, found \"{string.Join(", ", mechanisms)}\".");
         }
 
         return mechanisms;
@@ -132,13 +134,13 @@ internal static class SaslBinder
         {
             if (url is { Scheme: "http", IsLoopback: false })
             {
-                read.Warn(JwksUrl, "whoever can change the answer on its way can log in as anybody; use https.");
+                read.Warn(JwksUrl, "an attacker who can modify the HTTP response can authenticate as any user; use https.");
             }
 
             return text;
         }
 
-        read.Add(JwksUrl, $"expected a URL that begins with https:, http: or file:, found \"{text}\".");
+        read.Add(JwksUrl, $"expected a URL that starts with https:, http: or file:, found \"{text}\".");
         return null;
     }
 }

@@ -210,6 +210,11 @@ internal sealed class SettingsDocument
             problems.Add($"{property.Label}: expected a whole number without separators, found \"{property.Value}\".");
         }
 
+        if (property.Name == "broker.id")
+        {
+            warnings.Add($"{property.Label}: Kafka 4.4 deprecates this name. Use node.id, which takes precedence.");
+        }
+
         if (property.Pitfall is { } pitfall)
         {
             warnings.Add($"{property.Label}: {pitfall}");

@@ -139,7 +139,7 @@ internal sealed class SettingsReader
             return text.Trim().Length == 0 ? null : text.Trim();
         }
 
-        Add(name, value, $"expected text, found {Found(value)}.");
+        Add(name, value, $"expected a string, found {Found(value)}.");
         return null;
     }
 
@@ -161,7 +161,7 @@ internal sealed class SettingsReader
             return [.. list.Select(item => item.Text!.Trim())];
         }
 
-        Add(name, value, $"expected a list of texts, found {Found(value)}.");
+        Add(name, value, $"expected a list of strings, found {Found(value)}.");
         return [];
     }
 
@@ -353,7 +353,9 @@ internal sealed class SettingsReader
         else
         {
             var nearest = NearestName.Find(path, SettingKeys.All.Where(known => known.IsOfListeners).Select(known => known.Name));
-            problems.Add($"{Place(value)}unknown key '{SettingKey.Root}.{section}.{path}'" + (nearest is null ? "; a listener may have settings of tls and sasl." : $"; did you mean '{SettingKey.Root}.{section}.{nearest}'?"));
+            problems.Add($"{Place(value)}unknown key '{SettingKey.Root}.{section}.{path}'" + (nearest is null
+                ? "; only tls and sasl settings can be set per listener."
+                : $"; did you mean '{SettingKey.Root}.{section}.{nearest}'?"));
         }
     }
 

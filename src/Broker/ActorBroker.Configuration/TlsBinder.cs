@@ -27,10 +27,14 @@ internal static class TlsBinder
             AllowsSanChanges = read.Bool("tls.allow-san-changes"),
             ReloadIntervalMs = read.Int("tls.reload-interval"),
         };
-        CheckStores(options, read, Listeners, $"the listener {listener} needs a key and a certificate: give the file that has both, PEM or PKCS#12 (Kafka: ssl.keystore.location).");
+        CheckStores(options, read, Listeners,
+            $"the listener {listener} needs a key and a certificate: specify a PEM or PKCS#12 file that contains both "
+            + "(Kafka: ssl.keystore.location).");
         if (options.ClientAuthentication != Model.Options.ClientAuthentication.None && !options.TrustStore.IsGiven)
         {
-            read.Add(ClientAuth, $"the listener {listener} cannot check certificates of clients without a list of their issuers: give tls.truststore.location (Kafka: ssl.truststore.location).");
+            read.Add(ClientAuth,
+                $"the listener {listener} needs a truststore to verify client certificates: set tls.truststore.location "
+                + "(Kafka: ssl.truststore.location).");
         }
 
         return options;
@@ -60,10 +64,12 @@ internal static class TlsBinder
             ClientAuthentication = Model.Options.ClientAuthentication.Required,
             ReloadIntervalMs = read.Int($"{Nodes}.reload-interval"),
         };
-        CheckStores(options, read, Nodes, "a node shows its certificate to the others: give the file that has it and its key, PEM or PKCS#12.");
+        CheckStores(options, read, Nodes,
+            "TLS between nodes needs a key and a certificate: specify a PEM or PKCS#12 file that contains both.");
         if (!options.TrustStore.IsGiven)
         {
-            read.Add($"{Nodes}.truststore.location", "a node checks the certificates of the others: give the file with the certificate of whoever issues them.");
+            read.Add($"{Nodes}.truststore.location",
+                "TLS between nodes needs a truststore: specify the certificate file of the CA that issues node certificates.");
         }
 
         return (mode, options);
@@ -115,7 +121,7 @@ internal static class TlsBinder
         var protocols = read.List(Key);
         if (protocols.Count == 0 || protocols.Any(protocol => protocol is not ("TLSv1.2" or "TLSv1.3")))
         {
-            read.Add(Key, $"expected TLSv1.2, TLSv1.3 or both, found \"{string.Join(", ", protocols)}\"; older versions are not safe.");
+            read.Add(Key, $"expected TLSv1.2, TLSv1.3 or both, found \"{string.Join(", ", protocols)}\"; older versions are insecure.");
         }
 
         return protocols;
@@ -147,16 +153,17 @@ internal static class TlsBinder
         }
         else if (keys.Location is not null && (keys.Key ?? keys.Certificates) is not null)
         {
-            read.Add($"{section}.keystore.location", $"give either the file with everything, or {section}.keystore.key and {section}.keystore.certificate-chain.");
+            read.Add($"{section}.keystore.location",
+                $"set either this file, or {section}.keystore.key and {section}.keystore.certificate-chain.");
         }
         else if (keys.Location is null && (keys.Key is null || keys.Certificates is null))
         {
-            read.Add($"{section}.keystore.key", $"{section}.keystore.key and {section}.keystore.certificate-chain belong together.");
+            read.Add($"{section}.keystore.key", $"{section}.keystore.key and {section}.keystore.certificate-chain must be set together.");
         }
 
         if (options.TrustStore is { Location: not null, Certificates: not null })
         {
-            read.Add($"{section}.truststore.location", $"give either the file, or {section}.truststore.certificates.");
+            read.Add($"{section}.truststore.location", $"set either this file or {section}.truststore.certificates, not both.");
         }
     }
 }

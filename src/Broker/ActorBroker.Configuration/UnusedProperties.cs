@@ -3,9 +3,11 @@ namespace ActorBroker.Configuration;
 /// <summary>Classifies the properties that set nothing here. Most get a warning; one that security depends on stops the start.</summary>
 internal static class UnusedProperties
 {
-    public const string NoEffect = "this property of Kafka's has no effect here.";
+    public const string NoEffect = "this Kafka property has no effect here.";
 
     private const string Package = "org.apache.kafka.common.security.";
+    private const string DeadLetterManager = "group.share.dlq.manager.class.name";
+    private const string BuiltInDeadLetterManager = "org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager";
     private const string UseSystemTls = "TLS uses the operating system's library; see ssl.enabled.protocols and ssl.cipher.suites";
 
     private static readonly string[] SecurityPrefixes =
@@ -39,6 +41,12 @@ internal static class UnusedProperties
     public static string? Error(Property property)
     {
         var (name, value) = (property.Name, property.Value);
+        if (name == DeadLetterManager && value != BuiltInDeadLetterManager)
+        {
+            return $"only {BuiltInDeadLetterManager} is supported. Remove the property; "
+                + "a group writes dead letters only if it has errors.deadletterqueue.topic.name.";
+        }
+
         if (FindPlugIn(name) is { } plugIn)
         {
             return value.Length == 0 || Array.Exists(plugIn.BuiltIn, type => value == Package + type)
@@ -70,7 +78,7 @@ internal static class UnusedProperties
 
     /// <summary>Returns the warning for a property without an <see cref="Error"/>, or null if it names built-in behaviour.</summary>
     public static string? Warning(string name) =>
-        FindPlugIn(name) is not null ? null
+        FindPlugIn(name) is not null || name == DeadLetterManager ? null
         : Replacement(name) is { } replacement ? $"Kafka has removed this property, and it is ignored. Use {replacement}."
         : IsKnown(name) ? NoEffect
         : KafkaProperties.Nearest(Normalize(name)) is { } nearest ? $"unknown property, ignored; did you mean {nearest}?"

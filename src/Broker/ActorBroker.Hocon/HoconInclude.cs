@@ -65,7 +65,7 @@ internal sealed class HoconInclude(HoconScanner scanner, HoconSource source, int
     {
         if (depth >= MaxDepth)
         {
-            throw include.Origin.Error($"more than {MaxDepth} includes within each other; does \"{include.Name}\" include itself?");
+            throw include.Origin.Error($"more than {MaxDepth} nested includes; does \"{include.Name}\" include itself?");
         }
 
         if (Find(include) is { } included)

@@ -64,7 +64,7 @@ internal sealed class HoconReader
             {
                 if (opened is { } brace)
                 {
-                    throw scanner.Unexpected($"the '}}' that closes the object opened in line {brace.Line}");
+                    throw scanner.Unexpected($"the '}}' that closes the object opened on line {brace.Line}");
                 }
 
                 return;
@@ -74,7 +74,7 @@ internal sealed class HoconReader
             {
                 if (opened is null)
                 {
-                    throw scanner.Unexpected("a key; there is no open object that this would close");
+                    throw scanner.Unexpected("a key; this brace has no matching '{'");
                 }
 
                 scanner.Advance();
@@ -242,7 +242,7 @@ internal sealed class HoconReader
             scanner.SkipBlank();
             if (scanner.AtEnd)
             {
-                throw scanner.Unexpected($"the ']' that closes the list opened in line {opened.Line}");
+                throw scanner.Unexpected($"the ']' that closes the list opened on line {opened.Line}");
             }
 
             if (scanner.Peek == ']')

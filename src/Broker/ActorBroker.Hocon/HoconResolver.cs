@@ -90,7 +90,7 @@ internal sealed class HoconResolver(HoconObject root)
     {
         if (++depth > MaxDepth)
         {
-            throw value.Origin.Error($"more than {MaxDepth} substitutions and objects within each other.");
+            throw value.Origin.Error($"more than {MaxDepth} nested substitutions and objects.");
         }
     }
 
@@ -194,7 +194,9 @@ internal sealed class HoconResolver(HoconObject root)
             return null;
         }
 
-        throw substitution.Origin.Error($"{substitution} is not defined, neither in the configuration nor as an environment variable; define it, or write ${{?{HoconPath.Join(substitution.Elements)}}} if it may be missing.");
+        throw substitution.Origin.Error(
+            $"{substitution} is not defined in the configuration or as an environment variable; define it, "
+            + $"or write ${{?{HoconPath.Join(substitution.Elements)}}} if it is optional.");
     }
 
     private HoconValue? Find(IReadOnlyList<string> elements, HoconSubstitution substitution, HoconValue owner)

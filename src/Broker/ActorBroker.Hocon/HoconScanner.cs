@@ -136,7 +136,7 @@ internal sealed class HoconScanner
     /// <summary>What to do about a character that unquoted text must not hold.</summary>
     public string? QuoteHint() =>
         !AtEnd && Peek is ':' or '=' or '`' or '^' or '?' or '!' or '@' or '*' or '&' or '\\' or '+' or '$' or '"'
-            ? $" Text with '{Peek}' in it has to be in double quotes." : null;
+            ? $" A string that contains '{Peek}' must be in double quotes." : null;
 
     private string ReadPathElement()
     {
@@ -165,7 +165,9 @@ internal sealed class HoconScanner
             Position = end;
         }
 
-        return element ?? throw Unexpected("a key", Peek == '.' ? " A path must not start with a dot, end with one or hold two in a row." : null);
+        return element ?? throw Unexpected("a key", Peek == '.'
+            ? " A path must not start or end with a dot, or contain consecutive dots."
+            : null);
     }
 
     private string ReadSingleQuoted()
@@ -184,7 +186,7 @@ internal sealed class HoconScanner
         {
             if (AtEnd || Peek == '\n')
             {
-                throw origin.Error("expected the closing double quote in the same line; text of several lines stands between triple quotes (\"\"\").");
+                throw origin.Error("expected the closing double quote on the same line; a multi-line string needs triple quotes (\"\"\").");
             }
 
             value.Append(Peek == '\\' ? ReadEscape() : text[Position++]);
@@ -229,7 +231,7 @@ internal sealed class HoconScanner
         var end = text.IndexOf("\"\"\"", start, StringComparison.Ordinal);
         if (end < 0)
         {
-            throw origin.Error("expected the closing triple quotes (\"\"\") of the text that starts here.");
+            throw origin.Error("expected the closing triple quotes (\"\"\") of the string that starts here.");
         }
 
         // Further quotes belong to the text: the last three close it.

@@ -47,7 +47,9 @@ internal sealed class AkkaLogActor : HandlerActor
         }
         else if (repeated.IsDue(source, line.Message.ToString() ?? "", out var leftOut))
         {
-            NodeTrace.Actor(logger, level, line.Cause, source, leftOut == 0 ? line.Message : $"{line.Message} ({leftOut} lines of this kind were left out before)");
+            NodeTrace.Actor(logger, level, line.Cause, source, leftOut == 0
+                ? line.Message
+                : $"{line.Message} ({leftOut} similar messages were suppressed)");
         }
     }
 

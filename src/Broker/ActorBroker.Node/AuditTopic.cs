@@ -17,7 +17,7 @@ internal sealed class AuditTopic(string topic, Broker broker, LeaderAppends appe
         await broker.EnsureTopics([topic]).ConfigureAwait(false);
         if (broker.Cluster.Image.FindTopic(topic) is not { } known)
         {
-            return "the topic cannot be made now";
+            return "the topic cannot be created at the moment";
         }
 
         var partition = known.Partitions.FirstOrDefault(candidate => candidate.Leader == broker.NodeId) ?? known.Partitions.FirstOrDefault(static candidate => candidate.Leader != NodeId.None);
@@ -34,6 +34,6 @@ internal sealed class AuditTopic(string topic, Broker broker, LeaderAppends appe
         }
 
         var error = await appends.RunAsync(new TopicIdPartition(known.Id, partition.Index), partition.Leader, builder.BuildArray()).ConfigureAwait(false);
-        return error == ReplicaError.None ? null : $"the leader of partition {partition.Index} says {error}";
+        return error == ReplicaError.None ? null : $"the leader of partition {partition.Index} returned {error}";
     }
 }

@@ -2,7 +2,9 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Network;
+using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Status;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
@@ -52,6 +54,9 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>For tests and measurements that have to look inside: what serves clients; null while nothing does.</summary>
     internal NodeParts? Parts => current?.Parts;
+
+    /// <summary>Gets the services' access to the cluster. It stays valid when the node rejoins.</summary>
+    internal INodeGateway Gateway => field ??= new NodeGateway(options, () => current?.GatewayTarget);
 
     /// <summary>Serves a client of this process, which needs no socket. Only after <see cref="Ready"/>.</summary>
     internal void Serve(IByteTransport client)

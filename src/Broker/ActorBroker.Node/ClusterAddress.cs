@@ -12,14 +12,19 @@ internal static class ClusterAddress
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The same options with an address in place of the host name of the cluster's listener. Waits for a while for a name without an address, as that of a pod that has just started.</summary>
-    /// <exception cref="ListenerException">The name has no address; the message says what to do.</exception>
+    /// <summary>
+    /// Returns the options with the cluster listener's host name resolved. Retries while the name is missing or belongs to
+    /// another machine: a new pod's name can still resolve to the previous pod.
+    /// </summary>
+    /// <exception cref="ListenerException">The name has no local address; the message says what to do.</exception>
     /// <exception cref="OperationCanceledException">The node is to stop.</exception>
     public static Task<BrokerOptions> ResolveAsync(BrokerOptions options, ILogger logger, CancellationToken stop) =>
         ResolveAsync(options, TimeSpan.FromMilliseconds(options.Cluster.AddressTimeoutMs), logger, stop);
 
     /// <inheritdoc cref="ResolveAsync(BrokerOptions, ILogger, CancellationToken)"/>
-    public static async Task<BrokerOptions> ResolveAsync(BrokerOptions options, TimeSpan patience, ILogger logger, CancellationToken stop)
+    public static async Task<BrokerOptions> ResolveAsync(
+        BrokerOptions options, TimeSpan patience, ILogger logger, CancellationToken stop,
+        Func<string, CancellationToken, Task<IPAddress[]>>? lookup = null)
     {
         var listener = options.Cluster.Listener;
         if (!options.Cluster.IsClustered || listener.Host.Length == 0 || IPAddress.TryParse(listener.Host, out _))
@@ -32,7 +37,7 @@ internal static class ClusterAddress
         {
             try
             {
-                var address = await FindAsync(listener.Host, stop).ConfigureAwait(false);
+                var address = ChooseLocal(await (lookup ?? Dns.GetHostAddressesAsync)(listener.Host, stop).ConfigureAwait(false));
                 return options with
                 {
                     Cluster = options.Cluster with
@@ -48,7 +53,9 @@ internal static class ClusterAddress
             {
                 if (Stopwatch.GetElapsedTime(began) >= patience || e is ArgumentException)
                 {
-                    throw new ListenerException(Explain(options, SocketError.HostNotFound, e.Message), e);
+                    var isStale = e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable };
+                    var error = isStale ? SocketError.AddressNotAvailable : SocketError.HostNotFound;
+                    throw new ListenerException(Explain(options, error, e.Message), e);
                 }
 
                 if (isFirst)
@@ -68,24 +75,47 @@ internal static class ClusterAddress
     public static string BindHost(string host) => host.Length == 0 && Socket.OSSupportsIPv6 ? "::" : host;
 
     /// <summary>Prefers IPv4, as the nodes that connect to the name do.</summary>
-    private static async Task<IPAddress> FindAsync(string host, CancellationToken stop) =>
-        (await Dns.GetHostAddressesAsync(host, stop).ConfigureAwait(false)).MinBy(static ip => ip.AddressFamily != AddressFamily.InterNetwork)
-        ?? throw new SocketException((int)SocketError.HostNotFound);
+    private static IPAddress ChooseLocal(IPAddress[] addresses)
+    {
+        var preferred = addresses.GroupBy(static ip => ip.AddressFamily).MinBy(static family => family.Key != AddressFamily.InterNetwork)
+            ?? throw new SocketException((int)SocketError.HostNotFound);
+        return preferred.FirstOrDefault(IsLocal)
+            ?? throw new SocketException(
+                (int)SocketError.AddressNotAvailable, $"the name resolves to {preferred.First()}, which is not an address of this machine");
+    }
+
+    /// <summary>Tests with a bind, because listing the interfaces needs netlink, which a service's sandbox may deny.</summary>
+    private static bool IsLocal(IPAddress address)
+    {
+        try
+        {
+            using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(new IPEndPoint(address, 0));
+            return true;
+        }
+        catch (SocketException error)
+        {
+            // The listener reports any other error when it binds.
+            return error.SocketErrorCode != SocketError.AddressNotAvailable;
+        }
+    }
 
     private static string Explain(BrokerOptions options, SocketError error, string message)
     {
         var listener = options.Cluster.Listener;
-        var where = $"it cannot listen for the other nodes at {(listener.Host.Length == 0 ? "*" : "")}{listener}, which {SettingOf(options)} says";
+        var where = $"failed to listen for other nodes on {(listener.Host.Length == 0 ? "*" : "")}{listener}, set by {SettingOf(options)}";
         return error switch
         {
             SocketError.AddressAlreadyInUse =>
-                $"{where}: the port is in use by another process, perhaps by this node, started twice; stop that process, or give this node another port there",
+                $"{where}: the port is in use by another process, possibly a second instance of this node; stop that process, "
+                    + "or choose another port",
             SocketError.AddressNotAvailable =>
-                $"{where}: this machine has no such address; correct it, or listen at all of its addresses (cluster.listener=:{listener.Port})",
+                $"{where}: this machine has no such address; correct it, or listen on all interfaces (cluster.listener=:{listener.Port})",
             SocketError.AccessDenied =>
-                $"{where}: ports below 1024 need a privilege that this process does not have; choose a higher port",
+                $"{where}: ports below 1024 require elevated privileges; choose a higher port",
             SocketError.HostNotFound =>
-                $"{where}: the name {listener.Host} has no address ({message}); correct it, or listen at all addresses of this machine (cluster.listener=:{listener.Port})",
+                $"{where}: the host name {listener.Host} cannot be resolved ({message}); correct it, "
+                    + $"or listen on all interfaces (cluster.listener=:{listener.Port})",
             _ => $"{where}: {message}",
         };
     }

@@ -34,7 +34,7 @@ internal static class FirstUsers
                     NodeTrace.FirstUsersCreated(logger, string.Join(", ", options.FirstUsers.Keys));
                     return;
                 case { Verdict.Error: not (MetadataError.NotController or MetadataError.DiskFull) } refusal:
-                    throw new IOException($"the cluster's first users cannot be created: {refusal.Verdict.Message}");
+                    throw new IOException($"failed to create the users in first-users: {refusal.Verdict.Message}");
             }
 
             await Task.Delay(Pause, stop).ConfigureAwait(false);

@@ -36,9 +36,9 @@ internal sealed class NodeAccess : IAsyncDisposable
     {
         var colon = question.Principal.IndexOf(':', StringComparison.Ordinal);
         var host = IPAddress.Loopback;
-        var problem = Authorizer is null ? "this node has no authorizer (authorizer.class.name): everybody may do everything"
-            : colon <= 0 ? $"'{question.Principal}' is no principal: it is to be like User:alice"
-            : question.Host is not null && !IPAddress.TryParse(question.Host, out host) ? $"'{question.Host}' is no address"
+        var problem = Authorizer is null ? "this node has no authorizer (authorizer.class.name): all operations are allowed"
+            : colon <= 0 ? $"'{question.Principal}' is not a valid principal; use the form User:alice"
+            : question.Host is not null && !IPAddress.TryParse(question.Host, out host) ? $"'{question.Host}' is not a valid IP address"
             : null;
         if (problem is not null)
         {
@@ -47,12 +47,16 @@ internal sealed class NodeAccess : IAsyncDisposable
 
         if (!TryParse(question.Operation, out AclOperation operation) || operation is AclOperation.Any or AclOperation.All)
         {
-            return RightReport.Of($"'{question.Operation}' is no operation; there are {string.Join(", ", Enum.GetValues<AclOperation>().Except([AclOperation.Any, AclOperation.All]))}");
+            return RightReport.Of(
+                $"'{question.Operation}' is not a valid operation; "
+                + $"expected one of {string.Join(", ", Enum.GetValues<AclOperation>().Except([AclOperation.Any, AclOperation.All]))}");
         }
 
         if (!TryParse(question.ResourceType, out ResourceType type) || type == ResourceType.Any || (question.ResourceName is null && type != ResourceType.Cluster))
         {
-            return RightReport.Of($"'{question.ResourceType} {question.ResourceName}' is no resource; there are {string.Join(", ", Enum.GetValues<ResourceType>().Except([ResourceType.Any]))}, all but the cluster with a name");
+            return RightReport.Of(
+                $"'{question.ResourceType} {question.ResourceName}' is not a valid resource; expected one of "
+                + $"{string.Join(", ", Enum.GetValues<ResourceType>().Except([ResourceType.Any]))}. All types except Cluster need a name");
         }
 
         var resource = type == ResourceType.Cluster ? Resource.Cluster : new Resource(type, question.ResourceName!);

@@ -22,6 +22,12 @@ public sealed record NodeEnvironment
     /// <summary>Says with what the node would be started again; null where that is nobody's business but the program's.</summary>
     public Func<SettingsReport>? Settings { get; init; }
 
+    /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>
+    internal Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
+
+    /// <summary>Gets the handler that takes ownership of channels from other nodes' services. It must not block.</summary>
+    internal Action<Stream>? AcceptServiceChannel { get; init; }
+
     /// <summary>The clocks of the node, with their timers.</summary>
     public Clocks Clocks { get; init; } = Clocks.System;
 

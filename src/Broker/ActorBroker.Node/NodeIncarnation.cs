@@ -8,6 +8,7 @@ using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Node.Figures;
+using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
 using ActorBroker.Server;
@@ -55,13 +56,16 @@ internal sealed class NodeIncarnation : IDisposable
         {
             Files = environment.Files,
             HasSockets = environment.HasStatusSockets,
+            ServiceProblems = environment.ServiceProblems,
         };
         var isMonitored = NodeMonitoring.IsWanted(options);
-        meters = new NodeMeters { AreCollected = isMonitored, TracedShare = options.Otlp is { Endpoint: not null, TraceOneOf: > 0 and var one } ? 1.0 / one : 0 };
+        meters = new NodeMeters { Owner = options, AreCollected = isMonitored, TracedShare = options.Otlp is { Endpoint: not null, TraceOneOf: > 0 and var one } ? 1.0 / one : 0 };
         metrics = new StorageMetrics(status, meters);
         try
         {
-            monitoring = isMonitored ? NodeMonitoring.Start(options, meters, () => status.Report, logger) : null;
+            monitoring = isMonitored
+                ? NodeMonitoring.Start(options, meters, () => status.Report, () => Parts?.Broker.Cluster, logger)
+                : null;
             logs = NodeStorage.Open(options, environment, metrics);
         }
         catch
@@ -88,6 +92,9 @@ internal sealed class NodeIncarnation : IDisposable
 
     /// <summary>What takes clients; null until the node serves.</summary>
     public ListenerHost? Host { get; private set; }
+
+    /// <summary>Gets what services connect to; null until the node serves.</summary>
+    public GatewayTarget? GatewayTarget { get; private set; }
 
     /// <summary>What the console is told; null until the node serves, and where there is no console.</summary>
     public NodeFigures? Figures { get; private set; }
@@ -165,7 +172,7 @@ internal sealed class NodeIncarnation : IDisposable
         var isStopped = stop.IsCancellationRequested;
         if (!isStopped && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
         {
-            throw new IOException("the node's actors stopped after a failure; the log says which and why");
+            throw new IOException("the node's actors stopped after a failure; see the log for the cause");
         }
 
         // A node that rejoins has not crashed: its logs need no recovery, and its replicas stay eligible.
@@ -257,6 +264,8 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         host.Start();
+        GatewayTarget = new GatewayTarget(node.Broker, host, start.Links?.Network, environment.AcceptServiceChannel);
+        start.Links?.AcceptTunnels(GatewayTarget);
         await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
         Figures = figures;
         Access = access;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using ActorBroker.Links;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
+using ActorBroker.Node.Gateway;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Server.Network;
 using Microsoft.Extensions.Logging;
@@ -33,6 +34,7 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
             Cookie = options.Cluster.Cookie,
             Tls = tls?.Peers,
             Wires = wires,
+            AllowsUnauthenticatedTunnels = IsUnsecured(options),
             CreditBytes = links.CreditBytes,
             QueueBytes = links.QueueBytes,
             KeepAlive = TimeSpan.FromMilliseconds(links.KeepAliveMs),
@@ -53,11 +55,20 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
         catch (SocketException e)
         {
             throw new ListenerException(
-                $"it cannot take links from the other nodes at {(links.Listener.Host.Length == 0 ? "*" : "")}{links.Listener}, which cluster.links.listener says (by default the port after that of cluster.listener): {e.Message}; "
-                + (e.SocketErrorCode == SocketError.AddressAlreadyInUse ? "stop the process that has the port, which may be this node, started twice, or choose another port there" : "correct it"),
+                $"failed to listen for links from other nodes on {(links.Listener.Host.Length == 0 ? "*" : "")}{links.Listener}, "
+                + $"set by cluster.links.listener (default: the cluster.listener port plus one): {e.Message}; "
+                + (e.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    ? "stop the process that uses the port (possibly a second instance of this node), or choose another port"
+                    : "correct it"),
                 e);
         }
     }
+
+    /// <summary>Returns whether the settings allow other nodes to open tunnels to this one.</summary>
+    public static bool OffersTunnels(BrokerOptions options) =>
+        options.Cluster is { Cookie.Length: > 0 } or { Tls: not null, Encryption: >= PeerEncryption.Prefer } || IsUnsecured(options);
+
+    public void AcceptTunnels(GatewayTarget target) => Network.Tunnels.Handler = target.Accept;
 
     /// <summary>Returns the options with the port at which other nodes reach these links.</summary>
     public BrokerOptions Advertise(BrokerOptions options)
@@ -83,6 +94,10 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
         var hasAdjacentVoters = neighbors.Any(voter => neighbors.Any(other => other.Port == voter.Port + 1));
         return hasAdjacentVoters || (isLoopback && (!isVoter || cluster.Voters.Count == 1));
     }
+
+    /// <summary>Returns whether every client is anonymous and may do everything, so that an identity grants nothing.</summary>
+    private static bool IsUnsecured(BrokerOptions options) =>
+        !options.Authorizer.Enabled && options.Listeners.All(static listener => listener.Protocol == SecurityProtocol.Plaintext);
 
     private static LinkNetwork Listen(BrokerOptions options, Func<int, LinkNetwork> listen)
     {

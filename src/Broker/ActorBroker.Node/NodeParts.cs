@@ -123,6 +123,7 @@ internal sealed class NodeParts
             start.System, cluster, partitions, options.Node.Id, options.Transactions, groups, broker.ProducerIds.TryNext, clocks, start.StartPart).ConfigureAwait(false);
         shares = await NodeShares.StartAsync(
             start.System, cluster, partitions, live, groups, new ShareTopics(() => broker.EnsureTopics([TopicName.ShareGroupState]), broker.EnsureDeadLetterTopic), clocks, start.StartPart).ConfigureAwait(false);
+        shares.DeclareMetrics(start.Meters.Create(Metrics.CoordinatorMetrics.MeterName));
         return new NodeParts(start, lifecycle, broker, groups, transactions, shares) { Ledger = ledger };
     }
 
@@ -151,6 +152,11 @@ internal sealed class NodeParts
         var all = Start.Options.Cluster.IsClustered
             ? endpoints.Append(new BrokerEndpoint(InternalListeners.Cluster, control.Host, control.Port)).Append(new BrokerEndpoint(InternalListeners.Links, links.Host, links.Port > 0 ? links.Port : Start.Links!.Network.Port))
             : endpoints;
+        if (Start.Options.Cluster.IsClustered && NodeLinks.OffersTunnels(Start.Options))
+        {
+            all = all.Append(all.Last() with { Listener = InternalListeners.Tunnels });
+        }
+
         var joined = await lifecycle.Ask<BrokerLifecycleActor.Joined>(new BrokerLifecycleActor.Join([.. all]), Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
         BrokerEpochFile.Write(Start.Logs, joined.Epoch);
         Ledger?.OnRegistered();

@@ -36,7 +36,7 @@ internal sealed record NodeStart(
         }
         catch (AskTimeoutException)
         {
-            throw new IOException($"the node's part '{name}' could not be started within {Limit.TotalSeconds} s");
+            throw new IOException($"the node component '{name}' failed to start within {Limit.TotalSeconds} s");
         }
     }
 }

@@ -35,7 +35,7 @@ internal sealed class NodeTls : IDisposable
         }
         catch (TlsSettingsException problem)
         {
-            throw new ListenerException($"it cannot encrypt its connections with other nodes (actorbroker.cluster.tls): {problem.Message}", problem);
+            throw new ListenerException($"failed to set up TLS between nodes (actorbroker.cluster.tls): {problem.Message}", problem);
         }
     }
 
@@ -59,11 +59,13 @@ internal sealed class NodeTls : IDisposable
         var certificate = current.Certificate;
         if (current.FlawAsNode() is { } flaw)
         {
-            NodeTrace.OddPeerCertificate(logger, DistinguishedName.Format(certificate.SubjectName), $"is refused by them if they trust the same roots: {flaw}");
+            NodeTrace.OddPeerCertificate(logger, DistinguishedName.Format(certificate.SubjectName),
+                $"will be rejected by nodes that use the same truststore: {flaw}");
         }
         else if (time.GetUtcNow() + Soon > certificate.NotAfter)
         {
-            NodeTrace.OddPeerCertificate(logger, DistinguishedName.Format(certificate.SubjectName), $"expires on {CertificateAdvice.Day(certificate.NotAfter)}; then they refuse it");
+            NodeTrace.OddPeerCertificate(logger, DistinguishedName.Format(certificate.SubjectName),
+                $"expires on {CertificateAdvice.Day(certificate.NotAfter)}; renew it before other nodes reject it");
         }
     }
 }

@@ -10,37 +10,41 @@ internal static partial class NodeTrace
     [LoggerMessage(1, LogLevel.Information, "node {Node} of cluster {Cluster} serves, {Milliseconds:F0} ms after its start")]
     public static partial void Ready(ILogger logger, NodeId node, string cluster, double milliseconds);
 
-    [LoggerMessage(2, LogLevel.Information, "stopping: no new requests, then the logs are closed")]
+    [LoggerMessage(2, LogLevel.Information, "stopping: draining requests and closing logs")]
     public static partial void Stopping(ILogger logger);
 
     [LoggerMessage(3, LogLevel.Information, "stopped cleanly")]
     public static partial void Stopped(ILogger logger);
 
-    [LoggerMessage(5, LogLevel.Warning, "others did not take over what this node leads within {Milliseconds} ms; it stops all the same")]
+    [LoggerMessage(5, LogLevel.Warning,
+        "controlled shutdown timed out after {Milliseconds} ms; stopping while still the leader of some partitions")]
     public static partial void LeftUncontrolled(ILogger logger, int milliseconds);
 
-    [LoggerMessage(6, LogLevel.Warning, "the cluster could not reach this node and went on without it; the node starts anew")]
+    [LoggerMessage(6, LogLevel.Warning, "the cluster removed this node because it was unreachable; restarting the node")]
     public static partial void Expelled(ILogger logger);
 
-    [LoggerMessage(7, LogLevel.Warning, "{Address}, where this node is to listen for the others as {Setting} says, has no address yet: {Problem}; the node waits up to {Seconds:F0} s for it")]
+    [LoggerMessage(7, LogLevel.Warning,
+        "cannot resolve the cluster listener {Address}, set by {Setting}: {Problem}; retrying for up to {Seconds:F0} s")]
     public static partial void NoClusterAddressYet(ILogger logger, HostPort address, string setting, string problem, double seconds);
 
     [LoggerMessage(8, LogLevel.Information, "compression: {Implementations}")]
     public static partial void Codecs(ILogger logger, string implementations);
 
-    [LoggerMessage(9, LogLevel.Warning, "{Reason} Who needs it waits.")]
+    [LoggerMessage(9, LogLevel.Warning, "{Reason} Clients that need this topic must wait until it is created.")]
     public static partial void TopicRefused(ILogger logger, string reason);
 
-    [LoggerMessage(10, LogLevel.Information, "the cluster is new, and begins with the users {Users}")]
+    [LoggerMessage(10, LogLevel.Information, "created the initial users of the new cluster: {Users}")]
     public static partial void FirstUsersCreated(ILogger logger, string users);
 
-    [LoggerMessage(11, LogLevel.Information, "other nodes are shown the certificate {Name}, which {Issuer} issued and which is valid until {Day}; connections between nodes (cluster.tls.mode): {Mode}")]
+    [LoggerMessage(11, LogLevel.Information,
+        "TLS between nodes uses the certificate {Name}, issued by {Issuer} and valid until {Day}; cluster.tls.mode is {Mode}")]
     public static partial void PeerCertificate(ILogger logger, string name, string issuer, string day, PeerEncryption mode);
 
-    [LoggerMessage(12, LogLevel.Warning, "the certificate {Name}, which other nodes are shown, {Problem}")]
+    [LoggerMessage(12, LogLevel.Warning, "the node certificate {Name} {Problem}")]
     public static partial void OddPeerCertificate(ILogger logger, string name, string problem);
 
-    [LoggerMessage(13, LogLevel.Error, "new certificates for connections between nodes are not used: {Problem}. Those from before stay.")]
+    [LoggerMessage(13, LogLevel.Error,
+        "failed to reload the certificates for TLS between nodes: {Problem}. The previous certificates remain in use.")]
     public static partial void PeerCertificateNotReloaded(ILogger logger, string problem);
 
     [LoggerMessage(50, LogLevel.Information,
@@ -48,7 +52,7 @@ internal static partial class NodeTrace
         + "Set cluster.links.listener for a fixed port")]
     public static partial void LinkPortMoved(ILogger logger, int port, int defaultPort);
 
-    [LoggerMessage(100, LogLevel.Information, "log directory {Directory}: opening {Count} logs after a clean stop")]
+    [LoggerMessage(100, LogLevel.Information, "log directory {Directory}: opening {Count} logs after a clean shutdown")]
     public static partial void Opening(ILogger logger, string directory, int count);
 
     [LoggerMessage(101, LogLevel.Warning, "log directory {Directory}: the node did not stop cleanly; recovering {Count} logs")]
@@ -57,7 +61,7 @@ internal static partial class NodeTrace
     [LoggerMessage(102, LogLevel.Information, "recovered {Loaded} of {Total} logs")]
     public static partial void Progress(ILogger logger, int loaded, int total);
 
-    [LoggerMessage(103, LogLevel.Warning, "{Partition}: cut {Bytes} bytes from offset {Offset} on: {Reason}")]
+    [LoggerMessage(103, LogLevel.Warning, "{Partition}: truncated {Bytes} bytes starting at offset {Offset}: {Reason}")]
     public static partial void TailCut(ILogger logger, TopicPartition partition, long bytes, Offset offset, string? reason);
 
     [LoggerMessage(104, LogLevel.Information, "{Partition}: verified {Bytes} bytes, rebuilt the indexes of {Indexes} segments")]
@@ -69,13 +73,15 @@ internal static partial class NodeTrace
     [LoggerMessage(106, LogLevel.Warning, "{Message}")]
     public static partial void StorageWarning(ILogger logger, string message);
 
-    [LoggerMessage(107, LogLevel.Error, "log directory {Directory} is full: {Bytes} bytes are free; produces are refused until there is room again")]
+    [LoggerMessage(107, LogLevel.Error,
+        "log directory {Directory} is full: {Bytes} bytes are free; produce requests are rejected until space is freed")]
     public static partial void DiskFull(ILogger logger, string directory, long bytes);
 
-    [LoggerMessage(108, LogLevel.Information, "log directory {Directory} has room again: {Bytes} bytes are free")]
+    [LoggerMessage(108, LogLevel.Information, "log directory {Directory} is no longer full: {Bytes} bytes are free")]
     public static partial void DiskHasRoom(ILogger logger, string directory, long bytes);
 
-    [LoggerMessage(109, LogLevel.Warning, "storage.max-open-files is {Configured}, but the process may open only {Limit} files; {Used} are used")]
+    [LoggerMessage(109, LogLevel.Warning,
+        "storage.max-open-files is {Configured}, but the process may open only {Limit} files; using {Used} instead")]
     public static partial void FewFiles(ILogger logger, int configured, int limit, int used);
 
     /// <summary>Akka.NET's own lines; actors of ours have ids for theirs.</summary>

@@ -49,17 +49,20 @@ public sealed partial class Broker
             {
                 TReply reply => new(reply, ErrorCode.None, null),
                 VerdictReply refused => new(null, refused.Verdict.ToErrorCode(), refused.Verdict.Message),
-                var other => new(null, ErrorCode.UnknownServerError, $"The controller answered a {command.GetType().Name} with a {other.GetType().Name}."),
+                var other => new(null, ErrorCode.UnknownServerError,
+                    $"The controller responded to a {command.GetType().Name} with an unexpected {other.GetType().Name}."),
             };
         }
         catch (ControllerUnreachableException e)
         {
             // Kafka's admin client retries UnregisterBroker only on REQUEST_TIMED_OUT.
-            return new(null, command is UnregisterBroker ? ErrorCode.RequestTimedOut : ErrorCode.NotController, e.Message);
+            var isUnregistration = command is UnregisterBroker or SetControllerRegistration;
+            return new(null, isUnregistration ? ErrorCode.RequestTimedOut : ErrorCode.NotController, e.Message);
         }
         catch (AskTimeoutException)
         {
-            return new(null, ErrorCode.RequestTimedOut, $"The controller did not answer within {wait.TotalMilliseconds:F0} ms. Try again.");
+            return new(null, ErrorCode.RequestTimedOut,
+                $"The controller did not respond within {wait.TotalMilliseconds:F0} ms. Try again.");
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -167,7 +170,11 @@ public sealed partial class Broker
     public Task EnsureTopics(IEnumerable<string> names, MutatingClient? client = null) => EnsureTopics(names, NewTopic, client);
 
     /// <summary>Creates a topic for what share groups give up (KIP-1191), if it is missing.</summary>
-    public Task EnsureDeadLetterTopic(string name) => EnsureTopics([name], static name => NewTopic(name, -1, -1, new Dictionary<string, string> { [TopicConfigNames.DeadLetterQueueGroupEnable] = "true" }));
+    public Task EnsureDeadLetterTopic(string name) => EnsureTopics([name], static name => NewTopic(name, -1, -1, new Dictionary<string, string>
+    {
+        [TopicConfigNames.DeadLetterQueueGroupEnable] = "true",
+        [TopicConfigNames.MessageTimestampType] = "CreateTime",
+    }));
 
     private Task EnsureTopics(IEnumerable<string> names, Func<string, NewTopic> describe, MutatingClient? client = null)
     {
@@ -228,7 +235,8 @@ public sealed partial class Broker
         }
 
         var setting = topic.Verdict.Error == MetadataError.InvalidReplicationFactor ? InternalTopics.ReplicationSettingOf(topic.Name) : null;
-        var reason = $"{topic.Name} cannot be made: {topic.Verdict.Message}{(setting is null ? "" : $" {setting} says how many it is to have.")}";
+        var reason =
+            $"{topic.Name} cannot be created: {topic.Verdict.Message}{(setting is null ? "" : $" {setting} sets its replication factor.")}";
         if (refusals.GetValueOrDefault(topic.Name) != reason)
         {
             refusals[topic.Name] = reason;

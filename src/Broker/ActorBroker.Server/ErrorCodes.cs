@@ -44,6 +44,7 @@ internal static class ErrorCodes
         MetadataError.PreferredLeaderNotAvailable => ErrorCode.PreferredLeaderNotAvailable,
         MetadataError.EligibleLeadersNotAvailable => ErrorCode.EligibleLeadersNotAvailable,
         MetadataError.DuplicateVoter => ErrorCode.DuplicateVoter,
+        MetadataError.ControllerNotRegistered => ErrorCode.ControllerIdNotRegistered,
         MetadataError.VoterNotFound => ErrorCode.VoterNotFound,
         MetadataError.VoterNotCaughtUp => ErrorCode.RequestTimedOut,
         MetadataError.ThrottlingQuotaExceeded => ErrorCode.ThrottlingQuotaExceeded,

@@ -8,15 +8,18 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Hosting;
 
-/// <summary>Registers clients as services.</summary>
+/// <summary>Extension methods that register Kafka clients for dependency injection.</summary>
 public static class ClientServices
 {
     /// <summary>
-    /// Adds <see cref="KafkaProducer"/>, <see cref="KafkaAdmin"/> and <see cref="KafkaClients"/> for one cluster, each made when it is first asked for.
-    /// They are closed with the service provider, which has to be disposed asynchronously, as hosts do.
+    /// Registers <see cref="KafkaProducer"/>, <see cref="KafkaAdmin"/> and <see cref="KafkaClients"/> for one cluster.
+    /// Each service is created on first use and disposed with the service provider, which must be disposed
+    /// asynchronously, as hosts do.
     /// </summary>
-    /// <param name="properties">Settings under the names of Kafka's clients (<see cref="ClientPropertyNames"/>).</param>
-    /// <param name="key">Of these services, where a program has several clusters; null for services without a key.</param>
+    /// <param name="properties">The Kafka client properties; see <see cref="ClientPropertyNames"/>.</param>
+    /// <param name="key">
+    /// The service key, for applications that use several clusters; null registers non-keyed services.
+    /// </param>
     public static IServiceCollection AddActorBrokerClient(this IServiceCollection services, IEnumerable<KeyValuePair<string, string>> properties, object? key = null)
     {
         KeyValuePair<string, string>[] settings = [.. properties];
@@ -26,14 +29,21 @@ public static class ClientServices
         return services;
     }
 
-    /// <summary>The same with a section of the program's configuration, as <c>"Kafka": { "bootstrap.servers": "broker:9092" }</c>.</summary>
-    /// <param name="key">Of these services, where a program has several clusters; null for services without a key.</param>
+    /// <summary>
+    /// Registers the clients from a configuration section, such as <c>"Kafka": { "bootstrap.servers": "broker:9092"
+    /// }</c>.
+    /// </summary>
+    /// <param name="key">
+    /// The service key, for applications that use several clusters; null registers non-keyed services.
+    /// </param>
     public static IServiceCollection AddActorBrokerClient(this IServiceCollection services, IConfiguration section, object? key = null) =>
         services.AddActorBrokerClient(section.GetChildren().Where(static one => one.Value is not null).Select(static one => KeyValuePair.Create(one.Key, one.Value!)), key);
 
-    /// <summary>Has the host read topics as a member of a group, and give each record to a handler. May be called several times.</summary>
-    /// <param name="group">The group's id.</param>
-    /// <param name="key">Of the cluster that was added with the same key.</param>
+    /// <summary>
+    /// Registers a hosted consumer that joins a group and passes each record to a handler. Call it once per consumer.
+    /// </summary>
+    /// <param name="group">The consumer group id.</param>
+    /// <param name="key">The service key with which the cluster was registered.</param>
     public static IServiceCollection AddActorBrokerConsumer<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         this IServiceCollection services, string group, IReadOnlyCollection<string> topics, object? key = null)
         where THandler : class, IRecordHandler
@@ -43,9 +53,9 @@ public static class ClientServices
             Clients(provider, key), group, topics, provider.GetRequiredService<IServiceScopeFactory>(), provider.GetRequiredService<ILogger<ConsumerService<THandler>>>()));
     }
 
-    /// <summary>Adds a check that a node of the cluster answers.</summary>
-    /// <param name="key">Of the cluster that was added with the same key.</param>
-    /// <param name="timeout">Null for five seconds.</param>
+    /// <summary>Adds a health check that verifies that a broker responds.</summary>
+    /// <param name="key">The service key with which the cluster was registered.</param>
+    /// <param name="timeout">The timeout of the check; null for five seconds.</param>
     public static IHealthChecksBuilder AddActorBroker(this IHealthChecksBuilder checks, string name = "kafka", object? key = null, TimeSpan? timeout = null) =>
         checks.Add(new HealthCheckRegistration(name, provider => new ClusterHealthCheck(Get<KafkaAdmin>(provider, key)), failureStatus: null, tags: null, CheckTimeout(timeout)));
 

@@ -1,12 +1,15 @@
 namespace ActorBroker.Client.Hosting;
 
-/// <summary>Does something with each record that a hosted consumer reads. A new one is made for each record, in a scope of its own.</summary>
+/// <summary>
+/// Processes the records of a hosted consumer. A new handler is created for each record, in a separate service scope.
+/// </summary>
 public interface IRecordHandler
 {
     /// <summary>
-    /// Records of a partition come one after the other, in order. When this throws, the same record comes again after a pause, as often as it takes: what can never be done has to be put aside here.
-    /// A record may also come again after a crash or when the group shares out its partitions anew.
+    /// Processes one record. The records of a partition arrive one at a time, in order. If this method throws, the
+    /// record is retried indefinitely with a backoff, so handle permanent failures here. A record may also be
+    /// redelivered after a crash or a rebalance.
     /// </summary>
-    /// <param name="cancellation">Cancelled when the host stops. A record that was not finished by then comes again.</param>
+    /// <param name="cancellation">Cancelled when the host stops. An unfinished record is redelivered.</param>
     Task HandleAsync(ConsumeResult record, CancellationToken cancellation);
 }

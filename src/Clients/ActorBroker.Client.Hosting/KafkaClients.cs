@@ -2,11 +2,14 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Hosting;
 
-/// <summary>Makes clients of one cluster with the settings that were registered for it. Who makes one disposes it.</summary>
+/// <summary>
+/// Creates clients with the properties registered for one cluster. The caller must dispose the clients.
+/// </summary>
 public sealed class KafkaClients(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null)
 {
-    /// <param name="more">Settings for this client alone, under the same names; they count more.</param>
-    /// <exception cref="ClientPropertyException">A name is unknown, or a value cannot be used.</exception>
+    /// <summary>Creates a client with the registered properties.</summary>
+    /// <param name="more">Additional properties for this client, which override the registered properties.</param>
+    /// <exception cref="ClientPropertyException">A property is unknown or has an invalid value.</exception>
     public KafkaProducer CreateProducer(params IEnumerable<KeyValuePair<string, string>> more) => new(ProducerOptions.FromProperties(properties.Concat(more), loggers));
 
     /// <inheritdoc cref="CreateProducer"/>

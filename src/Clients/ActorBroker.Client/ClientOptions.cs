@@ -5,10 +5,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Client;
 
-/// <summary>What every client needs to know. Names and defaults follow Kafka's client settings; times are milliseconds, sizes bytes.</summary>
+/// <summary>
+/// The options common to all clients. Names and defaults follow Kafka's client settings. Times are in milliseconds and
+/// sizes in bytes.
+/// </summary>
 public class ClientOptions
 {
-    /// <summary>Typed options; <see cref="FromProperties"/> takes names.</summary>
+    /// <summary>
+    /// Creates options with default values. To use Kafka property names, call <see cref="FromProperties"/>.
+    /// </summary>
     public ClientOptions()
     {
     }
@@ -22,6 +27,7 @@ public class ClientOptions
         RequestTimeoutMs = values.Number("request.timeout.ms", RequestTimeoutMs);
         ApiTimeoutMs = values.Number("default.api.timeout.ms", ApiTimeoutMs);
         BootstrapTimeoutMs = values.Number("bootstrap.timeout.ms", BootstrapTimeoutMs);
+        BootstrapResolveTimeoutMs = values.Number("bootstrap.resolve.timeout.ms", BootstrapResolveTimeoutMs);
         ConnectTimeoutMs = values.Number("socket.connection.setup.timeout.ms", ConnectTimeoutMs);
         ReconnectBackoffMs = values.Number("reconnect.backoff.ms", ReconnectBackoffMs);
         ReconnectBackoffMaxMs = Math.Max(ReconnectBackoffMs, values.Number("reconnect.backoff.max.ms", ReconnectBackoffMaxMs));
@@ -33,67 +39,109 @@ public class ClientOptions
         ReceiveBufferBytes = values.Number("receive.buffer.bytes", ReceiveBufferBytes);
         PushMetrics = values.Flag("enable.metrics.push", PushMetrics);
         EnableBusyPolling = values.Flag("enable.busy.polling", EnableBusyPolling);
+        var rebootstraps = !string.Equals(values.Text("metadata.recovery.strategy"), "none", StringComparison.OrdinalIgnoreCase);
+        EnableClusterCheck = values.Flag("metadata.cluster.check.enable", EnableClusterCheck) && rebootstraps;
     }
 
-    /// <summary>Some nodes of the cluster, <c>host:port</c> separated by commas; the others are found through them.</summary>
+    /// <summary>Gets the comma-separated <c>host:port</c> addresses used to discover the cluster.</summary>
     public required string BootstrapServers { get; init; }
 
-    /// <summary>How connections are encrypted and who logs in on them; null for plain text and nobody.</summary>
+    /// <summary>Gets the TLS and SASL settings. The default, null, uses plaintext without authentication.</summary>
     public ClientSecurity? Security { get; init; }
 
-    /// <summary>A name for logs and quotas of the broker.</summary>
+    /// <summary>
+    /// Gets the client id, which brokers use for logs and quotas. The default is <c>actorbroker-client</c>.
+    /// </summary>
     public string ClientId { get; init; } = "actorbroker-client";
 
-    /// <summary>Opens connections, given a host and a port, in place of sockets: to a node of the same process, or by a way around. Null for sockets.</summary>
+    /// <summary>
+    /// Gets the factory that opens a stream to a host and port, for example to an in-process node or through a tunnel.
+    /// The default, null, uses TCP sockets.
+    /// </summary>
     public Func<string, int, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
-    /// <summary>Chooses where one thing is as good as another: nodes, partitions, how long pauses are. Used by several threads at once.</summary>
+    /// <summary>
+    /// Gets the random source for broker selection, partitioning and backoff jitter. It must be thread-safe.
+    /// </summary>
     public Random Random { get; init; } = Random.Shared;
 
-    /// <summary>Makes the log, under the name of <see cref="ClientTelemetry.Name"/>, to which the client says what happens to it; null for none.</summary>
+    /// <summary>
+    /// Gets the logger factory. The client logs to the category <see cref="ClientTelemetry.Name"/>. The default, null,
+    /// disables logging.
+    /// </summary>
     public ILoggerFactory? LoggerFactory { get; init; }
 
-    /// <summary>How long one request may wait for its response. The connection is closed when it does not come.</summary>
+    /// <summary>Gets the time to wait for a response before closing the connection. The default is 30,000 ms.</summary>
     public int RequestTimeoutMs { get; init; } = 30_000;
 
-    /// <summary>How long an operation may take with all its retries.</summary>
+    /// <summary>Gets the timeout of an operation, including all retries. The default is 60,000 ms.</summary>
     public int ApiTimeoutMs { get; init; } = 60_000;
 
-    /// <summary>How long the first connection to any node may take, with all tries; each address is tried at least once. Later, when the cluster is out of
-    /// reach for a while, operations wait for it as long as <see cref="ApiTimeoutMs"/> allows.</summary>
+    /// <summary>
+    /// Gets the timeout of the first connection to the cluster, including retries. Each address is tried at least once.
+    /// During later outages, <see cref="ApiTimeoutMs"/> applies instead. The default is 60,000 ms.
+    /// </summary>
     public int BootstrapTimeoutMs { get; init; } = 60_000;
 
-    /// <summary>How long to wait for a TCP connection.</summary>
+    /// <summary>
+    /// Gets how long the client retries while none of the bootstrap names resolves (KIP-909). After that, every call
+    /// fails permanently. With the default, 0, each call retries for <see cref="BootstrapTimeoutMs"/> instead.
+    /// </summary>
+    public int BootstrapResolveTimeoutMs { get; init; }
+
+    /// <summary>Gets the TCP connection timeout. The default is 10,000 ms.</summary>
     public int ConnectTimeoutMs { get; init; } = 10_000;
 
-    /// <summary>First pause before a lost node is tried again; doubles with every failure.</summary>
+    /// <summary>Gets the initial reconnect backoff, which doubles after each failure. The default is 50 ms.</summary>
     public int ReconnectBackoffMs { get; init; } = 50;
 
-    /// <summary>The longest pause before a lost node is tried again.</summary>
+    /// <summary>Gets the maximum reconnect backoff. The default is 1,000 ms.</summary>
     public int ReconnectBackoffMaxMs { get; init; } = 1_000;
 
-    /// <summary>First pause before a failed request is tried again; doubles with every failure.</summary>
+    /// <summary>
+    /// Gets the initial backoff before a failed request is retried. It doubles after each failure. The default is 100
+    /// ms.
+    /// </summary>
     public int RetryBackoffMs { get; init; } = 100;
 
-    /// <summary>The longest pause before a failed request is tried again.</summary>
+    /// <summary>Gets the maximum retry backoff. The default is 1,000 ms.</summary>
     public int RetryBackoffMaxMs { get; init; } = 1_000;
 
-    /// <summary>After this time the list of nodes and partitions is loaded again even without an error; -1 for never.</summary>
+    /// <summary>
+    /// Gets the interval at which metadata is refreshed even without an error; -1 for never. The default is 300,000 ms.
+    /// </summary>
     public int MetadataMaxAgeMs { get; init; } = 300_000;
 
-    /// <summary>The time after which an unused topic leaves the metadata; -1 for never. Subscribed and assigned topics stay.</summary>
+    /// <summary>
+    /// Gets the time after which an unused topic is evicted from the metadata cache; -1 for never. Subscribed and
+    /// assigned topics are never evicted. The default is 300,000 ms.
+    /// </summary>
     public int MetadataMaxIdleMs { get; init; } = 300_000;
 
-    /// <summary>The largest response that is accepted.</summary>
+    /// <summary>
+    /// Gets whether each new connection verifies that it reached the expected cluster and node (KIP-1242,
+    /// <c>metadata.cluster.check.enable</c>). After a mismatch, the client reloads the metadata from
+    /// <see cref="BootstrapServers"/>. The default is true.
+    /// </summary>
+    public bool EnableClusterCheck { get; init; } = true;
+
+    /// <summary>Gets the maximum response size. The default is 268,435,456 bytes (256 MiB).</summary>
     public int ReceiveMaxBytes { get; init; } = 256 * 1024 * 1024;
 
-    /// <summary>Kernel buffer for sending; -1 for the system's choice.</summary>
+    /// <summary>
+    /// Gets the socket send buffer size; -1 lets the OS choose. The default is 131,072 bytes (128 KiB).
+    /// </summary>
     public int SendBufferBytes { get; init; } = 131_072;
 
-    /// <summary>Kernel buffer for receiving; -1 for the system's choice.</summary>
+    /// <summary>
+    /// Gets the socket receive buffer size; -1 lets the OS choose. The default is 65,536 bytes (64 KiB).
+    /// </summary>
     public int ReceiveBufferBytes { get; init; } = 65_536;
 
-    /// <summary>Whether a producer or consumer tells the cluster about itself when an operator asks for clients' metrics (KIP-714, <c>enable.metrics.push</c>).</summary>
+    /// <summary>
+    /// Gets whether a producer or consumer pushes its metrics when the cluster has a matching subscription (KIP-714,
+    /// <c>enable.metrics.push</c>). The default is true.
+    /// </summary>
     public bool PushMetrics { get; init; } = true;
 
     /// <summary>
@@ -103,9 +151,12 @@ public class ClientOptions
     /// </summary>
     public bool EnableBusyPolling { get; init; }
 
-    /// <summary>Takes settings under the names of Kafka's clients for Java, or of librdkafka (<see cref="ClientPropertyNames"/>). One set may serve all clients: what is for others is passed over.</summary>
-    /// <param name="loggers">For <see cref="LoggerFactory"/>, which has no name.</param>
-    /// <exception cref="ClientPropertyException">A name is unknown, or a value cannot be used.</exception>
+    /// <summary>
+    /// Creates options from Java client or librdkafka properties; see <see cref="ClientPropertyNames"/>. Properties for
+    /// other client types are ignored, so all clients can share one set.
+    /// </summary>
+    /// <param name="loggers">The value of <see cref="LoggerFactory"/>, which has no property name.</param>
+    /// <exception cref="ClientPropertyException">A property is unknown or has an invalid value.</exception>
     public static ClientOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) => new(new PropertyValues(properties)) { LoggerFactory = loggers };
 
     internal ILogger Log => field ??= LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? (ILogger)NullLogger.Instance;
@@ -128,12 +179,13 @@ public class ClientOptions
     {
         if (Bootstrap.Count == 0)
         {
-            throw new ArgumentException("BootstrapServers names no node");
+            throw new ArgumentException("BootstrapServers must list at least one broker");
         }
 
         AtLeast(1, RequestTimeoutMs, nameof(RequestTimeoutMs));
         AtLeast(1, ApiTimeoutMs, nameof(ApiTimeoutMs));
         AtLeast(0, BootstrapTimeoutMs, nameof(BootstrapTimeoutMs));
+        AtLeast(0, BootstrapResolveTimeoutMs, nameof(BootstrapResolveTimeoutMs));
         AtLeast(1, ConnectTimeoutMs, nameof(ConnectTimeoutMs));
         AtLeast(0, RetryBackoffMs, nameof(RetryBackoffMs));
         AtLeast(0, ReconnectBackoffMs, nameof(ReconnectBackoffMs));

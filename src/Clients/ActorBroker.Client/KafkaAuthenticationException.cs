@@ -3,8 +3,9 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// The broker refused who the client says it is, or one side did not accept the other's certificate. Trying again changes nothing, so the client does not. The message never has a secret.
-/// Kafka has a code for logins only: <see cref="ErrorCode.SaslAuthenticationFailed"/> stands for certificates as well.
+/// The broker rejected the client's credentials, or either side rejected the other's certificate. The client does not
+/// retry, and the message never contains secrets. Kafka has no error code for TLS failures, so they also use
+/// <see cref="ErrorCode.SaslAuthenticationFailed"/>.
 /// </summary>
 public sealed class KafkaAuthenticationException(string message, Exception? inner = null) : KafkaException(ErrorCode.SaslAuthenticationFailed, message, inner)
 {

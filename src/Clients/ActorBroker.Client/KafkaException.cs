@@ -2,14 +2,17 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>An operation failed: the broker answered with an error code, or no broker could be reached.</summary>
+/// <summary>An operation failed because a broker returned an error or no broker was reachable.</summary>
 public class KafkaException(ErrorCode error, string? message = null, Exception? inner = null)
     : Exception(message is null ? $"{error.KafkaName()}: {error.Message()}" : $"{error.KafkaName()}: {message}", inner)
 {
-    /// <summary>Kafka's code. Lost connections are <see cref="ErrorCode.NetworkException"/>, time limits <see cref="ErrorCode.RequestTimedOut"/>.</summary>
+    /// <summary>
+    /// Gets the Kafka error code. A lost connection is <see cref="ErrorCode.NetworkException"/>, and a timeout is
+    /// <see cref="ErrorCode.RequestTimedOut"/>.
+    /// </summary>
     public ErrorCode Error { get; } = error;
 
-    /// <summary>Whether the same operation may succeed later.</summary>
+    /// <summary>Gets whether the operation may succeed if it is retried.</summary>
     public bool IsRetriable => Error.IsRetriable();
 
     /// <summary>Gets the broker that did not respond in time, or null for all other errors.</summary>

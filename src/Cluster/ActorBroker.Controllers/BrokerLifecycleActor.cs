@@ -189,7 +189,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         isAsking = false;
         if (!registration.Verdict.IsOk)
         {
-            Complain($"the controller refused this broker: {registration.Verdict.Message}");
+            Complain($"the controller rejected this broker: {registration.Verdict.Message}");
             Next(RetryInterval);
             return;
         }
@@ -205,7 +205,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         isAsking = false;
         if (!reply.Verdict.IsOk)
         {
-            Complain($"the controller does not know this broker's registration any more: {reply.Verdict.Message}");
+            Complain($"the controller no longer recognizes this broker's registration: {reply.Verdict.Message}");
             epoch = new BrokerEpoch(-1);
             isUnfenced = false;
             OnBeat();
@@ -240,7 +240,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
     private void OnFailure(string problem)
     {
         isAsking = false;
-        Complain($"the controller did not answer: {problem}");
+        Complain($"the controller did not respond: {problem}");
         Next(leaving.Count > 0 ? LeaveInterval : RetryInterval);
     }
 

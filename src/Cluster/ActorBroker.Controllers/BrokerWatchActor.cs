@@ -79,7 +79,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         var node = ended.Node ?? (members.State.Members.FirstOrDefault(member => member.Address == ended.Address) is { } member ? MemberNode.NodeOf(member) : NodeId.None);
         if (members.IsUp && node != self && cluster.Image.Brokers.TryGetValue(node, out var broker) && !broker.Fenced)
         {
-            Tell(controller, broker, $"its process has ended: {ended.Reason}");
+            Tell(controller, broker, $"its process has exited: {ended.Reason}");
         }
     }
 
@@ -115,7 +115,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
             }
             else if (met.GetValueOrDefault(broker.Id, new BrokerEpoch(-1)) == broker.Epoch || IsAbsentTooLong(broker))
             {
-                Tell(to, broker, "its node is no member of the cluster");
+                Tell(to, broker, "its node is not a member of the cluster");
             }
         }
     }

@@ -47,7 +47,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
     private int batchesInFlight;
     private bool isProposeDue;
     private Exception? lostBy;
-    private string endReason = "the controller stops";
+    private string endReason = "the controller is stopping";
 
     public ControllerActor(ControllerSetup setup)
     {

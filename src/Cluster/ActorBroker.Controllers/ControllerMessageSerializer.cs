@@ -31,7 +31,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         typeof(RegisterBroker), typeof(BrokerHeartbeat), typeof(FenceBroker), typeof(ExpireSessions), typeof(UnregisterBroker),
         typeof(AlterPartition), typeof(FailReplicas), typeof(ElectLeaders), typeof(AlterPartitionReassignments), typeof(BalanceLeaders),
         typeof(CreateAcls), typeof(DeleteAcls), typeof(CreateAclsReply), typeof(DeleteAclsReply),
-        typeof(DescribeQuorum), typeof(AddQuorumVoter), typeof(RemoveQuorumVoter),
+        typeof(DescribeQuorum), typeof(AddQuorumVoter), typeof(RemoveQuorumVoter), typeof(SetControllerRegistration),
         typeof(CreateTopicsReply), typeof(DeleteTopicsReply), typeof(CreatePartitionsReply), typeof(AlterConfigsReply), typeof(AlterQuotasReply), typeof(ProducerIdBlock),
         typeof(BrokerRegistration), typeof(BrokerHeartbeatReply), typeof(VerdictReply), typeof(ExpireSessionsReply), typeof(AlterPartitionReply),
         typeof(ElectLeadersReply), typeof(AlterPartitionReassignmentsReply), typeof(BalanceLeadersReply), typeof(QuorumDescription),
@@ -71,14 +71,14 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         var type = obj.GetType();
         return Known.GetValueOrDefault(type.Name) == type && Json.GetTypeInfo(type) is { } info
             ? JsonSerializer.SerializeToUtf8Bytes(obj, info)
-            : throw new ArgumentException($"{type.Name} is no controller command or reply of the wire", nameof(obj));
+            : throw new ArgumentException($"{type.Name} is not a serializable controller command or reply", nameof(obj));
     }
 
     internal static object Decode(byte[] bytes, string manifest)
     {
         if (!Known.TryGetValue(manifest, out var type) || Json.GetTypeInfo(type) is not { } info)
         {
-            throw new SerializationException($"'{manifest}' is no controller command or reply that this version knows");
+            throw new SerializationException($"'{manifest}' is not a controller command or reply that this version supports");
         }
 
         try
@@ -139,6 +139,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
 [JsonSerializable(typeof(CreateAclsReply))]
 [JsonSerializable(typeof(DeleteAclsReply))]
 [JsonSerializable(typeof(DescribeQuorum))]
+[JsonSerializable(typeof(SetControllerRegistration))]
 [JsonSerializable(typeof(AddQuorumVoter))]
 [JsonSerializable(typeof(RemoveQuorumVoter))]
 [JsonSerializable(typeof(CreateTopicsReply))]

@@ -29,24 +29,33 @@ public sealed class ControllerMetrics
     {
         var meter = meters.Create(MeterName);
         Gauge("kafka.controller.kafkacontroller.activecontrollercount", () => isActive ? 1 : 0, "1 on the node that is the controller");
-        Gauge("kafka.controller.kafkacontroller.globaltopiccount", () => cluster.Image.Topics.Count, "Topics of the cluster");
-        Gauge("kafka.controller.kafkacontroller.globalpartitioncount", () => Count(static _ => true), "Partitions of the cluster");
-        Gauge("kafka.controller.kafkacontroller.offlinepartitionscount", () => Count(static partition => partition.Leader == NodeId.None), "Partitions without a leader: nobody can write or read them");
+        Gauge("kafka.controller.kafkacontroller.globaltopiccount", () => cluster.Image.Topics.Count, "Topics in the cluster");
+        Gauge("kafka.controller.kafkacontroller.globalpartitioncount", () => Count(static _ => true), "Partitions in the cluster");
+        Gauge("kafka.controller.kafkacontroller.offlinepartitionscount", () => Count(static partition => partition.Leader == NodeId.None),
+            "Partitions without a leader, which clients cannot read or write");
         Gauge(
             "kafka.controller.kafkacontroller.preferredreplicaimbalancecount", () => Count(static partition => partition.Leader != partition.Replicas[0]),
-            "Partitions that are not led by the first of their replicas");
-        Gauge("kafka.controller.kafkacontroller.activebrokercount", () => cluster.Image.Brokers.Values.Count(static broker => !broker.Fenced), "Brokers that may lead");
-        Gauge("kafka.controller.kafkacontroller.fencedbrokercount", () => cluster.Image.Brokers.Values.Count(static broker => broker.Fenced), "Brokers that are registered, and down or still starting");
+            "Partitions that are not led by their preferred replica");
+        Gauge("kafka.controller.kafkacontroller.activebrokercount",
+            () => cluster.Image.Brokers.Values.Count(static broker => !broker.Fenced), "Brokers that are eligible to lead partitions");
+        Gauge("kafka.controller.kafkacontroller.fencedbrokercount",
+            () =>
+                cluster.Image.Brokers.Values.Count(static broker => broker.Fenced),
+                "Brokers that are registered but down or still starting");
         Gauge("kafka.controller.kafkacontroller.lastappliedrecordoffset", () => cluster.Image.Version - 1, "The last offset of the metadata journal that the node has applied");
         Gauge("kafka.controller.kafkacontroller.newactivecontrollerscount", () => terms.Total, "Times that the node has become the controller");
         meter.CreateObservableCounter("kafka.controller.controllerstats.uncleanleaderelections", () => uncleanElections.Total, description: "Leaders elected from outside the ISR: records may be lost");
         meter.CreateObservableCounter(
             "actorbroker.controller.brokers.lost",
             () => LostOf(cluster.Image.Brokers.Keys),
-            "{broker}", "Brokers that were fenced without having asked for it, by broker; unsteady: too often in a row, they are given no leaders back for a while");
+            "{broker}",
+            "Brokers fenced without requesting it, by broker; unsteady: fenced repeatedly, so leadership is not moved back for a while");
         meter.CreateDurations(
-            "actorbroker.failover.silence", "Milliseconds from the last heartbeat of a broker that is lost to the decision to fence it", () => [new TaggedDurations(silence)]);
-        meter.CreateDurations("actorbroker.failover.commit", "Milliseconds from that decision, with the new leaders, until a majority of the controllers has it", () => [new TaggedDurations(commit)]);
+            "actorbroker.failover.silence", "Milliseconds from a lost broker's last heartbeat to the decision to fence it",
+            () => [new TaggedDurations(silence)]);
+        meter.CreateDurations("actorbroker.failover.commit",
+            "Milliseconds from the decision to fence a broker and elect new leaders until a majority of the controllers has stored it",
+            () => [new TaggedDurations(commit)]);
 
         void Gauge(string name, Func<long> value, string description) => meter.CreateObservableGauge(name, value, description: description);
 

@@ -66,7 +66,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 
     internal static VerdictReply Refusal(string reason) => new(new Verdict(MetadataError.NotController, $"Try again: {reason}."));
 
-    internal static VerdictReply TooMany(int waiting) => Refusal($"{waiting} commands wait for the controller already");
+    internal static VerdictReply TooMany(int waiting) => Refusal($"{waiting} commands are already waiting for the controller");
 
     protected override void PreStart()
     {
@@ -81,7 +81,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         Context.System.EventStream.Unsubscribe(Self);
         while (early.TryDequeue(out var waiting))
         {
-            waiting.Sender.Tell(Refusal("the controller stops"), Self);
+            waiting.Sender.Tell(Refusal("the controller is stopping"), Self);
         }
     }
 

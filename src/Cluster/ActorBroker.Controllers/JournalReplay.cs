@@ -59,7 +59,7 @@ internal static class JournalReplay
 
     private static (long, object) Restored(MetadataJournal journal, JournalPosition position, Offset end) => position.Offset <= end
         ? (position.Offset.Value, new MetadataRestored(MetadataSnapshot.Decode(journal.LoadSnapshot(position), position).Image))
-        : throw new InvalidDataException($"the snapshot {position} is of more than {end}");
+        : throw new InvalidDataException($"the snapshot {position} extends beyond {end}");
 
     private static List<(long, object)> Batches(MetadataJournal journal, Offset next, Offset end)
     {

@@ -212,7 +212,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
             from += entry.SizeInBytes;
         }
 
-        throw new InvalidOperationException($"batch {batches[0]} is not in the message that brought it");
+        throw new InvalidOperationException($"batch {batches[0]} is missing from its message");
     }
 
     /// <summary>The message to itself comes after those that wait already: their batches are made durable by the same fsync.</summary>
@@ -330,7 +330,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     {
         if (cause is not (DiskFullException or AggregateException { InnerException: DiskFullException }))
         {
-            throw new IOException($"a snapshot of the metadata could not be stored: {cause.Message}", cause);
+            throw new IOException($"failed to store a metadata snapshot: {cause.Message}", cause);
         }
 
         (isTakingSnapshot, snapshotBackoff) = (false, SnapshotBackoffRuns);

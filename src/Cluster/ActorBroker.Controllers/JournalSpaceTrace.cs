@@ -6,7 +6,7 @@ namespace ActorBroker.Controllers;
 internal static partial class JournalSpaceTrace
 {
     [LoggerMessage(4173, LogLevel.Error,
-        "Failed to write the metadata journal: the disk of {Directory} is full. Free space on it; the node retries by itself")]
+        "Failed to write the metadata journal: the disk of {Directory} is full. Free space on it; the node retries automatically")]
     public static partial void Full(ILogger logger, string directory);
 
     [LoggerMessage(4174, LogLevel.Information, "The metadata journal in {Directory} is writable again")]

@@ -19,7 +19,7 @@ internal sealed class MetadataDecision(ImmutableArray<MetadataEvent> events)
 
     /// <summary>Where the events are in the journal: known when the write is confirmed, and when it is replayed.</summary>
     /// <exception cref="InvalidOperationException">They have no place yet.</exception>
-    public JournalBatch Batch => batch ?? throw new InvalidOperationException("the decision has no place in the journal yet");
+    public JournalBatch Batch => batch ?? throw new InvalidOperationException("the decision has no journal offset yet");
 
     /// <summary>The batch as it was written; empty when it is replayed.</summary>
     public byte[] Bytes { get; private set; } = [];

@@ -223,7 +223,8 @@ public sealed class MetadataJournal
         var start = snapshot is null ? JournalOutline.Empty : JournalOutline.OfSnapshot(snapshot.Position, snapshot.Voters);
         if (log.View.LogStartOffset > start.Start.Offset)
         {
-            throw new InvalidDataException($"its records begin at offset {log.View.LogStartOffset}, and no snapshot holds what was before");
+            throw new InvalidDataException(
+                $"its records start at offset {log.View.LogStartOffset}, and no snapshot covers the earlier offsets");
         }
 
         if (log.View.LogEndOffset < start.Start.Offset || !ContinuesFrom(start.Start))

@@ -63,10 +63,11 @@ public sealed partial class QuorumJournal
     }
 
     private static string Text(AwaitedPromises awaited) =>
-        $"no metadata can be decided yet: {AwaitedPromises.Sentence(awaited.Missing)}. "
+        $"metadata cannot be changed yet: {AwaitedPromises.Sentence(awaited.Missing)}. "
         + (awaited.IsFounding
-            ? "The cluster is new, and to found it, all controllers of actorbroker.cluster.voters are needed once: start those, or correct the list on all nodes"
-            : "A majority of the controllers is needed: start those, or look at the network between the nodes");
+            ? "A new cluster needs all controllers in actorbroker.cluster.voters for its first start: start the missing controllers, "
+                + "or correct the list on all nodes"
+            : "A majority of the controllers is needed: start the missing controllers, or check the network between the nodes");
 
     private void Run(ImmutableArray<ProposerEffect> effects)
     {
@@ -263,7 +264,7 @@ public sealed partial class QuorumJournal
     {
         var reason = down.Reason == StepDownReason.Deposed
             ? $"another controller has epoch {down.Epoch}"
-            : "a majority of the controller nodes does not answer";
+            : "a majority of the controller nodes is not responding";
         ControllerTrace.SteppedDown(log, setup.Node, reason);
         highestSeen = ControllerEpoch.Max(highestSeen, down.Epoch);
         EndTerm(new QuorumLostException(reason));

@@ -80,7 +80,7 @@ public sealed partial class QuorumJournal : AsyncWriteJournal, IWithTimers
 
     /// <exception cref="NotSupportedException">Always: the journal's replicas drop what a snapshot holds.</exception>
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
-        Task.FromException(new NotSupportedException("the metadata journal is cut by its replicas, where a snapshot holds it"));
+        Task.FromException(new NotSupportedException("the metadata journal is trimmed only by its replicas, after a snapshot"));
 
     protected override bool AroundReceive(Receive receive, object message)
     {
@@ -129,7 +129,7 @@ public sealed partial class QuorumJournal : AsyncWriteJournal, IWithTimers
         }
     }
 
-    protected override void PostStop() => EndTerm(new QuorumLostException("the node stops"));
+    protected override void PostStop() => EndTerm(new QuorumLostException("the node is stopping"));
 
     private void Guard(object message, Action handle)
     {
@@ -146,11 +146,13 @@ public sealed partial class QuorumJournal : AsyncWriteJournal, IWithTimers
 
     private static (MetadataDecision? Decision, Exception? Problem) Problem(AtomicWrite write) =>
         write.PersistenceId != ControllerPersistence.PersistenceId ? (null, new ArgumentException($"this journal is not for {write.PersistenceId}"))
-        : write.Payload is not IImmutableList<IPersistentRepresentation> { Count: 1 } one ? (null, new NotSupportedException("what belongs together is one decision"))
-        : one[0].Payload is not MetadataDecision { Events.IsEmpty: false } decision ? (null, new ArgumentException($"{one[0].Payload} is no decision"))
+        : write.Payload is not IImmutableList<IPersistentRepresentation> { Count: 1 } one
+            ? (null, new NotSupportedException("an atomic write must contain exactly one decision"))
+        : one[0].Payload is not MetadataDecision { Events.IsEmpty: false } decision
+            ? (null, new ArgumentException($"{one[0].Payload} is not a metadata decision"))
         : (decision, null);
 
-    private static Exception Refused() => new ArgumentException("refused with what was to be written beside it");
+    private static Exception Refused() => new ArgumentException("rejected because another write in the same batch was rejected");
 
     private static TaskCompletionSource<long> NewSignal()
     {
@@ -179,7 +181,7 @@ public sealed partial class QuorumJournal : AsyncWriteJournal, IWithTimers
         if (controller.Equals(owner))
         {
             owner = null;
-            EndTerm(new QuorumLostException("the controller stops"));
+            EndTerm(new QuorumLostException("the controller is stopping"));
         }
     }
 
@@ -213,7 +215,7 @@ public sealed partial class QuorumJournal : AsyncWriteJournal, IWithTimers
     {
         if (proposer.Phase != ProposerPhase.Serving)
         {
-            return Task.FromException<IImmutableList<Exception?>?>(new QuorumLostException("this node's controller does not serve"));
+            return Task.FromException<IImmutableList<Exception?>?>(new QuorumLostException("this node's controller is not active"));
         }
 
         var done = new TaskCompletionSource<IImmutableList<Exception?>?>(TaskCreationOptions.RunContinuationsAsynchronously);

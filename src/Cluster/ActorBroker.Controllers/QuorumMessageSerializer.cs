@@ -127,7 +127,7 @@ public sealed class QuorumMessageSerializer(ExtendedActorSystem system) : Serial
         var entry = Array.Find(Table, entry => entry.Manifest == manifest);
         if (entry.Read is null)
         {
-            throw new SerializationException($"'{manifest}' is no message of the metadata quorum");
+            throw new SerializationException($"'{manifest}' is not a metadata quorum message");
         }
 
         try
@@ -135,7 +135,9 @@ public sealed class QuorumMessageSerializer(ExtendedActorSystem system) : Serial
             var reader = new ProtocolReader(bytes);
             reader.EnterMessage(entry.Type.Name);
             var message = entry.Read(ref reader);
-            return reader.Remaining == 0 ? message : throw new SerializationException($"{reader.Remaining} bytes follow a {entry.Type.Name}");
+            return reader.Remaining == 0
+                ? message
+                : throw new SerializationException($"{reader.Remaining} unexpected bytes follow a {entry.Type.Name}");
         }
         catch (Exception e) when (e is ProtocolException or ArgumentException)
         {
@@ -147,7 +149,9 @@ public sealed class QuorumMessageSerializer(ExtendedActorSystem system) : Serial
     {
         var type = message.GetType();
         var entry = Array.Find(Table, entry => entry.Type == type);
-        return entry.Write is not null ? entry : throw new ArgumentException($"{type.Name} is no message of the metadata quorum", nameof(message));
+        return entry.Write is not null
+            ? entry
+            : throw new ArgumentException($"{type.Name} is not a metadata quorum message", nameof(message));
     }
 
     private static (string, Type, Action<ProtocolWriter, object>, ReadMessage) Entry<T>(string manifest, Action<ProtocolWriter, T> write, ReadMessage<T> read)

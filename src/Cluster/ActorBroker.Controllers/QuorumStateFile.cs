@@ -40,8 +40,9 @@ internal static class QuorumStateFile
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new InvalidDataException($"{path} is damaged: {e.Message}. Without it this node does not know what it promised; "
-                + "remove the node's metadata directory, and it joins again with an empty one", e);
+            throw new InvalidDataException(
+                $"{path} is damaged: {e.Message}. Without it, this node cannot recover its quorum votes; remove the node's "
+                + $"metadata directory so that it rejoins with an empty one", e);
         }
     }
 

@@ -12,12 +12,12 @@ internal static partial class EngineTrace
     [LoggerMessage(2001, LogLevel.Error, "{Part} failed")]
     public static partial void PartFailed(ILogger logger, Exception exception, string part);
 
-    [LoggerMessage(2002, LogLevel.Error, "{Part} has ended: the node stops")]
+    [LoggerMessage(2002, LogLevel.Error, "{Part} has terminated: stopping the node")]
     public static partial void PartEnded(ILogger logger, string part);
 
-    [LoggerMessage(2100, LogLevel.Warning, "the connection with {Peer} was refused: {Reason}")]
+    [LoggerMessage(2100, LogLevel.Warning, "the connection with {Peer} was rejected: {Reason}")]
     public static partial void PeerRefused(ILogger logger, string peer, string reason);
 
-    [LoggerMessage(2101, LogLevel.Warning, "the connection with {Peer} ends: {Reason}")]
+    [LoggerMessage(2101, LogLevel.Warning, "closing the connection with {Peer}: {Reason}")]
     public static partial void PeerCutOff(ILogger logger, Address peer, string reason);
 }

@@ -98,7 +98,7 @@ public sealed class HeapScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvide
         {
             if (isStopped)
             {
-                throw new SchedulerException("the scheduler has stopped: nothing can be scheduled any more");
+                throw new SchedulerException("the scheduler has stopped and accepts no more work");
             }
 
             MaybeSweep();

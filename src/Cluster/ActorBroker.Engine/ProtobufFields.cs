@@ -73,7 +73,7 @@ public ref struct ProtobufFields(ReadOnlySpan<byte> message)
     {
         if (count > (ulong)rest.Length)
         {
-            throw new InvalidDataException("it ends within a field");
+            throw new InvalidDataException("it is truncated inside a field");
         }
 
         var taken = rest[..(int)count];

@@ -7,7 +7,7 @@ namespace ActorBroker.Membership;
 /// <summary>What is to be said of the cluster's members. Ids: 3000 who has left, 3100 how this node joins.</summary>
 internal static partial class MembershipTrace
 {
-    [LoggerMessage(3000, LogLevel.Information, "the process of {Address} has ended: {Reason}")]
+    [LoggerMessage(3000, LogLevel.Information, "the process of {Address} has exited: {Reason}")]
     public static partial void ProcessEnded(ILogger logger, Address address, string reason);
 
     [LoggerMessage(3001, LogLevel.Information, "downing {Address}")]
@@ -18,8 +18,8 @@ internal static partial class MembershipTrace
     public static partial void Outvoted(ILogger logger, Address address);
 
     [LoggerMessage(3051, LogLevel.Warning,
-        "This node cannot reach a majority of the controllers. It keeps serving what it leads, but cannot change metadata. "
-        + "Start the missing controllers, or check the network")]
+        "This node cannot reach a majority of the controllers. It keeps serving the partitions that it leads, but cannot change "
+        + "metadata. Start the missing controllers, or check the network")]
     public static partial void QuorumLost(ILogger logger);
 
     [LoggerMessage(3052, LogLevel.Warning,
@@ -39,9 +39,12 @@ internal static partial class MembershipTrace
     public static partial void Joining(ILogger logger, string reason);
 
     [LoggerMessage(3101, LogLevel.Warning,
-        "still looking for the cluster: neither a member nor a majority of the controllers answers at {Voters}. Start those, or correct actorbroker.cluster.voters; where connections are refused for their cookie, give all nodes the same actorbroker.cluster.cookie. They must reach this node at {Host}:{Port}; otherwise correct actorbroker.cluster.advertised")]
+        "still looking for the cluster: neither a member nor a majority of the controllers responds at {Voters}. Start those nodes, "
+        + "or correct actorbroker.cluster.voters; if connections are rejected because of the cookie, give all nodes the same "
+        + "actorbroker.cluster.cookie. They must reach this node at {Host}:{Port}; otherwise correct actorbroker.cluster.advertised")]
     public static partial void StillLooking(ILogger logger, string voters, string? host, int? port);
 
-    [LoggerMessage(3102, LogLevel.Warning, "this node is with a minority of the controllers, and {Reason}: leaving to join again")]
+    [LoggerMessage(3102, LogLevel.Warning,
+        "this node reaches only a minority of the controllers, and {Reason}: leaving the cluster to rejoin")]
     public static partial void LeavingMinority(ILogger logger, string reason);
 }

@@ -9,7 +9,7 @@ public readonly record struct AclPattern(ResourceType Type, AclPatternType Patte
 
 /// <summary>A rule on who may do what.</summary>
 /// <param name="Principal"><c>Type:name</c>, or <see cref="Everybody"/>.</param>
-/// <param name="Host">An address, a range of them (<c>10.0.0.0/8</c>, which Kafka keeps and never matches), or <c>*</c>.</param>
+/// <param name="Host">An address, a range of them (<c>10.0.0.0/8</c>), or <c>*</c>.</param>
 public sealed record Acl(ResourceType ResourceType, string ResourceName, AclPatternType PatternType, string Principal, string Host, AclOperation Operation, AclPermission Permission)
 {
     public const string Everybody = "User:*";
@@ -17,6 +17,15 @@ public sealed record Acl(ResourceType ResourceType, string ResourceName, AclPatt
     public const string AnyHost = "*";
 
     public AclPattern Pattern => new(ResourceType, PatternType, ResourceName);
+
+    /// <summary>
+    /// Gets the range that a host with leading zeros matches. Null for other hosts, and for ACLs that were stored before
+    /// <see cref="MetadataLevel.AclHostRanges"/>: such a host matches no client.
+    /// </summary>
+    internal string? DecimalRange { get; init; }
+
+    /// <summary>Gets the host that clients are matched against.</summary>
+    internal string EffectiveHost => DecimalRange ?? Host;
 }
 
 /// <summary>Picks ACLs as Kafka's filters do. Null stands for any text.</summary>

@@ -136,6 +136,12 @@ public sealed record ExpireSessions : ControllerCommand;
 /// <summary>Forget a broker that will not come back. Answered with <see cref="VerdictReply"/>.</summary>
 public sealed record UnregisterBroker(NodeId Id) : ControllerCommand;
 
+/// <summary>
+/// Unregisters a controller, or reverts that. The sender checks the id and the metadata level, because older controllers do
+/// not know this command. The reply is a <see cref="VerdictReply"/>.
+/// </summary>
+internal sealed record SetControllerRegistration(NodeId Id, bool IsRegistered) : ControllerCommand;
+
 /// <summary>In which direction a feature's level is to go, with Kafka's numbers.</summary>
 public enum FeatureChange : sbyte
 {

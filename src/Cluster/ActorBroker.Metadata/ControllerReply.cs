@@ -47,6 +47,7 @@ public enum MetadataError
 
     /// <summary>The metadata journal has no disk space for the change. Retriable.</summary>
     DiskFull,
+    ControllerNotRegistered,
 }
 
 /// <summary>How one of several things asked for went.</summary>

@@ -17,14 +17,14 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
     /// <summary>Which groups there are: from 1 on also those of consumers that the coordinator assigns (KIP-848).</summary>
     public static Feature GroupVersion { get; } = new("group.version", 0, 1, 1);
 
-    /// <summary>Whether there are share groups (KIP-932).</summary>
-    public static Feature ShareVersion { get; } = new("share.version", 0, 1, 1);
+    /// <summary>Whether there are share groups (KIP-932). Kafka needs level 2 for dead letters; here level 1 writes them too.</summary>
+    public static Feature ShareVersion { get; } = new("share.version", 0, 2, 1);
 
     /// <summary>Whether the coordinator assigns the tasks of applications of Kafka Streams (KIP-1071).</summary>
     public static Feature StreamsVersion { get; } = new("streams.version", 0, 1, 1);
 
     /// <summary>What may be written into the metadata, by the numbers of Kafka's releases: see <see cref="MetadataLevel"/>. It only goes up.</summary>
-    public static Feature MetadataVersion { get; } = new("metadata.version", MetadataLevel.First, MetadataLevel.CordonedDirectories, MetadataLevel.First);
+    public static Feature MetadataVersion { get; } = new("metadata.version", MetadataLevel.First, MetadataLevel.ControllerUnregistration, MetadataLevel.First);
 
     /// <summary>What every cluster of this program has, and what cannot be taken away: voters that change at run time (KIP-853), eligible leader replicas (KIP-966).</summary>
     private static ImmutableArray<Feature> Constant { get; } = [new("kraft.version", 1, 1, 1), new("eligible.leader.replicas.version", 1, 1, 1)];
@@ -51,4 +51,10 @@ public static class MetadataLevel
 
     /// <summary>Kafka's 4.3-IV0: log directories that get no new replicas (KIP-1066).</summary>
     public const short CordonedDirectories = 30;
+
+    /// <summary>Kafka's 4.4-IV1: ACL host ranges are validated.</summary>
+    public const short AclHostRanges = 32;
+
+    /// <summary>Kafka's 4.4-IV2: controllers can be unregistered (KIP-1312).</summary>
+    public const short ControllerUnregistration = 33;
 }

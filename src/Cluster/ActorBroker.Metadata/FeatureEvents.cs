@@ -41,7 +41,9 @@ internal static class FeatureEvents
 
     private static ClusterImage Apply(ClusterImage image, FeatureLevelSet change) =>
         Feature.All.FirstOrDefault(feature => feature.Name == change.Name) is { } known && change.Level > known.MaxLevel
-            ? throw new ArgumentException($"{change.Name} is at level {change.Level}, and this version of ActorBroker knows {known.MaxLevel} at most. Start the version that ran here before, or a later one")
+            ? throw new ArgumentException(
+                $"{change.Name} is at level {change.Level}, but this version of ActorBroker supports at most {known.MaxLevel}. Run the "
+                + "version that ran here before, or a later one")
             : image with { Features = image.Features.SetItem(change.Name, change.Level) };
 
     private static IEnumerable<MetadataEvent> Difference(ClusterImage before, ClusterImage after) => after.Features

@@ -8,4 +8,7 @@ public static class InternalListeners
 
     /// <summary>Of links, which carry record batches.</summary>
     public const string Links = "LINKS";
+
+    /// <summary>The link port again, registered only by brokers that accept tunnels from other nodes' services.</summary>
+    public const string Tunnels = "LINK_TUNNELS";
 }

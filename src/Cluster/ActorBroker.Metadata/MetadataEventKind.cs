@@ -44,6 +44,7 @@ public static class MetadataEventKinds
     [
         .. FeatureEvents.Kinds,
         .. BrokerEvents.Kinds,
+        .. ControllerRegistrationEvents.Kinds,
         .. TopicEvents.Kinds,
         .. ConfigEvents.Kinds,
         .. ProducerIdEvents.Kinds,

@@ -20,13 +20,15 @@ public readonly record struct TopicId(Guid Value)
 {
     private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-    /// <summary>All zero: no id.</summary>
+    /// <summary>Gets the all-zero id, which means no id.</summary>
     public static TopicId Zero => default;
 
-    /// <summary>The id that Kafka reserves for the log of the cluster's metadata.</summary>
+    /// <summary>Gets the id that Kafka reserves for the cluster metadata log.</summary>
     public static TopicId ClusterMetadata { get; } = new(new Guid("00000000-0000-0000-0000-000000000001"));
 
-    /// <summary>A new random id; its text form never starts with '-', which command lines would take for an option.</summary>
+    /// <summary>
+    /// Creates a random id. Its text form never starts with '-', so it cannot be mistaken for a command-line option.
+    /// </summary>
     public static TopicId NewRandom()
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -41,7 +43,10 @@ public readonly record struct TopicId(Guid Value)
         }
     }
 
-    /// <summary>22 characters of URL-safe base64. Written here: .NET's code for that is made for long texts, and would be compiled in each process that shows a topic.</summary>
+    /// <summary>
+    /// Returns the id as 22 characters of URL-safe base64. The encoding is done inline to avoid the JIT cost of the
+    /// framework's encoder.
+    /// </summary>
     public override string ToString()
     {
         Span<byte> bytes = stackalloc byte[17];
@@ -58,7 +63,7 @@ public readonly record struct TopicId(Guid Value)
         return new string(text);
     }
 
-    /// <summary>Reads the text form; false when it is not 22 characters of URL-safe base64.</summary>
+    /// <summary>Parses an id. Returns false if the text is not 22 characters of URL-safe base64.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out TopicId id)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -73,16 +78,19 @@ public readonly record struct TopicId(Guid Value)
     }
 }
 
-/// <summary>A partition by its topic's name and its index.</summary>
+/// <summary>Identifies a partition by topic name and index.</summary>
 public readonly record struct TopicPartition(string Topic, int Partition)
 {
-    /// <summary>Orders by the topic's name, then by the index.</summary>
+    /// <summary>Compares by topic name, then by partition index.</summary>
     public int CompareTo(TopicPartition other) => string.CompareOrdinal(Topic, other.Topic) is not 0 and var order ? order : Partition.CompareTo(other.Partition);
 
     public override string ToString() => $"{Topic}-{Partition}";
 }
 
-/// <summary>A partition by its topic's id and its index; survives a topic's deletion and re-creation under the same name.</summary>
+/// <summary>
+/// Identifies a partition by topic id and index. It stays unambiguous if a topic is deleted and recreated with the same
+/// name.
+/// </summary>
 public readonly record struct TopicIdPartition(TopicId TopicId, int Partition)
 {
     public override string ToString() => $"{TopicId}-{Partition}";

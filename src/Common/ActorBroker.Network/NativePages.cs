@@ -23,7 +23,7 @@ internal static unsafe partial class NativePages
 
         var address = MemoryMap(null, (nuint)bytes, ReadWrite, PrivateAnonymous, -1, 0);
         return (nint)address == -1
-            ? throw new OutOfMemoryException($"the system gives no {bytes} bytes for a request: {Marshal.GetLastPInvokeErrorMessage()}")
+            ? throw new OutOfMemoryException($"failed to allocate {bytes} bytes for a request: {Marshal.GetLastPInvokeErrorMessage()}")
             : (byte*)address;
     }
 

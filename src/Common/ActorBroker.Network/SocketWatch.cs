@@ -137,7 +137,7 @@ internal static partial class SocketWatch
         Interlocked.Decrement(ref serving);
     }
 
-    private static IOException Refused() => new($"the system cannot watch the socket: {Marshal.GetLastPInvokeErrorMessage()}");
+    private static IOException Refused() => new($"failed to register the socket for polling: {Marshal.GetLastPInvokeErrorMessage()}");
 
     [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]

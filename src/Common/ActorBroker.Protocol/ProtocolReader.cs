@@ -101,7 +101,7 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
         throw Error("a variable-length number has more than 32 bits");
     }
 
-    public string ReadString(bool compact) => ReadNullableString(compact) ?? throw Error("a string is null that must not be");
+    public string ReadString(bool compact) => ReadNullableString(compact) ?? throw Error("a non-nullable string is null");
 
     public string? ReadNullableString(bool compact)
     {
@@ -110,7 +110,7 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
     }
 
     /// <summary>For names that repeat from request to request: equal bytes give the same string object while it is remembered.</summary>
-    public string ReadInternedString(bool compact) => ReadNullableInternedString(compact) ?? throw Error("a string is null that must not be");
+    public string ReadInternedString(bool compact) => ReadNullableInternedString(compact) ?? throw Error("a non-nullable string is null");
 
     /// <inheritdoc cref="ReadInternedString"/>
     public string? ReadNullableInternedString(bool compact)
@@ -136,7 +136,7 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
         return text;
     }
 
-    public ReadOnlyMemory<byte> ReadBytes(bool compact) => ReadNullableBytes(compact) ?? throw Error("bytes are null that must not be");
+    public ReadOnlyMemory<byte> ReadBytes(bool compact) => ReadNullableBytes(compact) ?? throw Error("a non-nullable bytes field is null");
 
     public ReadOnlyMemory<byte>? ReadNullableBytes(bool compact)
     {
@@ -168,7 +168,7 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
 
         if (count > MaxArrayElements)
         {
-            throw Error($"an array has {count} elements; at most {MaxArrayElements} are read");
+            throw Error($"an array has {count} elements; at most {MaxArrayElements} are allowed");
         }
 
         return count;
@@ -204,7 +204,7 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
 
         if (count > MaxTaggedFields)
         {
-            throw Error($"a struct has {count} tagged fields; at most {MaxTaggedFields} are read");
+            throw Error($"a struct has {count} tagged fields; at most {MaxTaggedFields} are allowed");
         }
 
         return (int)count;
@@ -229,7 +229,7 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
     {
         if (position != end)
         {
-            throw Error("a tagged field does not have the size that it states");
+            throw Error("a tagged field does not match its declared size");
         }
     }
 
@@ -334,5 +334,5 @@ public ref struct ProtocolReader(ReadOnlyMemory<byte> frame, IReferenceCounted? 
         }
     }
 
-    private readonly ProtocolException NegativeLength(int length) => Error($"a length is {length}");
+    private readonly ProtocolException NegativeLength(int length) => Error($"invalid length {length}");
 }

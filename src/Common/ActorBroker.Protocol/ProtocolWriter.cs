@@ -111,7 +111,7 @@ public sealed class ProtocolWriter : IDisposable
     {
         if (position != 0)
         {
-            throw new InvalidOperationException("a frame starts in an empty writer");
+            throw new InvalidOperationException("a frame must start in an empty writer");
         }
 
         WriteInt32(0);

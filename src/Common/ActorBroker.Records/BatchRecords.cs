@@ -26,6 +26,8 @@ public ref struct BatchRecords : IDisposable
     /// <summary>Why the walk ended early; None when all records were seen.</summary>
     public readonly RecordsProblem Problem => isOld ? messages.Problem : records.Problem;
 
+    internal readonly bool IsCompressed => decompressed is not null;
+
     /// <summary>Opens a batch (magic 2).</summary>
     /// <param name="maxDecompressedBytes">Limit on the record array's size after decompression.</param>
     public static RecordsProblem TryOpen(RecordBatchView batch, int maxDecompressedBytes, out BatchRecords records)

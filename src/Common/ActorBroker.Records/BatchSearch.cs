@@ -11,6 +11,34 @@ public readonly record struct TimestampedOffset(long Timestamp, long Offset)
 /// <summary>Searches inside one entry of a log.</summary>
 public static class BatchSearch
 {
+    /// <summary>The offset and the length that precede a message of magic 0 or 1.</summary>
+    private const int MessagePrefixBytes = sizeof(long) + sizeof(int);
+
+    /// <summary>Returns whether the entry is compressed and has a record whose length field exceeds the limit.</summary>
+    /// <param name="maxDecompressedBytes">The limit on all records. The result is false for an unreadable entry.</param>
+    public static bool HasOversizedRecord(BatchEntry entry, int maxRecordBytes, int maxDecompressedBytes)
+    {
+        if (maxRecordBytes >= maxDecompressedBytes
+            || BatchRecords.TryOpen(entry, maxDecompressedBytes, out var records) != RecordsProblem.None)
+        {
+            return false;
+        }
+
+        var maxSize = (long)maxRecordBytes + (entry.Magic == RecordBatch.CurrentMagic ? Varint.SizeOf(maxRecordBytes) : MessagePrefixBytes);
+        using (records)
+        {
+            while (records.IsCompressed && records.MoveNext())
+            {
+                if (records.Current.SizeInBytes > maxSize)
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>The first record with an offset of at least <paramref name="fromOffset"/> and a timestamp of at least
     /// <paramref name="timestamp"/>.</summary>
     /// <param name="maxDecompressedBytes">Limit on the record array after decompression.</param>

@@ -39,9 +39,9 @@ public readonly ref struct Record
     internal ReadOnlySpan<byte> EncodedHeaders => headers;
 }
 
-/// <summary>A header to write.</summary>
-/// <param name="Key">Not null; written as UTF-8.</param>
-/// <param name="Value">May be null.</param>
+/// <summary>A record header.</summary>
+/// <param name="Key">The header name, encoded as UTF-8. It must not be null.</param>
+/// <param name="Value">The header value, which may be null.</param>
 public readonly record struct RecordHeader(string Key, ReadOnlyMemory<byte>? Value);
 
 /// <summary>A header seen in place.</summary>

@@ -48,17 +48,17 @@ public static class RecordBatch
         sequence == NoSequence ? NoSequence : (int)(((long)sequence + delta) & int.MaxValue);
 }
 
-/// <summary>What a batch's timestamps mean (message.timestamp.type, KIP-32).</summary>
+/// <summary>The source of a batch's timestamps (message.timestamp.type, KIP-32).</summary>
 public enum TimestampType
 {
-    /// <summary>The producer's time of creation.</summary>
+    /// <summary>The time when the producer created the record.</summary>
     CreateTime = 0,
 
-    /// <summary>The broker's time of append, the same for all records of the batch.</summary>
+    /// <summary>The time when the broker appended the batch, shared by all its records.</summary>
     LogAppendTime = 1,
 }
 
-/// <summary>Codec of a batch's record array, by its number in the attribute bits 0-2.</summary>
+/// <summary>The compression codec of a record batch. The values match bits 0-2 of the batch attributes.</summary>
 public enum CompressionCodec
 {
     None = 0,
@@ -66,7 +66,7 @@ public enum CompressionCodec
     Snappy = 2,
     Lz4 = 3,
 
-    /// <summary>Magic 2 only (KIP-110).</summary>
+    /// <summary>Zstandard. Requires record format v2 (KIP-110).</summary>
     Zstd = 4,
 }
 

@@ -113,7 +113,8 @@ public sealed class RecordBatchBuilder : IDisposable
     {
         if (offsetDelta <= lastOffsetDelta)
         {
-            throw new ArgumentOutOfRangeException(nameof(record), offsetDelta, $"The offset must lie behind that of the previous record ({lastOffsetDelta}).");
+            throw new ArgumentOutOfRangeException(nameof(record), offsetDelta,
+                $"The offset must be greater than that of the previous record ({lastOffsetDelta}).");
         }
 
         var headers = record.EncodedHeaders;

@@ -43,12 +43,12 @@ internal sealed class GssapiClient : ISaslClient
                 State.Ticket when !context.IsEstablished => Next(context.Step(challenge)),
                 State.Ticket => Choose(challenge),
                 State.Chosen when challenge.IsEmpty => End(),
-                _ => throw new SaslException($"The server's answer is not in order for {Mechanism}."),
+                _ => throw new SaslException($"The server sent an invalid {Mechanism} response."),
             };
         }
         catch (GssException problem)
         {
-            throw new SaslException($"The server did not prove who it is: {problem.Message}.");
+            throw new SaslException($"The server failed to authenticate itself: {problem.Message}.");
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class GssapiClient : ISaslClient
     {
         if (context.Unwrap(offer) is not [var offered, _, _, _] || (offered & NoProtection) == 0)
         {
-            throw new SaslException("The server wants Kerberos to protect the connection, which is not supported; use TLS.");
+            throw new SaslException("The server requires a Kerberos security layer, which is not supported; use TLS.");
         }
 
         state = State.Chosen;

@@ -37,14 +37,14 @@ internal sealed class GssapiServer(IGssContext context, Func<string, string?> us
             {
                 State.Ticket => Accept(token),
                 State.Thanks when token.IsEmpty => Offer(),
-                State.Thanks => SaslStep.Refuse("the client did not wait for what protects the connection"),
+                State.Thanks => SaslStep.Refuse("the client did not wait for the security layer offer"),
                 State.Choice => Finish(token),
-                _ => SaslStep.Refuse("a token came after the end of the login"),
+                _ => SaslStep.Refuse("received a token after authentication had finished"),
             };
         }
         catch (GssException problem)
         {
-            var reason = $"Kerberos refuses {(before == State.Ticket ? "the ticket" : SaslStep.Shown(context.Client))}: {problem.Message}";
+            var reason = $"Kerberos rejected {(before == State.Ticket ? "the ticket" : SaslStep.Shown(context.Client))}: {problem.Message}";
             return problem.IsTransient ? SaslStep.Drop(reason) : SaslStep.Refuse(reason);
         }
         finally
@@ -61,18 +61,20 @@ internal sealed class GssapiServer(IGssContext context, Func<string, string?> us
         // Without a token the library would begin to negotiate about other mechanisms.
         if (token.IsEmpty)
         {
-            return SaslStep.Refuse("there is no ticket");
+            return SaslStep.Refuse("the client sent no ticket");
         }
 
         var answer = context.Step(token);
         if (!context.IsEstablished)
         {
-            return SaslStep.Refuse("the client wants more than a ticket and its answer");
+            return SaslStep.Refuse("the client requires more than one round trip to establish the security context");
         }
 
         if (userOf(context.Client) is not { Length: > 0 } name)
         {
-            return SaslStep.Refuse($"no rule makes a user of {SaslStep.Shown(context.Client)} (sasl.kerberos.principal-to-local-rules, Kafka: sasl.kerberos.principal.to.local.rules)");
+            return SaslStep.Refuse(
+                $"no rule matches the principal {SaslStep.Shown(context.Client)} (sasl.kerberos.principal-to-local-rules, Kafka: "
+                + "sasl.kerberos.principal.to.local.rules)");
         }
 
         user = name;
@@ -97,6 +99,6 @@ internal sealed class GssapiServer(IGssContext context, Func<string, string?> us
         var choice = context.Unwrap(token);
         return choice.Length >= ChoiceBytes && choice[0] == NoProtection
             ? SaslStep.AcceptWithoutAnswer(new SaslIdentity(user))
-            : SaslStep.Refuse($"{SaslStep.Shown(context.Client)} wants Kerberos to protect the connection, which was not offered");
+            : SaslStep.Refuse($"{SaslStep.Shown(context.Client)} requested a Kerberos security layer, which was not offered");
     }
 }

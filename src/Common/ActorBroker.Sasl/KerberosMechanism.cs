@@ -21,7 +21,8 @@ public static class KerberosMechanism
         catch (GssException problem)
         {
             throw new SaslException(
-                $"there is no key of {options.Principal ?? options.ServiceName + "/…"} in {options.KeyTab ?? "the machine's key table"} (sasl.kerberos.keytab, sasl.kerberos.service-name): {problem.Message}");
+                $"no key found for {options.Principal ?? options.ServiceName + "/…"} in {options.KeyTab ?? "the default keytab"} "
+                + $"(sasl.kerberos.keytab, sasl.kerberos.service-name): {problem.Message}");
         }
         catch (Exception problem) when (problem is DllNotFoundException or EntryPointNotFoundException)
         {
@@ -42,8 +43,10 @@ public static class KerberosMechanism
         }
         catch (GssException problem)
         {
-            var source = login.KeyTab is { } keys ? $" by the key in {keys}" : "";
-            throw new SaslException($"{login.Principal ?? "The user"} gets no ticket{source} for {login.Service}/{login.Host}: {problem.Message}", problem.IsTransient);
+            var source = login.KeyTab is { } keys ? $" with the key in {keys}" : "";
+            throw new SaslException(
+                $"{login.Principal ?? "The user"} failed to obtain a ticket{source} for {login.Service}/{login.Host}: {problem.Message}",
+                problem.IsTransient);
         }
         catch (Exception problem) when (problem is DllNotFoundException or EntryPointNotFoundException)
         {
@@ -52,5 +55,6 @@ public static class KerberosMechanism
     }
 
     private static SaslException Missing() => new(
-        $"{SaslMechanisms.Gssapi} needs MIT's Kerberos 1.11 or newer on this machine, and libgssapi_krb5.so.2 cannot be loaded. It is in the package libgssapi-krb5-2 of Debian and Ubuntu, krb5-libs of Red Hat and Fedora, krb5-libs of Alpine. Windows and macOS have none.");
+        $"{SaslMechanisms.Gssapi} requires MIT Kerberos 1.11 or newer, but libgssapi_krb5.so.2 cannot be loaded. Install "
+        + "libgssapi-krb5-2 on Debian and Ubuntu, or krb5-libs on Red Hat, Fedora and Alpine. Windows and macOS are not supported.");
 }

@@ -25,7 +25,9 @@ internal sealed class OAuthBearerClient(string token) : ISaslClient
             return [1];
         }
 
-        IsComplete = !IsComplete ? true : throw new SaslException($"The server answered {Mechanism} after its end.");
+        IsComplete = !IsComplete
+            ? true
+            : throw new SaslException($"The server sent a response after the {Mechanism} exchange had finished.");
         return [];
     }
 }

@@ -23,7 +23,7 @@ public sealed partial class OAuthBearerServer(ITokenValidator validator) : ISasl
 
         if (isOver)
         {
-            return SaslStep.Refuse("a token came after the end of the login");
+            return SaslStep.Refuse("received a token after authentication had finished");
         }
 
         isOver = true;
@@ -42,7 +42,8 @@ public sealed partial class OAuthBearerServer(ITokenValidator validator) : ISasl
         if (first.Groups["id"] is { Success: true } id && (!ScramText.TryDecodeName(id.Value, out var name) || name != identity.Name))
         {
             return SaslStep.Refuse(
-                $"the client wants to be '{SaslStep.Shown(id.Value)}', and its token is of '{SaslStep.Shown(identity.Name)}'",
+                $"the client requested the authorization id '{SaslStep.Shown(id.Value)}', but its token belongs to "
+                + $"'{SaslStep.Shown(identity.Name)}'",
                 "Authentication failed: Client requested an authorization id that is different from the token's principal name");
         }
 

@@ -19,7 +19,9 @@ internal sealed class PlainClient(string userName, string password) : ISaslClien
             return Encoding.UTF8.GetBytes($"\0{userName}\0{password}");
         }
 
-        IsComplete = challenge.IsEmpty && !IsComplete ? true : throw new SaslException($"The server answered {Mechanism} with something unexpected.");
+        IsComplete = challenge.IsEmpty && !IsComplete
+            ? true
+            : throw new SaslException($"The server sent an unexpected {Mechanism} response.");
         return [];
     }
 }

@@ -15,7 +15,7 @@ public sealed class PlainServer(PlainUsers users) : ISaslServer
     {
         if (isOver)
         {
-            return SaslStep.Refuse("a token came after the end of the login");
+            return SaslStep.Refuse("received a token after authentication had finished");
         }
 
         isOver = true;
@@ -30,7 +30,9 @@ public sealed class PlainServer(PlainUsers users) : ISaslServer
         var (authorization, name, password) = (parts[0], parts[1], parts[2]);
         return name.Length == 0 ? Told("Authentication failed: username not specified")
             : password.Length == 0 ? Told("Authentication failed: password not specified")
-            : !users.Has(name, password) ? SaslStep.Refuse($"unknown user or wrong password of '{SaslStep.Shown(name)}'", "Authentication failed: Invalid username or password")
+            : !users.Has(name, password)
+                ? SaslStep.Refuse($"unknown user or wrong password for '{SaslStep.Shown(name)}'",
+                    "Authentication failed: Invalid username or password")
             : authorization.Length > 0 && authorization != name ? Told("Authentication failed: Client requested an authorization id that is different from username")
             : SaslStep.Accept(new SaslIdentity(name), []);
     }

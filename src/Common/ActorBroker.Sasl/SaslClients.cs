@@ -23,23 +23,31 @@ public static class SaslClients
     /// <inheritdoc cref="CreateAsync"/>
     public static ISaslClient Create(string mechanism, SaslLogin login) => mechanism switch
     {
-        SaslMechanisms.Plain when login.IsDelegationToken => throw new SaslException($"A delegation token logs in with {SaslMechanisms.ScramSha256} or {SaslMechanisms.ScramSha512}, not with {mechanism}."),
+        SaslMechanisms.Plain when login.IsDelegationToken =>
+            throw new SaslException(
+                $"A delegation token requires {SaslMechanisms.ScramSha256} or {SaslMechanisms.ScramSha512}, not {mechanism}."),
         SaslMechanisms.Plain => new PlainClient(UserName(login), Password(login)),
         SaslMechanisms.ScramSha256 => new ScramClient(ScramMechanism.Sha256, UserName(login), Password(login), login.IsDelegationToken, ScramText.NewNonce()),
         SaslMechanisms.ScramSha512 => new ScramClient(ScramMechanism.Sha512, UserName(login), Password(login), login.IsDelegationToken, ScramText.NewNonce()),
         SaslMechanisms.OAuthBearer => new OAuthBearerClient(Token(login)),
-        SaslMechanisms.Gssapi => KerberosMechanism.LogIn(login.Kerberos ?? throw new SaslException($"{mechanism} needs the name of the server.")),
+        SaslMechanisms.Gssapi =>
+            KerberosMechanism.LogIn(login.Kerberos ?? throw new SaslException($"{mechanism} requires the server's host name.")),
         _ => throw new SaslException(
-            $"The SASL mechanism {mechanism} is unknown. Known are {SaslMechanisms.Plain}, {SaslMechanisms.ScramSha256}, {SaslMechanisms.ScramSha512}, {SaslMechanisms.OAuthBearer} and {SaslMechanisms.Gssapi}."),
+            $"The SASL mechanism {mechanism} is unknown. The supported mechanisms are {SaslMechanisms.Plain}, "
+            + $"{SaslMechanisms.ScramSha256}, {SaslMechanisms.ScramSha512}, {SaslMechanisms.OAuthBearer} and {SaslMechanisms.Gssapi}."),
     };
 
-    private static string UserName(SaslLogin login) => login.UserName is { Length: > 0 } name ? name : throw new SaslException("The login has no user name.");
+    private static string UserName(SaslLogin login) =>
+        login.UserName is { Length: > 0 } name ? name : throw new SaslException("The credentials have no user name.");
 
-    private static string Password(SaslLogin login) => login.Password is { Length: > 0 } password ? password : throw new SaslException($"The login of {login.UserName} has no password.");
+    private static string Password(SaslLogin login) =>
+        login.Password is { Length: > 0 } password
+            ? password
+            : throw new SaslException($"The credentials of {login.UserName} have no password.");
 
     private static string Token(SaslLogin login)
     {
         var token = login.Token?.Invoke(CancellationToken.None) ?? throw new SaslException($"{SaslMechanisms.OAuthBearer} needs a token.");
-        return token.IsCompletedSuccessfully ? token.Result : throw new SaslException("The token is not at hand yet.");
+        return token.IsCompletedSuccessfully ? token.Result : throw new SaslException("The token is not available yet.");
     }
 }

@@ -52,7 +52,9 @@ internal sealed class ScramClient(ScramMechanism mechanism, string userName, str
 
         if (iterations is < ScramCredential.LeastIterations or > MostIterations)
         {
-            throw new SaslException($"The server wants {iterations} iterations for {Mechanism}; from {ScramCredential.LeastIterations} to {MostIterations} are accepted.");
+            throw new SaslException(
+                $"The server requested {iterations} iterations for {Mechanism}; the allowed range is {ScramCredential.LeastIterations} "
+                + $"to {MostIterations}.");
         }
 
         var last = $"c=biws,r={both}";
@@ -69,13 +71,13 @@ internal sealed class ScramClient(ScramMechanism mechanism, string userName, str
         var text = new ScramText(answer);
         if (text.TryRead('e', out var error))
         {
-            throw new SaslException($"The server refused the login of {userName} with {Mechanism}: {error}");
+            throw new SaslException($"The server rejected authentication of {userName} with {Mechanism}: {error}");
         }
 
         IsComplete = text.TryReadBase64('v', out var signature) && CryptographicOperations.FixedTimeEquals(signature, expected)
             ? true
-            : throw new SaslException($"The server did not prove that it knows the password of {userName}; it may be another than you think.");
+            : throw new SaslException($"The server did not prove that it knows the password of {userName}; it may be an impostor.");
     }
 
-    private SaslException OutOfOrder() => new($"The server's answer is not in order for {Mechanism}.");
+    private SaslException OutOfOrder() => new($"The server sent an invalid {Mechanism} response.");
 }

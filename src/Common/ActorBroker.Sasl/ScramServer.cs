@@ -41,10 +41,10 @@ public sealed class ScramServer(ScramMechanism mechanism, IScramUsers users, str
         var before = state;
         state = State.Over;
         return new(token.Length > LongestMessage ? SaslStep.Refuse($"the message is longer than {LongestMessage} bytes")
-            : !ScramText.TryDecode(token.Span, out var message) ? SaslStep.Refuse("the message is no text")
+            : !ScramText.TryDecode(token.Span, out var message) ? SaslStep.Refuse("the message is not valid text")
             : before == State.First ? Begin(message)
             : before == State.Final ? Finish(message)
-            : SaslStep.Refuse("a token came after the end of the login"));
+            : SaslStep.Refuse("received a token after authentication had finished"));
     }
 
     /// <summary><c>n,[a=authorisation id],n=user,r=nonce[,extension]...</c></summary>
@@ -53,7 +53,7 @@ public sealed class ScramServer(ScramMechanism mechanism, IScramUsers users, str
         var text = new ScramText(message);
         if (!text.Next().SequenceEqual("n"))
         {
-            return SaslStep.Refuse("the client wants channel binding, or its first message is malformed");
+            return SaslStep.Refuse("the client requested channel binding, or its first message is malformed");
         }
 
         var hasAuthorization = text.TryRead('a', out var authorization);
@@ -105,7 +105,7 @@ public sealed class ScramServer(ScramMechanism mechanism, IScramUsers users, str
         // Kafka's own clients say "n,," whatever they began with.
         if (nonces != bothNonces || (!binding.AsSpan().SequenceEqual("n,,"u8) && !binding.AsSpan().SequenceEqual(Encoding.UTF8.GetBytes(header))))
         {
-            return SaslStep.Refuse($"the final message of '{SaslStep.Shown(name)}' belongs to another login");
+            return SaslStep.Refuse($"the final message of '{SaslStep.Shown(name)}' belongs to another authentication exchange");
         }
 
         if (!new ScramText(message[(proofAt + 1)..]).TryReadBase64('p', out var proof) || proof.Length != ScramKeys.SizeOf(mechanism))
@@ -119,7 +119,7 @@ public sealed class ScramServer(ScramMechanism mechanism, IScramUsers users, str
         var isRight = CryptographicOperations.FixedTimeEquals(ScramKeys.Hash(mechanism, key), storedKey);
         if (user is null || !isRight)
         {
-            return SaslStep.Refuse($"unknown user or wrong password of '{SaslStep.Shown(name)}'");
+            return SaslStep.Refuse($"unknown user or wrong password for '{SaslStep.Shown(name)}'");
         }
 
         if (user.Credential.Iterations < ScramCredential.LeastIterations)

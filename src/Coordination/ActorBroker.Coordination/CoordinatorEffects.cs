@@ -61,7 +61,8 @@ public sealed class CoordinatorEffects<TRecord, TReply>
 
         if (place > 0 && outcome == WriteOutcome.Written)
         {
-            throw new InvalidOperationException($"Write {writeId} was committed before write {inFlight[0].Id} was decided: records would be applied in another order than the log's.");
+            throw new InvalidOperationException(
+                $"Write {writeId} was committed before write {inFlight[0].Id} was decided: records would be applied out of log order.");
         }
 
         var write = inFlight[place];

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using ActorBroker.Coordination.ConsumerGroups;
 using ActorBroker.Coordination.StreamsGroups;
 using ActorBroker.Metadata;
@@ -10,6 +11,9 @@ namespace ActorBroker.Coordinators;
 /// <summary>What is set for groups at present: for a group by itself, else for this broker, else for all, else in the node's options. Safe for any thread.</summary>
 internal sealed class LiveGroupSettings(ClusterState cluster, LiveOptions options)
 {
+    /// <summary>4.4-IV0. Below this level the group may move to an older node, which rejects members that own warm-up tasks.</summary>
+    private const int WarmupMetadataVersion = 31;
+
     private static readonly Dictionary<string, string> Nothing = [];
 
     private volatile Common? common;
@@ -33,7 +37,8 @@ internal sealed class LiveGroupSettings(ClusterState cluster, LiveOptions option
     {
         var known = Latest(out var image);
         var own = image.ConfigOf(ConfigResource.Group(groupId));
-        return own.IsEmpty ? known.Streams : OfStreams(known.Options, own);
+        var settings = own.IsEmpty ? known.Streams : OfStreams(known.Options, own);
+        return image.LevelOf(Feature.MetadataVersion) >= WarmupMetadataVersion ? settings : settings with { WarmupReplicas = 0 };
     }
 
     private Common Latest(out ClusterImage image)
@@ -70,6 +75,14 @@ internal sealed class LiveGroupSettings(ClusterState cluster, LiveOptions option
         InitialRebalanceDelayMs = GroupConfigs.ValueOf(GroupConfigs.StreamsInitialRebalanceDelay, own, options),
         StandbyReplicas = GroupConfigs.ValueOf(GroupConfigs.StreamsStandbyReplicas, own, options),
         MaxSize = options.Groups.Streams.MaxSize,
+        WarmupReplicas = GroupConfigs.ValueOf(GroupConfigs.StreamsWarmupReplicas, own, options),
+        TaskOffsetIntervalMs = GroupConfigs.ValueOf(GroupConfigs.StreamsTaskOffsetInterval, own, options),
+        AcceptableRecoveryLag = own.TryGetValue(GroupConfigs.StreamsAcceptableRecoveryLag, out var lag)
+            ? long.Parse(lag, CultureInfo.InvariantCulture)
+            : options.Groups.Streams.AcceptableRecoveryLag,
+        RackTags = own.TryGetValue(GroupConfigs.StreamsRackTags, out var tags)
+            ? ConfigDefinition.SplitList(tags)
+            : options.Groups.Streams.RackTags,
     };
 
     /// <param name="Configs">Of the image that it is made from.</param>

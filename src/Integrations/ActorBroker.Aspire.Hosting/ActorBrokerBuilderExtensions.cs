@@ -4,16 +4,17 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Aspire.Hosting;
 
-/// <summary>Adds clusters of ActorBroker to an application.</summary>
+/// <summary>Extension methods that add ActorBroker clusters to an Aspire application.</summary>
 public static class ActorBrokerBuilderExtensions
 {
     private const int MostBrokers = 9;
 
     /// <summary>
-    /// Adds a Kafka cluster of one node, as a process of this machine. <c>WithReference</c> gives its address to a project as the connection string of this name; <c>WaitFor</c> waits until all
-    /// nodes serve and all topics are there. Its records are gone at the next start unless a volume is added.
+    /// Adds a single-node Kafka cluster that runs as a local process. <c>WithReference</c> passes its address to a
+    /// project as a connection string with this name, and <c>WaitFor</c> waits until all nodes are ready and all topics
+    /// exist. Data persists between runs only with a volume.
     /// </summary>
-    /// <param name="port">Where clients find the first node; any free port by default.</param>
+    /// <param name="port">The client port of the first node; a free port by default.</param>
     public static IResourceBuilder<ActorBrokerResource> AddActorBroker(this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -23,9 +24,12 @@ public static class ActorBrokerBuilderExtensions
             .WithHttpEndpoint(port: cluster.First.ConsolePort, name: ActorBrokerProcess.ConsoleEndpoint, isProxied: false);
     }
 
-    /// <summary>Adds a Kafka cluster of one node, as a container. Otherwise it is like the one of <see cref="AddActorBroker"/>, but for the console, which it has not.</summary>
-    /// <param name="image">With its tag: what <c>deploy/Dockerfile</c> makes.</param>
-    /// <param name="port">Where clients on this machine find the first node; any free port by default.</param>
+    /// <summary>
+    /// Adds a single-node Kafka cluster that runs as a container. It behaves like <see cref="AddActorBroker"/>, but has
+    /// no console.
+    /// </summary>
+    /// <param name="image">The name and tag of an image built from <c>deploy/Dockerfile</c>.</param>
+    /// <param name="port">The host port of the first node; a free port by default.</param>
     public static IResourceBuilder<ActorBrokerContainerResource> AddActorBrokerContainer(this IDistributedApplicationBuilder builder, [ResourceName] string name, string image = "actorbroker:latest", int? port = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -35,9 +39,12 @@ public static class ActorBrokerBuilderExtensions
         return builder.AddResource(cluster).WithContainer(cluster, cluster.Cluster.Nodes[0]).WithCluster();
     }
 
-    /// <summary>Makes it a cluster of so many nodes, each a process or container of its own. With three or more, topics have three replicas, and any node may die.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">Fewer than one, or more than nine.</exception>
-    /// <exception cref="InvalidOperationException">It was called before.</exception>
+    /// <summary>
+    /// Sets the number of nodes, each a separate process or container. With three or more nodes, topics have three
+    /// replicas and the cluster tolerates the loss of any one node.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The count is less than 1 or greater than 9.</exception>
+    /// <exception cref="InvalidOperationException">The method was already called for this cluster.</exception>
     public static IResourceBuilder<T> WithBrokers<T>(this IResourceBuilder<T> builder, int count)
         where T : IActorBrokerResource
     {
@@ -47,7 +54,7 @@ public static class ActorBrokerBuilderExtensions
         var cluster = builder.Resource.Cluster;
         if (cluster.Nodes.Count > 1)
         {
-            throw new InvalidOperationException($"'{cluster.Name}' has {cluster.Nodes.Count} nodes already: call WithBrokers once.");
+            throw new InvalidOperationException($"'{cluster.Name}' already has {cluster.Nodes.Count} nodes. Call WithBrokers only once.");
         }
 
         for (var id = 2; id <= count; id++)
@@ -70,9 +77,9 @@ public static class ActorBrokerBuilderExtensions
         return builder;
     }
 
-    /// <summary>Has a topic there before those start who wait for the cluster.</summary>
-    /// <param name="partitions">The cluster's default when it is missing.</param>
-    /// <param name="configs">Its settings, by Kafka's names.</param>
+    /// <summary>Creates a topic before the resources that wait for the cluster start.</summary>
+    /// <param name="partitions">The partition count; null for the cluster's default.</param>
+    /// <param name="configs">The topic settings, by Kafka name.</param>
     public static IResourceBuilder<T> WithTopic<T>(this IResourceBuilder<T> builder, string name, int? partitions = null, IReadOnlyDictionary<string, string?>? configs = null)
         where T : IActorBrokerResource
     {
@@ -82,7 +89,10 @@ public static class ActorBrokerBuilderExtensions
         return builder;
     }
 
-    /// <summary>Gives all nodes a setting, by Kafka's name or ours. A name that does not exist ends them with an error that names the nearest one.</summary>
+    /// <summary>
+    /// Applies a setting to all nodes, by its Kafka or ActorBroker name. With an unknown name, the nodes exit with an
+    /// error that suggests the closest match.
+    /// </summary>
     public static IResourceBuilder<T> WithSetting<T>(this IResourceBuilder<T> builder, string name, string value)
         where T : IActorBrokerResource
     {

@@ -1,9 +1,12 @@
+using System.Security.Cryptography;
+
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>What the application host knows of a cluster, whatever its nodes run in.</summary>
 internal sealed class ActorBrokerCluster(string name)
 {
     private readonly List<ActorBrokerNode> nodes = [];
+    private readonly string cookie = RandomNumberGenerator.GetHexString(64, lowercase: true);
 
     public string Name => name;
 
@@ -33,6 +36,15 @@ internal sealed class ActorBrokerCluster(string name)
 
     public void Add(ActorBrokerNode node) => nodes.Add(node);
 
+    /// <summary>Passes the cookie in the environment, because other users can read a command line.</summary>
+    public void AddCookie(EnvironmentCallbackContext context)
+    {
+        if (nodes.Count > 1)
+        {
+            context.EnvironmentVariables["ACTORBROKER__CLUSTER__COOKIE"] = cookie;
+        }
+    }
+
     /// <summary>What a node is told on its command line.</summary>
     public IEnumerable<string> SettingsOf(ActorBrokerNode node)
     {
@@ -42,7 +54,6 @@ internal sealed class ActorBrokerCluster(string name)
             var replicas = Math.Min(3, nodes.Count);
             settings["controller.quorum.voters"] = string.Join(',', nodes.Take(nodes.Count < 3 ? 1 : 3).Select(static node => $"{node.Id}@{node.Control}"));
             settings["process.roles"] = node.Id == 1 || (nodes.Count >= 3 && node.Id <= 3) ? "broker,controller" : "broker";
-            settings["cluster.cookie"] = $"{name}-{nodes[0].Port}";
             foreach (var (setting, value) in node.NodeListeners)
             {
                 settings[setting] = value;

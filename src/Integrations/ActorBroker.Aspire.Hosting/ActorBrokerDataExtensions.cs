@@ -5,13 +5,13 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Aspire.Hosting;
 
-/// <summary>Says where the nodes of a cluster have their data, and what they run.</summary>
+/// <summary>Extension methods that configure a cluster's data location and broker build.</summary>
 public static class ActorBrokerDataExtensions
 {
     private const string ProgramMetadata = "actorbrokerprogram";
 
-    /// <summary>Keeps the records from one run to the next, in a directory of the user's.</summary>
-    /// <param name="name">Of the volume; one of the application and the resource by default.</param>
+    /// <summary>Persists data between runs in a per-user directory.</summary>
+    /// <param name="name">The volume name. The default is derived from the application and resource names.</param>
     public static IResourceBuilder<ActorBrokerResource> WithDataVolume(this IResourceBuilder<ActorBrokerResource> builder, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -19,8 +19,10 @@ public static class ActorBrokerDataExtensions
             Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.Create), "ActorBroker", "volumes", name ?? PlaceOf(builder.ApplicationBuilder, builder.Resource)));
     }
 
-    /// <summary>Keeps the records from one run to the next, in a volume for each node.</summary>
-    /// <param name="name">What the volumes' names begin with; one of the application and the resource by default.</param>
+    /// <summary>Persists data between runs in one volume per node.</summary>
+    /// <param name="name">
+    /// The prefix of the volume names. The default is derived from the application and resource names.
+    /// </param>
     public static IResourceBuilder<ActorBrokerContainerResource> WithDataVolume(this IResourceBuilder<ActorBrokerContainerResource> builder, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -28,8 +30,8 @@ public static class ActorBrokerDataExtensions
         return builder.WithData(node => new ContainerMountAnnotation($"{name}-{node.Id}", ActorBrokerContainer.DataDirectory, ContainerMountType.Volume, isReadOnly: false));
     }
 
-    /// <summary>Keeps the records from one run to the next, in this directory.</summary>
-    /// <param name="source">Relative to the application host.</param>
+    /// <summary>Persists data between runs in the given directory.</summary>
+    /// <param name="source">The directory, relative to the application host.</param>
     public static IResourceBuilder<ActorBrokerResource> WithDataBindMount(this IResourceBuilder<ActorBrokerResource> builder, string source)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -37,8 +39,8 @@ public static class ActorBrokerDataExtensions
         return builder;
     }
 
-    /// <summary>Runs another build of the broker than the one that came with the package.</summary>
-    /// <param name="path">Of <c>actorbroker.dll</c>, relative to the application host.</param>
+    /// <summary>Runs a custom broker build instead of the build included in the package.</summary>
+    /// <param name="path">The path of <c>actorbroker.dll</c>, relative to the application host.</param>
     public static IResourceBuilder<ActorBrokerResource> WithProgram(this IResourceBuilder<ActorBrokerResource> builder, string path)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -50,6 +52,7 @@ public static class ActorBrokerDataExtensions
     internal static IResourceBuilder<T> WithProcess<T>(this IResourceBuilder<T> builder, ActorBrokerResource cluster, ActorBrokerNode node)
         where T : ExecutableResource => builder
         .WithEndpoint(port: node.Port, name: ActorBrokerNode.ClientsEndpoint, isProxied: false)
+        .WithEnvironment(cluster.Cluster.AddCookie)
         .WithArgs(context =>
         {
             var volume = cluster.DataDirectory ?? Path.Combine(Path.GetTempPath(), "ActorBroker", PlaceOf(builder.ApplicationBuilder, cluster));
@@ -71,6 +74,7 @@ public static class ActorBrokerDataExtensions
         return builder
             .WithImage(cluster.Image)
             .WithEndpoint(port: node.Port, targetPort: ActorBrokerContainer.OutsidePort, name: ActorBrokerNode.ClientsEndpoint, isProxied: false)
+            .WithEnvironment(cluster.Cluster.AddCookie)
             .WithArgs(context => Add(context, ["start", "--data-dir", ActorBrokerContainer.DataDirectory, .. cluster.Cluster.SettingsOf(node)]))
             .ExcludeFromManifest();
     }
@@ -115,7 +119,13 @@ public static class ActorBrokerDataExtensions
     {
         var program = cluster.Program
             ?? application.AppHostAssembly?.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(static data => data.Key == ProgramMetadata)?.Value
-            ?? throw new DistributedApplicationException($"'{cluster.Name}': the application host does not say where the broker is. Reference the package ActorBroker.Aspire.Hosting from its project, or call WithProgram.");
-        return File.Exists(program) ? program : throw new DistributedApplicationException($"'{cluster.Name}': there is no broker at {program}. Restore the package ActorBroker.Aspire.Hosting, or call WithProgram.");
+            ?? throw new DistributedApplicationException(
+                $"'{cluster.Name}': the application host does not specify the broker's path. Reference the package "
+                + "ActorBroker.Aspire.Hosting from its project, or call WithProgram.");
+        return File.Exists(program)
+            ? program
+            : throw new DistributedApplicationException(
+                $"'{cluster.Name}': the broker was not found at {program}. Restore the package ActorBroker.Aspire.Hosting, or call "
+                + "WithProgram.");
     }
 }

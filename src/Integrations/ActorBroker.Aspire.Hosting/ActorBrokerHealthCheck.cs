@@ -16,7 +16,7 @@ internal sealed class ActorBrokerHealthCheck(ActorBrokerCluster cluster) : IHeal
             var known = await ActorBrokerAdmin.AskAsync(cluster, TimeoutMs, admin => admin.DescribeClusterAsync(cancellationToken)).ConfigureAwait(false);
             return known.Brokers.Count >= cluster.Nodes.Count
                 ? HealthCheckResult.Healthy()
-                : HealthCheckResult.Unhealthy($"{known.Brokers.Count} of {cluster.Nodes.Count} nodes serve");
+                : HealthCheckResult.Unhealthy($"{known.Brokers.Count} of {cluster.Nodes.Count} nodes are ready");
         }
         catch (KafkaException problem)
         {

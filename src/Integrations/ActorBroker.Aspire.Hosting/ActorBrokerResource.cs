@@ -1,15 +1,15 @@
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>
-/// A cluster of ActorBroker, which Kafka's clients talk to. The resource is its first node; further nodes are resources below it.
-/// Its connection string is what clients know as <c>bootstrap.servers</c>, as that of Aspire's own Kafka resource.
+/// An ActorBroker cluster. The resource represents the first node, and further nodes are child resources. As with
+/// Aspire's Kafka resource, the connection string is the value for <c>bootstrap.servers</c>.
 /// </summary>
 public interface IActorBrokerResource : IResourceWithConnectionString, IResourceWithEndpoints, IResourceWithArgs
 {
     internal ActorBrokerCluster Cluster { get; }
 }
 
-/// <summary>A cluster whose nodes are processes of this machine.</summary>
+/// <summary>A cluster whose nodes are local processes.</summary>
 public sealed class ActorBrokerResource : ExecutableResource, IActorBrokerResource
 {
     internal ActorBrokerResource(string name, string workingDirectory, int port)
@@ -20,7 +20,7 @@ public sealed class ActorBrokerResource : ExecutableResource, IActorBrokerResour
         Cluster.Add(First);
     }
 
-    /// <summary>All nodes, <c>host:port</c> separated by commas.</summary>
+    /// <summary>Gets the comma-separated <c>host:port</c> addresses of all nodes.</summary>
     public ReferenceExpression ConnectionStringExpression => Cluster.ConnectionString;
 
     ActorBrokerCluster IActorBrokerResource.Cluster => Cluster;
@@ -47,7 +47,10 @@ public sealed class ActorBrokerContainerResource : ContainerResource, IActorBrok
         Cluster.Add(new ActorBrokerContainer(this, 1, port));
     }
 
-    /// <summary>All nodes, <c>host:port</c> separated by commas. Containers of the application get other addresses than processes.</summary>
+    /// <summary>
+    /// Gets the comma-separated <c>host:port</c> addresses of all nodes. Containers and host processes receive
+    /// different addresses.
+    /// </summary>
     public ReferenceExpression ConnectionStringExpression => Cluster.ConnectionString;
 
     ActorBrokerCluster IActorBrokerResource.Cluster => Cluster;

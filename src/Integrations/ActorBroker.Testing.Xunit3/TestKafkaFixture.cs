@@ -3,15 +3,19 @@ using Xunit;
 namespace ActorBroker.Testing.Xunit3;
 
 /// <summary>
-/// A cluster for the tests of a class (<c>IClassFixture</c>), a collection (<c>ICollectionFixture</c>) or a whole assembly (<c>[assembly: AssemblyFixture(typeof(TestKafkaFixture))]</c>).
-/// Derive from it to choose what the cluster has.
+/// A cluster shared by the tests of a class (<c>IClassFixture</c>), a collection (<c>ICollectionFixture</c>) or an
+/// assembly (<c>[assembly: AssemblyFixture(typeof(TestKafkaFixture))]</c>). Override <see cref="Configure"/> to
+/// customize it.
 /// </summary>
 public class TestKafkaFixture : IAsyncLifetime
 {
     private TestKafka? kafka;
 
-    /// <summary>The cluster, while tests run.</summary>
-    public TestKafka Kafka => kafka ?? throw new InvalidOperationException("the cluster starts when xunit has made the fixture: use it in tests, not in the fixture's constructor");
+    /// <summary>Gets the running cluster. It is available once xunit has initialized the fixture.</summary>
+    public TestKafka Kafka =>
+        kafka
+            ?? throw new InvalidOperationException(
+                "The cluster starts when xunit initializes the fixture. Use it in tests, not in the fixture's constructor.");
 
     public async ValueTask InitializeAsync() => kafka = await TestKafka.StartAsync(Configure).ConfigureAwait(false);
 
@@ -24,7 +28,7 @@ public class TestKafkaFixture : IAsyncLifetime
         }
     }
 
-    /// <summary>Says what the cluster begins with; one node by default.</summary>
+    /// <summary>Configures the cluster before it starts. The default is a single node.</summary>
     protected virtual void Configure(TestKafkaOptions options)
     {
     }

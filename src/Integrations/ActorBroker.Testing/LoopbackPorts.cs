@@ -26,7 +26,7 @@ internal static class LoopbackPorts
             }
         }
 
-        throw new IOException($"no port of 127.0.0.1 between {First} and {End} is free: other programs have them all");
+        throw new IOException($"No free port on 127.0.0.1 between {First} and {End}.");
     }
 
     private static bool IsFree(int port)

@@ -52,8 +52,17 @@ internal static class NodeSettings
         return loaded with
         {
             Listeners = [listener],
+            Console = loaded.Console with
+            {
+                Enabled = wanted.Http,
+                Tls = listener.Tls,
+                HistoryMaxSeries = wanted.DataDirectory is null ? 0 : loaded.Console.HistoryMaxSeries,
+            },
             FirstUsers = wanted.Users.ToDictionary(static user => user.Key, static user => new Secret(user.Value)),
             Authorizer = wanted.Acls.Count == 0 ? loaded.Authorizer : loaded.Authorizer with { Enabled = true, SuperUsers = [.. loaded.Authorizer.SuperUsers, $"User:{wanted.Users.Keys.First()}"] },
+            Cluster = loaded.Cluster is { Cookie: "" } && wanted.Brokers > 1
+                ? loaded.Cluster with { Cookie = Guid.NewGuid().ToString("N") }
+                : loaded.Cluster,
             Network = loaded.Network with { CheckAdvertised = false },
             Storage = loaded.Storage with { Scrub = loaded.Storage.Scrub with { Enabled = false } },
         };

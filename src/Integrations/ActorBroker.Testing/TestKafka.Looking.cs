@@ -4,7 +4,7 @@ using ActorBroker.Model;
 
 namespace ActorBroker.Testing;
 
-/// <summary>What is in the cluster.</summary>
+/// <summary>Methods that inspect the cluster.</summary>
 public sealed partial class TestKafka
 {
     /// <summary>So many records are shown when the expected one is not there.</summary>
@@ -13,12 +13,15 @@ public sealed partial class TestKafka
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The requests of clients since the start, oldest first; of very many the last ones. <see cref="Admin"/>'s are not among them.</summary>
+    /// <summary>
+    /// Gets the client requests received since startup, oldest first. In a long run, only the most recent requests are
+    /// retained. Requests from <see cref="Admin"/> are excluded.
+    /// </summary>
     public IReadOnlyList<SeenRequest> Requests => faults.Seen;
 
-    /// <summary>All records that a topic has now, partition by partition.</summary>
-    /// <param name="committed">Whether records of open and aborted transactions are left out.</param>
-    /// <exception cref="KafkaException">There is no such topic.</exception>
+    /// <summary>Returns all current records of a topic, grouped by partition.</summary>
+    /// <param name="committed">Whether to exclude records of open and aborted transactions.</param>
+    /// <exception cref="KafkaException">The topic does not exist.</exception>
     public async Task<IReadOnlyList<ConsumeResult>> RecordsAsync(string topic, bool committed = false, CancellationToken cancellation = default)
     {
         await using var reader = Reader(committed);
@@ -38,10 +41,12 @@ public sealed partial class TestKafka
         return [.. records.OrderBy(static record => record.Partition.Partition).ThenBy(static record => record.Offset)];
     }
 
-    /// <summary>Waits for a record.</summary>
-    /// <param name="within">How long it may take, in real time; 10 seconds if nothing is said.</param>
-    /// <returns>The first such record that is found, also an old one.</returns>
-    /// <exception cref="KafkaExpectationException">It does not come; the message has those that are there.</exception>
+    /// <summary>Waits for a record that matches a predicate.</summary>
+    /// <param name="within">The timeout in real time. The default is 10 seconds.</param>
+    /// <returns>The first matching record, which may have been produced before the call.</returns>
+    /// <exception cref="KafkaExpectationException">
+    /// No matching record arrived in time. The message lists the records found.
+    /// </exception>
     public async Task<ConsumeResult> ExpectAsync(string topic, Func<ConsumeResult, bool> predicate, TimeSpan? within = null, bool committed = false, CancellationToken cancellation = default)
     {
         var (limit, began) = (within ?? Patience, Stopwatch.GetTimestamp());
@@ -70,10 +75,12 @@ public sealed partial class TestKafka
         }
 
         throw new KafkaExpectationException(
-            $"no such record came to {topic} within {limit.TotalSeconds:0.###} s. It has {(count == 0 ? "none" : $"{count}{(count > last.Count ? $", the last {last.Count}" : "")}:{Environment.NewLine}{string.Join(Environment.NewLine, last.Select(Describe))}")}");
+            $"No matching record arrived in {topic} within {limit.TotalSeconds:0.###} s. Records in the topic: "
+            + (count == 0 ? "none" : $"{count}{(count > last.Count ? $", the last {last.Count}" : "")}:{Environment.NewLine}"
+                + string.Join(Environment.NewLine, last.Select(Describe))));
     }
 
-    /// <summary>A consumer group as it is now.</summary>
+    /// <summary>Returns the current state of a consumer group.</summary>
     public async Task<GroupView> GroupAsync(string groupId, CancellationToken cancellation = default)
     {
         var described = (await Admin.DescribeGroupsAsync([groupId], cancellation).ConfigureAwait(false))[0];
@@ -84,9 +91,11 @@ public sealed partial class TestKafka
         return new GroupView(groupId, described.State, described.Members, offsets, ends.ToDictionary(static end => end.Key, end => Math.Max(0, end.Value - offsets[end.Key])));
     }
 
-    /// <summary>Waits until a consumer group is as expected.</summary>
-    /// <param name="within">How long it may take, in real time; 10 seconds if nothing is said.</param>
-    /// <exception cref="KafkaExpectationException">It is not; the message says how it is.</exception>
+    /// <summary>Waits until a consumer group matches a predicate.</summary>
+    /// <param name="within">The timeout in real time. The default is 10 seconds.</param>
+    /// <exception cref="KafkaExpectationException">
+    /// The group did not match in time. The message describes its actual state.
+    /// </exception>
     public async Task<GroupView> ExpectGroupAsync(string groupId, Func<GroupView, bool> predicate, TimeSpan? within = null, CancellationToken cancellation = default)
     {
         var (limit, began) = (within ?? Patience, Stopwatch.GetTimestamp());
@@ -100,14 +109,15 @@ public sealed partial class TestKafka
 
             if (Stopwatch.GetElapsedTime(began) > limit)
             {
-                throw new KafkaExpectationException($"not within {limit.TotalSeconds:0.###} s: {group}");
+                throw new KafkaExpectationException(
+                    $"The group did not reach the expected state within {limit.TotalSeconds:0.###} s: {group}");
             }
 
             await Task.Delay(LookPause, cancellation).ConfigureAwait(false);
         }
     }
 
-    /// <summary>The transactions about whose end nobody has decided.</summary>
+    /// <summary>Returns the transactions that are neither committed nor aborted.</summary>
     public Task<IReadOnlyList<TransactionListing>> OpenTransactionsAsync(CancellationToken cancellation = default) =>
         Admin.Transactions.ListAsync(new TransactionFilter { States = ["Ongoing"] }, cancellation);
 

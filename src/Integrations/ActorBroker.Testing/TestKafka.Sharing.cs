@@ -4,25 +4,25 @@ using ActorBroker.Testing.Disks;
 
 namespace ActorBroker.Testing;
 
-/// <summary>For many tests with one cluster.</summary>
+/// <summary>Methods for sharing one cluster among many tests.</summary>
 public sealed partial class TestKafka
 {
     private const int LongestName = 200;
 
     private static int names;
 
-    /// <summary>A name for a topic or a group that nobody else in this process gets.</summary>
-    /// <param name="test">For people who look; by default the method that calls.</param>
+    /// <summary>Returns a topic or group name that is unique within this process.</summary>
+    /// <param name="test">A readable name prefix. The default is the name of the calling method.</param>
     public static string NewName([CallerMemberName] string test = "")
     {
         var legal = string.Concat(test.Select(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' ? letter : '-'));
         return $"{(legal.Length > LongestName ? legal[..LongestName] : legal)}-{Interlocked.Increment(ref names)}";
     }
 
-    /// <summary>Makes a topic for one test.</summary>
-    /// <param name="test">As for <see cref="NewName"/>.</param>
+    /// <summary>Creates a uniquely named topic for one test.</summary>
+    /// <param name="test">A readable name prefix. The default is the name of the calling method.</param>
     /// <returns>The topic's name.</returns>
-    /// <exception cref="KafkaException">The settings are wrong.</exception>
+    /// <exception cref="KafkaException">The topic settings are invalid.</exception>
     public async Task<string> NewTopicAsync(int partitions = 1, IReadOnlyDictionary<string, string?>? configs = null, [CallerMemberName] string test = "", CancellationToken cancellation = default)
     {
         var name = NewName(test);
@@ -31,9 +31,10 @@ public sealed partial class TestKafka
     }
 
     /// <summary>
-    /// Keeps all topics, records, groups and users as they are, to come back to them with <see cref="RestoreAsync"/>. The nodes stop for it and start again: clients notice that as they would notice any restart.
+    /// Captures all topics, records, groups and users for <see cref="RestoreAsync"/>. This restarts the nodes, which
+    /// clients see as a normal restart.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The data are not in memory.</exception>
+    /// <exception cref="InvalidOperationException">The cluster does not store its data in memory.</exception>
     public async Task<KafkaSnapshot> SnapshotAsync(CancellationToken cancellation = default)
     {
         KafkaSnapshot? snapshot = null;
@@ -42,19 +43,22 @@ public sealed partial class TestKafka
     }
 
     /// <summary>
-    /// Brings everything back as it was. Producers and consumers from before have to be made anew, since they remember what has not happened any more; time does not go back.
+    /// Restores a snapshot. Recreate existing producers and consumers afterwards, because their state is stale. The
+    /// clock is not reset.
     /// </summary>
-    /// <exception cref="ArgumentException">The snapshot is another cluster's.</exception>
+    /// <exception cref="ArgumentException">The snapshot belongs to another cluster.</exception>
     public Task RestoreAsync(KafkaSnapshot snapshot, CancellationToken cancellation = default) => snapshot.Owner == this
         ? WithStoppedNodesAsync(disk => disk.Replace(snapshot.Files), cancellation)
-        : throw new ArgumentException("the snapshot is another cluster's; each cluster restores its own", nameof(snapshot));
+        : throw new ArgumentException("The snapshot belongs to another cluster.", nameof(snapshot));
 
     private async Task WithStoppedNodesAsync(Action<MemoryDisk> action, CancellationToken cancellation)
     {
         ThrowIfDisposed();
         if (memory is null)
         {
-            throw new InvalidOperationException($"snapshots are taken of clusters in memory, and this one is in {options.DataDirectory}; leave {nameof(TestKafkaOptions.DataDirectory)} out, or copy the directory while no cluster has it");
+            throw new InvalidOperationException(
+                $"Snapshots require an in-memory cluster, but this cluster stores its data in {options.DataDirectory}. Leave "
+                + $"{nameof(TestKafkaOptions.DataDirectory)} unset, or copy the directory while the cluster is stopped.");
         }
 
         await Task.WhenAll(nodes.Select(static node => node.EndAsync(closesLogs: true))).ConfigureAwait(false);
@@ -63,7 +67,7 @@ public sealed partial class TestKafka
     }
 }
 
-/// <summary>Everything that a cluster had at one moment.</summary>
+/// <summary>A point-in-time copy of a cluster's data.</summary>
 public sealed class KafkaSnapshot
 {
     internal KafkaSnapshot(TestKafka owner, MemoryFolder files) => (Owner, Files) = (owner, files);

@@ -9,7 +9,8 @@ using ActorBroker.Testing.Remoting;
 namespace ActorBroker.Testing;
 
 /// <summary>
-/// A Kafka cluster in this process: the nodes are those of ActorBroker, with sockets at 127.0.0.1, so that any Kafka client connects to <see cref="BootstrapServers"/>. Any number of them may run at the same time.
+/// An in-process Kafka cluster of real ActorBroker nodes. The nodes listen on 127.0.0.1, so any Kafka client can
+/// connect to <see cref="BootstrapServers"/>. Any number of clusters can run concurrently.
 /// </summary>
 public sealed partial class TestKafka : IAsyncDisposable
 {
@@ -36,23 +37,23 @@ public sealed partial class TestKafka : IAsyncDisposable
         int[] ports = options.Brokers == 1 ? [] : [.. Enumerable.Range(0, options.Brokers).Select(static _ => LoopbackPorts.Take())];
         nodes = [.. Enumerable.Range(0, options.Brokers).Select(index => new TestNode(
             index + 1, memory ?? (IFileSystem)RealFileSystem.Instance, port => NodeSettings.Of(common, options, index, DirectoryOf(index + 1), port, ports, wires.Id), disk => EnvironmentOf(index + 1, disk),
-            port: ports.Length == 0 ? 0 : LoopbackPorts.Take()))];
+            port: ports.Length == 0 ? 0 : LoopbackPorts.Take()) { Catalog = options.Catalog })];
         admin = new Lazy<KafkaAdmin>(() => new KafkaAdmin(new ClientOptions { BootstrapServers = BootstrapServers, Security = SecurityOfFirst(), ClientId = FaultTable.OwnClientId }));
     }
 
-    /// <summary>What clients are given as <c>bootstrap.servers</c>.</summary>
+    /// <summary>Gets the value for the clients' <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', nodes.Select(static node => $"127.0.0.1:{node.Port}"));
 
-    /// <summary>In the order of their ids, which begin with 1.</summary>
+    /// <summary>Gets the nodes, ordered by id. Ids start at 1.</summary>
     public IReadOnlyList<TestNode> Nodes => nodes;
 
-    /// <summary>Makes things go wrong for clients.</summary>
+    /// <summary>Gets the fault injector.</summary>
     public FaultTable Faults => faults;
 
-    /// <summary>The certificate that clients have to trust, as PEM; null without TLS.</summary>
+    /// <summary>Gets the PEM certificate that clients must trust; null without TLS.</summary>
     public string? CertificatePem => certificate?.Pem;
 
-    /// <summary>An administrator who may do everything. It ends with the cluster.</summary>
+    /// <summary>Gets an admin client with full permissions. It is disposed with the cluster.</summary>
     /// <exception cref="ObjectDisposedException">The cluster was stopped.</exception>
     public KafkaAdmin Admin
     {
@@ -63,10 +64,14 @@ public sealed partial class TestKafka : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a cluster. When this returns, each node serves clients, knows the others, and the topics are there.</summary>
-    /// <exception cref="ArgumentException">No cluster can be as the options say.</exception>
-    /// <exception cref="Configuration.OptionsException">A setting is unknown or has a wrong value; the message says what may be meant.</exception>
-    /// <exception cref="Storage.LogDirectoryException">Another cluster that runs has the data directory.</exception>
+    /// <summary>
+    /// Starts a cluster, and completes when all nodes have joined and serve clients and the configured topics exist.
+    /// </summary>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
+    /// <exception cref="Configuration.OptionsException">
+    /// A setting is unknown or has an invalid value. The message suggests a correction.
+    /// </exception>
+    /// <exception cref="Storage.LogDirectoryException">Another running cluster uses the data directory.</exception>
     public static async Task<TestKafka> StartAsync(Action<TestKafkaOptions>? configure = null, CancellationToken cancellation = default)
     {
         var options = new TestKafkaOptions();
@@ -85,37 +90,48 @@ public sealed partial class TestKafka : IAsyncDisposable
         }
     }
 
-    /// <summary>The nodes' time for policies, which begins as the real one and is ahead of it by all that was advanced.</summary>
+    /// <summary>
+    /// Gets the time of the cluster's policy clock: the real time plus all time added by <see cref="Advance"/>.
+    /// </summary>
     public DateTimeOffset Now => clock.GetUtcNow();
 
     /// <summary>
-    /// Moves the nodes' time for policies on: retention, the roll of segments, sessions, rebalances, transactions, producer ids, offsets, share locks and quotas. All timers that are due then have run when
-    /// this returns; what they set off goes on, until <see cref="SettleAsync"/>. Whoever waits for an answer does not notice.
+    /// Advances the clock that governs retention, segment rolls, sessions, rebalances, transactions, producer ids,
+    /// offsets, share locks and quotas. All due timers fire before this method returns; call <see cref="SettleAsync"/>
+    /// to wait for the work that they start. Request timeouts are unaffected.
     /// </summary>
-    /// <exception cref="ArgumentOutOfRangeException">Time goes on only.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
     public void Advance(TimeSpan by)
     {
         ThrowIfDisposed();
         clock.Advance(by);
     }
 
-    /// <summary>Done when no timer is due and the actors of all nodes have had nothing to do for several looks.</summary>
-    /// <exception cref="TimeoutException">They always had something to do; the message says which part.</exception>
+    /// <summary>
+    /// Waits until no timer is due and the actors of all nodes have been idle for several consecutive checks.
+    /// </summary>
+    /// <exception cref="TimeoutException">
+    /// The nodes did not become idle. The message names the busy component.
+    /// </exception>
     public Task SettleAsync(CancellationToken cancellation = default)
     {
         ThrowIfDisposed();
         return Settling.WaitAsync(() => nodes.SelectMany(static node => node.MailboxLoads), clock, cancellation);
     }
 
-    /// <summary>How a client of <see cref="ActorBroker.Client"/> logs in as a user, and whom it trusts; null where there are neither users nor TLS.</summary>
-    /// <param name="user">Null for nobody.</param>
-    /// <exception cref="ArgumentException">There is no such user.</exception>
+    /// <summary>
+    /// Returns the security settings with which <see cref="ActorBroker.Client"/> connects as a user; null if the
+    /// cluster has neither users nor TLS.
+    /// </summary>
+    /// <param name="user">The user name; null for no authentication.</param>
+    /// <exception cref="ArgumentException">The user does not exist.</exception>
     public ClientSecurity? SecurityOf(string? user = null)
     {
         string? password = null;
         if (user is not null && !options.Users.TryGetValue(user, out password))
         {
-            throw new ArgumentException($"the cluster began without a user '{user}'{TestKafkaOptions.Nearest(user, options.Users.Keys)}", nameof(user));
+            throw new ArgumentException(
+                $"The cluster was started without user '{user}'{TestKafkaOptions.Nearest(user, options.Users.Keys)}", nameof(user));
         }
 
         return certificate is null && user is null ? null : new ClientSecurity
@@ -128,7 +144,7 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <summary>Files in memory that nodes have open; none after <see cref="DisposeAsync"/>.</summary>
     internal int OpenFiles => memory?.OpenCount ?? 0;
 
-    /// <summary>Ends all nodes. Clients that are still there find nobody any more.</summary>
+    /// <summary>Stops all nodes and disconnects any remaining clients.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref isDisposed, 1) != 0)
@@ -195,7 +211,8 @@ public sealed partial class TestKafka : IAsyncDisposable
     {
         if (Volatile.Read(ref isDisposed) != 0)
         {
-            throw new ObjectDisposedException(nameof(TestKafka), "this cluster was stopped: end clients before it, or start another one with TestKafka.StartAsync");
+            throw new ObjectDisposedException(nameof(TestKafka),
+                "The cluster was stopped. Dispose clients before the cluster, or start a new cluster with TestKafka.StartAsync.");
         }
     }
 }

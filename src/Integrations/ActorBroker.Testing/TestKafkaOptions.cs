@@ -1,15 +1,17 @@
 using ActorBroker.Client;
 using ActorBroker.Configuration;
+using ActorBroker.Model.Options;
+using ActorBroker.Services;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using TopicConfigs = ActorBroker.Model.Configs.TopicConfigs;
 
 namespace ActorBroker.Testing;
 
-/// <summary>What a cluster for tests begins with.</summary>
+/// <summary>The initial configuration of a test cluster.</summary>
 public sealed class TestKafkaOptions
 {
-    /// <summary>More than this many nodes in one process say nothing that fewer do not.</summary>
+    /// <summary>The maximum number of nodes in a test cluster.</summary>
     public const int MaxBrokers = 5;
 
     private readonly List<NewTopic> topics = [];
@@ -17,23 +19,43 @@ public sealed class TestKafkaOptions
     private readonly Dictionary<string, string> configs = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> users = new(StringComparer.Ordinal);
 
-    /// <summary>How many nodes; each is broker and controller. From 1 to <see cref="MaxBrokers"/>.</summary>
+    /// <summary>
+    /// Gets or sets the number of nodes, from 1 to <see cref="MaxBrokers"/>. Each node is both a broker and a
+    /// controller. The default is 1.
+    /// </summary>
     public int Brokers { get; set; } = 1;
 
-    /// <summary>The racks of the nodes, in their order; nodes beyond them begin with the first again. Empty for none.</summary>
+    /// <summary>Gets or sets the racks, which are assigned to the nodes round-robin. The default is no racks.</summary>
     public IReadOnlyList<string> Racks { get; set; } = [];
 
-    /// <summary>Whether clients connect with TLS. <see cref="TestKafka.CertificatePem"/> is what they have to trust.</summary>
+    /// <summary>
+    /// Gets or sets whether clients connect with TLS. They must trust <see cref="TestKafka.CertificatePem"/>. The
+    /// default is false.
+    /// </summary>
     public bool Tls { get; set; }
 
-    /// <summary>Where the nodes keep their data, a directory for each; null for memory. It stays when the cluster ends, and a later one may go on with it.</summary>
+    /// <summary>
+    /// Gets or sets whether each node serves the console and the HTTP APIs at <see cref="TestNode.HttpAddress"/>. The
+    /// default is false.
+    /// </summary>
+    public bool Http { get; set; }
+
+    /// <summary>
+    /// Gets or sets the data directory, which has one subdirectory per node. It outlives the cluster, and a later
+    /// cluster can reuse it. The default, null, stores data in memory.
+    /// </summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>Memory for the files of all nodes, in bytes. Of no meaning with a <see cref="DataDirectory"/>.</summary>
+    /// <summary>
+    /// Gets or sets the memory limit for the files of all nodes, in bytes. It does not apply if
+    /// <see cref="DataDirectory"/> is set. The default is 1 TiB.
+    /// </summary>
     public long MemoryBytes { get; set; } = 1L << 40;
 
-    /// <summary>Where the nodes' logs go; nowhere by default.</summary>
+    /// <summary>Gets or sets the logger factory for the nodes. Logs are discarded by default.</summary>
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
+
+    internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; set; } = ServiceCatalog.Of;
 
     internal IReadOnlyList<NewTopic> Topics => topics;
 
@@ -43,17 +65,21 @@ public sealed class TestKafkaOptions
 
     internal IReadOnlyDictionary<string, string> Users => users;
 
-    /// <summary>Has a topic made before the first client comes.</summary>
-    /// <param name="replicationFactor">-1 for as many as <c>default.replication.factor</c> says.</param>
-    /// <param name="topicConfigs">By Kafka's names, such as <c>retention.ms</c>.</param>
-    /// <exception cref="ArgumentException">A topic has no such setting; the message says which it may have been.</exception>
+    /// <summary>Adds a topic that is created at startup.</summary>
+    /// <param name="replicationFactor">The replication factor; -1 uses <c>default.replication.factor</c>.</param>
+    /// <param name="topicConfigs">The topic settings by Kafka name, such as <c>retention.ms</c>.</param>
+    /// <exception cref="ArgumentException">
+    /// A topic setting is unknown. The message suggests the closest match.
+    /// </exception>
     public TestKafkaOptions Topic(string name, int partitions = 1, short replicationFactor = -1, params (string Name, string Value)[] topicConfigs)
     {
         foreach (var (config, value) in topicConfigs)
         {
             if (TopicConfigs.Find(config) is null)
             {
-                throw new ArgumentException($"topics have no setting '{config}'{Nearest(config, TopicConfigs.All.Select(static known => known.Name))}", nameof(topicConfigs));
+                throw new ArgumentException(
+                    $"Unknown topic setting '{config}'{Nearest(config, TopicConfigs.All.Select(static known => known.Name))}",
+                    nameof(topicConfigs));
             }
 
             _ = value;
@@ -63,21 +89,27 @@ public sealed class TestKafkaOptions
         return this;
     }
 
-    /// <summary>Sets what Kafka has in its <c>server.properties</c>, by Kafka's names, for all nodes. Names and values are checked when the cluster starts.</summary>
+    /// <summary>
+    /// Sets a broker setting on all nodes, by its name in Kafka's <c>server.properties</c>. Names and values are
+    /// validated at startup.
+    /// </summary>
     public TestKafkaOptions Config(string name, string value)
     {
         configs[name] = value;
         return this;
     }
 
-    /// <summary>Lets nobody in but users, who log in with PLAIN or SCRAM.</summary>
+    /// <summary>Adds a user, and requires all clients to authenticate with PLAIN or SCRAM.</summary>
     public TestKafkaOptions User(string name, string password)
     {
         users[name] = password;
         return this;
     }
 
-    /// <summary>Gives a user a right, or denies it. From the first one on, users may do nothing else; the first user of all may do everything.</summary>
+    /// <summary>
+    /// Adds an ACL and enables authorization, so that any operation without an ACL is denied. The first user is a super
+    /// user.
+    /// </summary>
     public TestKafkaOptions Acl(AclBinding acl)
     {
         acls.Add(acl);
@@ -89,12 +121,13 @@ public sealed class TestKafkaOptions
     {
         if (Brokers is < 1 or > MaxBrokers)
         {
-            throw new ArgumentException($"{nameof(Brokers)} is {Brokers}, but a cluster for tests has from 1 to {MaxBrokers}");
+            throw new ArgumentException($"{nameof(Brokers)} is {Brokers}, but must be from 1 to {MaxBrokers}");
         }
 
         if (acls.Count > 0 && users.Count == 0)
         {
-            throw new ArgumentException($"there are ACLs, but nobody to log in: name the users with {nameof(User)}(name, password), the one who may do everything first");
+            throw new ArgumentException(
+                $"ACLs require users. Add them with {nameof(User)}(name, password); the first user is the super user.");
         }
     }
 

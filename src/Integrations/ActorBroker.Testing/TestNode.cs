@@ -4,19 +4,22 @@ using ActorBroker.Metadata;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
 using ActorBroker.Node;
+using ActorBroker.Services;
 using ActorBroker.Storage.Files;
 using ActorBroker.Testing.Disks;
 using Akka.Cluster;
 
 namespace ActorBroker.Testing;
 
-/// <summary>One node of a <see cref="TestKafka"/>, and what can happen to it. One call at a time.</summary>
+/// <summary>A node of a <see cref="TestKafka"/> cluster. Do not call its methods concurrently.</summary>
 public sealed class TestNode
 {
     private readonly Func<int, BrokerOptions> optionsAt;
     private readonly Func<IFileSystem, NodeEnvironment> environmentOn;
     private readonly NodeDisk disk;
     private BrokerNode? node;
+    private NodeServices? services;
+    private Uri? httpAddress;
 
     /// <param name="optionsAt">With which it starts, by the port for clients.</param>
     /// <param name="environmentOn">What it has of this process, by its disk.</param>
@@ -29,18 +32,26 @@ public sealed class TestNode
         this.environmentOn = environmentOn;
     }
 
-    /// <summary>From 1 on.</summary>
+    /// <summary>Gets the node id, starting at 1.</summary>
     public int Id { get; }
 
-    /// <summary>Where clients find it: the same as long as the cluster lives.</summary>
+    /// <summary>Gets the client port, which stays the same across restarts.</summary>
     public int Port { get; private set; }
 
-    /// <summary>Whether it has started and did not end.</summary>
+    /// <summary>Gets the base URL of the console and the HTTP APIs, which stays the same across restarts.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Http"/> is not set.</exception>
+    public Uri HttpAddress => httpAddress
+        ?? throw new InvalidOperationException($"Node {Id} has no HTTP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Http)}");
+
+    /// <summary>Gets the function that lists the node's services.</summary>
+    internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; init; } = ServiceCatalog.Of;
+
+    /// <summary>Gets whether the node is running.</summary>
     public bool IsRunning => node is { Ended.IsCompleted: false };
 
     /// <summary>
-    /// Whether its disk has no room for records. The node has looked when this is set: producers are refused from then on, and the node itself goes on with the room that it keeps for that
-    /// (<c>MinFreeBytes</c>).
+    /// Gets or sets whether the node's disk is full. A change takes effect immediately: the node rejects produce
+    /// requests and keeps running on its reserved space (<c>MinFreeBytes</c>).
     /// </summary>
     public bool IsDiskFull
     {
@@ -64,29 +75,50 @@ public sealed class TestNode
 
     internal IReadOnlyList<MailboxLoad> MailboxLoads => Parts is { Start: var start } ? MailboxLoad.Of(start.System, start.Node) : [];
 
-    /// <summary>Starts it again on its data and at its port, and returns when it serves clients.</summary>
-    /// <exception cref="InvalidOperationException">It runs.</exception>
+    /// <summary>Restarts the node with the same data and port, and completes when it serves clients.</summary>
+    /// <exception cref="InvalidOperationException">The node is already running.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         if (IsRunning)
         {
-            throw new InvalidOperationException($"node {Id} runs already; {nameof(KillAsync)} ends it");
+            throw new InvalidOperationException($"Node {Id} is already running; call {nameof(KillAsync)} to stop it");
         }
 
-        node = await BrokerNode.StartAsync(optionsAt(Port), environmentOn(disk)).ConfigureAwait(false);
+        var (options, environment) = (optionsAt(Port), environmentOn(disk));
+        if (options.Console.Enabled)
+        {
+            var listener = new HostPort("127.0.0.1", httpAddress?.Port ?? LoopbackPorts.Take());
+            options = options with { Console = options.Console with { Listener = listener } };
+        }
+
+        await StopServicesAsync().ConfigureAwait(false);
+        services = new NodeServices(options, Catalog(options), environment.Loggers);
+        if (options.Console.Enabled)
+        {
+            httpAddress = new Uri(services.Url ?? throw new IOException($"Node {Id} failed to listen on {options.Console.Listener}"));
+        }
+
+        node = await BrokerNode.StartAsync(options, services.Attach(environment)).ConfigureAwait(false);
+        services.Follow(node);
         await node.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         Port = node.Listeners[0].Address.Port;
     }
 
-    /// <summary>Ends it as <c>kill -9</c> does: nobody is told, and its next start finds logs that were not closed, with all that was written.</summary>
-    /// <param name="losesPower">Whether its machine goes down with it: half of what no fsync has covered is gone then, also of what was acknowledged.</param>
-    /// <returns>How many bytes its logs lost.</returns>
-    /// <exception cref="InvalidOperationException">It does not run.</exception>
+    /// <summary>
+    /// Stops the node abruptly, like <c>kill -9</c>, without notifying other nodes. Its logs are not closed cleanly,
+    /// but keep all written data.
+    /// </summary>
+    /// <param name="losesPower">
+    /// Whether to simulate a power failure, which discards half of the data that was not fsynced, even if it was
+    /// acknowledged.
+    /// </param>
+    /// <returns>The number of log bytes lost.</returns>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public async Task<long> KillAsync(bool losesPower = false)
     {
         if (!IsRunning)
         {
-            throw new InvalidOperationException($"node {Id} does not run; {nameof(StartAsync)} starts it");
+            throw new InvalidOperationException($"Node {Id} is not running; call {nameof(StartAsync)} to start it");
         }
 
         await EndAsync(closesLogs: false).ConfigureAwait(false);
@@ -136,11 +168,20 @@ public sealed class TestNode
     /// <summary>Ends it without handing over anything.</summary>
     internal async Task EndAsync(bool closesLogs)
     {
+        if (closesLogs)
+        {
+            await StopServicesAsync().ConfigureAwait(false); // The services of a killed node get no chance to flush.
+        }
+
         if (node is { } running)
         {
             node = null;
             await running.AbandonAsync(closesLogs).ConfigureAwait(false);
             await running.DisposeAsync().ConfigureAwait(false);
         }
+
+        await StopServicesAsync().ConfigureAwait(false);
     }
+
+    private ValueTask StopServicesAsync() => services?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

@@ -28,9 +28,10 @@ public static class AddressHealth
         }
         catch (Exception problem) when (problem is SocketException or IOException or AuthenticationException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            var reason = problem is OperationCanceledException ? "nobody answers" : problem.Message;
+            var reason = problem is OperationCanceledException ? "connection timed out" : problem.Message;
             return Finding.Problem(
-                $"clients are told to connect to {broker.Host}:{broker.Port} for broker {broker.NodeId}, and this machine cannot ({reason})", "Set advertised.listeners of that broker to an address that clients reach, or open the way to it");
+                $"broker {broker.NodeId} advertises {broker.Host}:{broker.Port}, which is unreachable from this machine ({reason})",
+                "Set advertised.listeners on that broker to an address that clients can reach, or check the network and firewalls");
         }
     }
 
@@ -48,6 +49,7 @@ public static class AddressHealth
         var day = last.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         return left > Soon ? null : new Finding(
             left < TimeSpan.Zero ? FindingLevel.Problem : FindingLevel.Warning,
-            $"the certificate of broker {broker.NodeId} {(left < TimeSpan.Zero ? "expired" : "expires")} on {day}", "Put a new one in its place; nodes read it without a restart");
+            $"the certificate of broker {broker.NodeId} {(left < TimeSpan.Zero ? "expired" : "expires")} on {day}",
+            "Replace the certificate; nodes reload it without a restart");
     }
 }

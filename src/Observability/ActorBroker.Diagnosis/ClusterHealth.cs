@@ -23,7 +23,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var found = new List<Finding>(await CutLinksAsync(cancellation));
         if (quorum.LeaderId < 0)
         {
-            found.Add(Finding.Problem("there is no controller: nothing can be changed, and lost brokers are not noticed", "Start the missing controllers; actorbroker cluster names them"));
+            found.Add(Finding.Problem(
+                "there is no controller: metadata cannot be changed, and broker failures are not detected",
+                "Start the missing controllers; actorbroker cluster lists them"));
         }
 
         var last = quorum.Voters.Max(static voter => (long?)voter.LastFetchTimestamp) ?? -1;
@@ -33,16 +35,24 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         }
 
         found.AddRange(quorum.Voters.Where(voter => voter.LastFetchTimestamp < last - SilentAfterMs)
-            .Select(static voter => Finding.Problem($"controller {voter.NodeId} does not answer the others", "Start it, or look at the network between them")));
+            .Select(static voter => Finding.Problem(
+                $"controller {voter.NodeId} is not responding to the other controllers",
+                "Start it, or check the network between the controllers")));
         var difference = DateTimeOffset.FromUnixTimeMilliseconds(last) - now;
         if (difference.Duration() > ClockTolerance)
         {
             found.Add(Finding.Warning(
-                $"the clock of the controller is {Math.Abs(difference.TotalSeconds):F0} s {(difference > TimeSpan.Zero ? "ahead of" : "behind")} this machine's", "Let all machines have their time from NTP; records are found and deleted by it"));
+                $"the controller's clock is {Math.Abs(difference.TotalSeconds):F0} s "
+                + $"{(difference > TimeSpan.Zero ? "ahead of" : "behind")} this machine's",
+                "Synchronise all clocks with NTP; timestamp lookups and retention depend on them"));
         }
 
         return found;
     }
+
+    /// <summary>Reports brokers that do not verify the issuer or audience of OAuth tokens.</summary>
+    public Task<IEnumerable<Finding>> AuthenticationAsync(CancellationToken cancellation) =>
+        OAuthChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation);
 
     /// <summary>Asks any broker, because reports of cut links reach all members.</summary>
     private async Task<IEnumerable<Finding>> CutLinksAsync(CancellationToken cancellation)
@@ -61,8 +71,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     public async Task<IEnumerable<Finding>> UpgradeAsync(CancellationToken cancellation) => (await admin.Features.DescribeAsync(cancellation))
         .Where(static feature => feature.Name == MetadataVersion && feature.Level < feature.MaxLevel)
         .Select(static feature => Finding.Warning(
-            $"the cluster's metadata are at level {feature.Level}, that of an earlier version",
-            $"When all nodes run this version, and none is to go back, actorbroker features --upgrade --feature {feature.Name}={feature.MaxLevel} finalises the upgrade"));
+            $"the cluster's metadata version is still at level {feature.Level}, from an earlier release",
+            "Once all nodes run this version and you no longer need to roll back, run actorbroker features --upgrade --feature "
+            + $"{feature.Name}={feature.MaxLevel} to finalise the upgrade"));
 
     public IEnumerable<Finding> Replicas()
     {
@@ -73,14 +84,18 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         {
             var missing = leaderless.SelectMany(static one => one.State.Replicas).Except(alive).Distinct().Order().ToArray();
             yield return Finding.Problem(
-                $"{leaderless.Length} partition(s) have no leader and cannot be used, {leaderless[0].Name} among them",
-                missing.Length > 0 ? $"Start broker {string.Join(", ", missing)}. If they are lost for good, actorbroker elect --election-type unclean lets others lead, and loses records" : "Look at the logs of their brokers");
+                $"{leaderless.Length} partition(s) have no leader and are unavailable, including {leaderless[0].Name}",
+                missing.Length > 0
+                    ? $"Start broker {string.Join(", ", missing)}. If the brokers are permanently lost, actorbroker elect "
+                        + "--election-type unclean elects out-of-sync replicas, which can lose records"
+                    : "Check the logs of their brokers");
         }
 
         foreach (var broker in partitions.SelectMany(static one => one.State.Replicas.Except(one.State.Isr).Select(broker => (broker, one.Name))).GroupBy(static one => one.broker, static one => one.Name).OrderBy(static one => one.Key))
         {
             yield return alive.Contains(broker.Key) ? Lagging(broker.Key, [.. broker]) : Finding.Problem(
-                $"broker {broker.Key} is not there: {broker.Count()} partition(s) lack its replica, {broker.First()} among them", $"Start broker {broker.Key}, or give its replicas to others with actorbroker reassign");
+                $"broker {broker.Key} is down: {broker.Count()} partition(s) are under-replicated, including {broker.First()}",
+                $"Start broker {broker.Key}, or move its replicas to other brokers with actorbroker reassign");
         }
     }
 
@@ -90,8 +105,11 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var lag = here.SelectMany(static directory => directory.Replicas).Where(replica => partitions.Contains(replica.Partition)).Select(static replica => replica.OffsetLag).DefaultIfEmpty().Max();
         var offline = here.FirstOrDefault(static directory => directory.Error != ErrorCode.None);
         return Finding.Warning(
-            $"broker {broker} is alive and not in sync with {partitions.Length} partition(s), {partitions[0]} among them{(lag > 0 ? $"; it lacks up to {lag} records" : "")}",
-            offline is not null ? $"Its log directory {offline.Path} is offline: repair the disk and restart the broker" : "It may still be catching up. If it does not, look at its log, its disk, and the network from the leaders");
+            $"broker {broker} is up but out of sync for {partitions.Length} partition(s), including {partitions[0]}"
+            + $"{(lag > 0 ? $"; it lags by up to {lag} records" : "")}",
+            offline is not null
+                ? $"Its log directory {offline.Path} is offline: repair the disk and restart the broker"
+                : "It may still be catching up. If the lag persists, check its log, its disk and its connections to the leaders");
     }
 
     /// <summary>Topics that one lost broker stops, or that nobody can write to at all.</summary>
@@ -122,12 +140,19 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var count = topic.Partitions.Min(static partition => partition.Replicas.Count);
         var blocked = topic.Partitions.Count(partition => partition.Isr.Count < least);
         var found = least > count
-            ? Finding.Problem($"nobody can write to {topic.Name} with acks=all: it has {count} replica(s), and {Least} is {least}", "Lower the setting, or add replicas with actorbroker reassign")
+            ? Finding.Problem(
+                $"writes to {topic.Name} with acks=all are rejected: it has {count} replica(s), but {Least} is {least}",
+                "Lower the setting, or add replicas with actorbroker reassign")
             : blocked > 0
             ? Finding.Problem(
-                $"{blocked} partition(s) of {topic.Name} cannot be written to with acks=all: fewer than {least} replicas are in sync ({Least})", "Bring the missing brokers back, or lower the setting for the time being")
+                $"{blocked} partition(s) of {topic.Name} cannot be written to with acks=all: fewer than {least} replicas are in sync "
+                + $"({Least})",
+                "Restart the missing brokers, or temporarily lower the setting")
             : least == count && count > 1
-            ? Finding.Warning($"one lost broker stops writing to {topic.Name} with acks=all: it has {count} replicas, and {Least} is {least}", $"Set {Least} to {count - 1}")
+            ? Finding.Warning(
+                $"a single broker failure would block writes to {topic.Name} with acks=all: its replication factor is {count}, and {Least} is "
+                + $"{least}",
+                $"Set {Least} to {count - 1}")
             : null;
         return found is null ? null : found with { Topic = topic.Name };
     }

@@ -22,14 +22,18 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
         {
             if (directory.Error != ErrorCode.None)
             {
-                found.Add(Finding.Problem($"log directory {directory.Path} of broker {directory.BrokerId} is offline", "Look at the broker's log and at the disk, then restart the broker"));
+                found.Add(Finding.Problem(
+                    $"log directory {directory.Path} of broker {directory.BrokerId} is offline",
+                    "Check the broker's log and the disk, then restart the broker"));
             }
             else if (left < Soon)
             {
                 found.Add(new Finding(
                     left < VerySoon ? FindingLevel.Problem : FindingLevel.Warning,
-                    $"the disk of {directory.Path} on broker {directory.BrokerId} is full on {Date(time.GetUtcNow() + left.Value)}: {Megabytes(directory.UsableBytes)} MB are free, and {Megabytes(bytesPerSecond * Window.TotalSeconds)} MB came in the last hour",
-                    "Let topics keep less (retention.ms, retention.bytes), or move partitions with actorbroker reassign"));
+                    $"the disk of {directory.Path} on broker {directory.BrokerId} is projected to be full by "
+                    + $"{Date(time.GetUtcNow() + left.Value)}: {Megabytes(directory.UsableBytes)} MB are free, and "
+                    + $"{Megabytes(bytesPerSecond * Window.TotalSeconds)} MB were written in the last hour",
+                    "Reduce topic retention (retention.ms, retention.bytes), or move partitions with actorbroker reassign"));
             }
         }
 

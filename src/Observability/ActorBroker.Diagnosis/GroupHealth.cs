@@ -39,7 +39,7 @@ public sealed class GroupHealth(KafkaAdmin admin)
         foreach (var (first, second) in before.Join(after, static look => look.Group, static look => look.Group, static (first, second) => (first, second)))
         {
             var group = CommandArgument.IsExpressible(first.Group) ? CommandArgument.Quote(first.Group) : "NAME";
-            var advice = $"actorbroker groups --describe --why --group {group} shows who keeps it waiting";
+            var advice = $"actorbroker groups --describe --why --group {group} shows which members are blocking it";
             if (Rebalancing.Contains(first.State) && first.State == second.State)
             {
                 yield return Finding.Warning($"group {first.Group} has been in state {first.State} for {seconds} s", advice);
@@ -49,7 +49,10 @@ public sealed class GroupHealth(KafkaAdmin admin)
             var stuck = first.Waiting.Where(one => second.Waiting.TryGetValue(one.Key, out var offset) && offset == one.Value).Select(static one => one.Key).ToArray();
             if (stuck.Length > 0)
             {
-                yield return Finding.Warning($"group {first.Group} has members, and for {seconds} s has not gone on in {stuck.Length} partition(s) with records for it, {stuck[0]} among them", $"Look at its consumers; {advice}");
+                yield return Finding.Warning(
+                    $"group {first.Group} has members but has made no progress for {seconds} s on {stuck.Length} lagging "
+                    + $"partition(s), including {stuck[0]}",
+                    $"Check its consumers; {advice}");
             }
         }
     }

@@ -17,7 +17,8 @@ public static class NodeChecks
     /// <param name="maxOpenFiles">What the process may open; null when the system does not say.</param>
     /// <param name="freeBytes">Of the volume that a directory is on; null when the system does not say.</param>
     public static IEnumerable<Finding> Of(BrokerOptions options, long? maxOpenFiles, Func<string, long?> freeBytes) =>
-        [.. Settings(options), .. Files(options, maxOpenFiles), .. options.Storage.DataDirs.SelectMany(directory => Disk(directory, options, freeBytes(directory)))];
+        [.. Settings(options), .. OAuthChecks.Of(options),
+            .. Files(options, maxOpenFiles), .. options.Storage.DataDirs.SelectMany(directory => Disk(directory, options, freeBytes(directory)))];
 
     /// <summary>What the system lets a process open; null where it does not say.</summary>
     /// <param name="process">Null for this one.</param>
@@ -52,30 +53,37 @@ public static class NodeChecks
         if (Default(options, MinInSync) is { } least && least > options.Topics.DefaultReplicationFactor)
         {
             yield return Finding.Problem(
-                $"new topics have {options.Topics.DefaultReplicationFactor} replica(s), and writing with acks=all needs {least} in sync", $"Raise default.replication.factor to at least {least}, or lower {MinInSync}");
+                $"new topics have {options.Topics.DefaultReplicationFactor} replica(s), but writing with acks=all needs {least} in sync",
+                $"Raise default.replication.factor to at least {least}, or lower {MinInSync}");
         }
 
         if (options.Transactions.StateTopicMinInSyncReplicas > options.Transactions.StateTopicReplicationFactor)
         {
             yield return Finding.Problem(
-                $"__transaction_state has {options.Transactions.StateTopicReplicationFactor} replica(s), and transactions need {options.Transactions.StateTopicMinInSyncReplicas} in sync",
+                $"__transaction_state has {options.Transactions.StateTopicReplicationFactor} replica(s), but transactions need "
+                + $"{options.Transactions.StateTopicMinInSyncReplicas} in sync",
                 "Raise transaction.state.log.replication.factor, or lower transaction.state.log.min.isr");
         }
 
         if (options.Cluster.Voters.Count >= 3 && options.Groups.OffsetsTopicReplicationFactor == 1)
         {
-            yield return Finding.Warning("the cluster has several nodes, but groups and their offsets are kept by one each", "Set offsets.topic.replication.factor to 3 before the first group comes, as hocon/cluster.conf does");
+            yield return Finding.Warning(
+                "the cluster has several nodes, but group state and offsets have only one replica",
+                "Set offsets.topic.replication.factor to 3 before the first group is created, as in hocon/cluster.conf");
         }
 
         if (options.Producers.IdExpirationMs < options.Transactions.MaxTimeoutMs)
         {
             yield return Finding.Warning(
-                "a producer may be forgotten while its transaction is still open", "Make producer.id.expiration.ms longer than transaction.max.timeout.ms");
+                "a producer id may expire while its transaction is still open",
+                "Set producer.id.expiration.ms higher than transaction.max.timeout.ms");
         }
 
         if (Default(options, "retention.bytes") is { } kept and > 0 && Default(options, "segment.bytes") is { } segment && kept < segment)
         {
-            yield return Finding.Warning($"records go by whole segments of {segment} bytes, so that partitions keep more than the {kept} bytes that they may", "Make log.segment.bytes smaller than log.retention.bytes");
+            yield return Finding.Warning(
+                $"retention deletes whole segments of {segment} bytes, so partitions will exceed the retention limit of {kept} bytes",
+                "Set log.segment.bytes lower than log.retention.bytes");
         }
     }
 
@@ -84,7 +92,8 @@ public static class NodeChecks
         if (limit is { } most && most - options.Storage.MaxOpenFiles - OtherFiles is var clients && clients < Math.Min(options.Limits.MaxConnections, EnoughClients))
         {
             yield return Finding.Warning(
-                $"the process may have {most} files and sockets open, which leaves room for {Math.Max(0, clients)} clients", "Raise the limit (ulimit -n, or LimitNOFILE of the service)");
+                $"the process is limited to {most} open files and sockets, which is enough for only {Math.Max(0, clients)} clients",
+                "Raise the limit (ulimit -n, or LimitNOFILE of the service)");
         }
     }
 
@@ -92,7 +101,9 @@ public static class NodeChecks
     {
         if (free is { } left && left < options.Storage.MinFreeBytes)
         {
-            yield return Finding.Problem($"{directory} has {left} bytes left, and below {options.Storage.MinFreeBytes} nothing more is written", "Make room, or let topics keep less");
+            yield return Finding.Problem(
+                $"{directory} has {left} bytes free, and writes are rejected below {options.Storage.MinFreeBytes} bytes",
+                "Free up disk space, or reduce topic retention");
         }
     }
 

@@ -59,7 +59,8 @@ public sealed class MetricsCollector : IDisposable
                 family.WriteTo(all);
             }
 
-            all.Append("# HELP actorbroker_metrics_incomplete_total Answers in which some figure was missing\n# TYPE actorbroker_metrics_incomplete_total counter\nactorbroker_metrics_incomplete_total "u8);
+            all.Append("# HELP actorbroker_metrics_incomplete_total Scrapes in which at least one metric was missing\n"u8
+                + "# TYPE actorbroker_metrics_incomplete_total counter\nactorbroker_metrics_incomplete_total "u8);
             all.Append(errors);
             all.Append("\n"u8);
             return all.Span.ToArray();
@@ -70,7 +71,8 @@ public sealed class MetricsCollector : IDisposable
 
     private void OnPublished(Instrument instrument, MeterListener listener)
     {
-        var isOurs = instrument.Meter.Name.StartsWith(Ours, StringComparison.Ordinal) && (meters is null || instrument.Meter.Scope is null || instrument.Meter.Scope == meters);
+        var isOurs = instrument.Meter.Name.StartsWith(Ours, StringComparison.Ordinal) && (meters is null || instrument.Meter.Scope is null || instrument.Meter.Scope == meters
+            || (instrument.Meter.Scope is NodeMeters { Owner: { } owner } && owner == meters.Owner));
         if (isOurs || instrument.Meter.Name == Runtime)
         {
             var family = families.GetOrAdd(instrument.Name, static (_, instrument) => new MetricFamily(instrument), instrument);

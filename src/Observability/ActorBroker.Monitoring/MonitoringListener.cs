@@ -12,7 +12,7 @@ namespace ActorBroker.Monitoring;
 public readonly record struct NodeHealth(bool IsReady, string Text);
 
 /// <summary>
-/// Serves GET and HEAD for <c>/metrics</c>, <c>/health/live</c> and <c>/health/ready</c> over HTTP/1.0 and HTTP/1.1.
+/// Serves GET and HEAD for <c>/metrics</c> and the probes under <c>/health</c> over HTTP/1.0 and HTTP/1.1.
 /// Everything is bounded: connections, the size of a request, and the time that either side may take.
 /// </summary>
 public sealed class MonitoringListener : IDisposable
@@ -34,13 +34,15 @@ public sealed class MonitoringListener : IDisposable
     private readonly Socket listener;
     private readonly SharedScrape scrape;
     private readonly Func<NodeHealth> health;
+    private readonly Func<NodeHealth>? inSync;
     private readonly CancellationTokenSource stopping = new();
     private int connections;
 
-    private MonitoringListener(Socket listener, Func<byte[]> collect, Func<NodeHealth> health)
+    private MonitoringListener(Socket listener, Func<byte[]> collect, Func<NodeHealth> health, Func<NodeHealth>? inSync)
     {
         this.listener = listener;
         this.health = health;
+        this.inSync = inSync;
         scrape = new SharedScrape(collect, ScrapeLifetime);
         Port = ((IPEndPoint)listener.LocalEndPoint!).Port;
     }
@@ -49,9 +51,13 @@ public sealed class MonitoringListener : IDisposable
 
     /// <param name="collect">Writes the metrics.</param>
     /// <exception cref="SocketException">The address is taken, or not one of this machine.</exception>
-    public static MonitoringListener Start(HostPort address, Func<byte[]> collect, Func<NodeHealth> health)
+    public static MonitoringListener Start(HostPort address, Func<byte[]> collect, Func<NodeHealth> health) =>
+        Start(address, collect, health, inSync: null);
+
+    /// <param name="inSync">The check for <c>/health/in-sync</c>, or null to omit that path.</param>
+    internal static MonitoringListener Start(HostPort address, Func<byte[]> collect, Func<NodeHealth> health, Func<NodeHealth>? inSync)
     {
-        var started = new MonitoringListener(ListeningSocket.Open(address, Backlog), collect, health);
+        var started = new MonitoringListener(ListeningSocket.Open(address, Backlog), collect, health, inSync);
         _ = Task.Run(started.AcceptAsync);
         return started;
     }
@@ -154,12 +160,16 @@ public sealed class MonitoringListener : IDisposable
             case "/health/live":
                 return new Answer("200 OK", Plain, Encoding.UTF8.GetBytes($"{health().Text}\n"));
             case "/health/ready":
-                var now = health();
-                return new Answer(now.IsReady ? "200 OK" : "503 Service Unavailable", Plain, Encoding.UTF8.GetBytes($"{now.Text}\n"));
+                return ProbeResponse(health());
+            case "/health/in-sync" when inSync is not null:
+                return ProbeResponse(inSync());
             default:
-                return new Answer("404 Not Found", Plain, "there are /metrics, /health/live and /health/ready\n"u8.ToArray());
+                return new Answer("404 Not Found", Plain, "Use /metrics, /health/live, /health/ready or /health/in-sync.\n"u8.ToArray());
         }
     }
+
+    private static Answer ProbeResponse(NodeHealth state) =>
+        new(state.IsReady ? "200 OK" : "503 Service Unavailable", Plain, Encoding.UTF8.GetBytes($"{state.Text}\n"));
 
     private async Task SendAsync(Socket socket, Answer answer, MonitoringRequest request)
     {

@@ -42,7 +42,9 @@ internal sealed class EncryptedTransport : LinkTransport
         }
         catch (Exception error) when (transport.below.IsPlain || error is TlsHandshakeException)
         {
-            throw new LinkProtocolException(transport.below.IsPlain ? "it takes no encrypted links, and this node makes no others: see actorbroker.cluster.tls.mode of both" : error.Message);
+            throw new LinkProtocolException(transport.below.IsPlain
+                ? "it does not accept encrypted links, which this node requires: check actorbroker.cluster.tls.mode on both nodes"
+                : error.Message);
         }
     }
 
@@ -80,6 +82,13 @@ internal sealed class EncryptedTransport : LinkTransport
     {
         below.Clock = null;
         base.EndHandshake();
+    }
+
+    public override Stream ToStream()
+    {
+        below.Gathers = false;
+        below.Tunnel = base.ToStream();
+        return stream;
     }
 
     public override void Dispose()
@@ -136,6 +145,9 @@ internal sealed class EncryptedTransport : LinkTransport
         /// <summary>Of the handshake, all parts of a record together; null after it.</summary>
         public HandshakeClock? Clock { get; set; } = clock;
 
+        /// <summary>Gets or sets the stream for asynchronous I/O; null unless the connection is a tunnel.</summary>
+        public Stream? Tunnel { get; set; }
+
         /// <summary>Whether what is written waits for <see cref="Take"/>.</summary>
         public bool Gathers { get; set; }
 
@@ -182,6 +194,16 @@ internal sealed class EncryptedTransport : LinkTransport
             count += buffer.Length;
         }
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => new(Read(buffer.Span));
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            Tunnel?.ReadAsync(buffer, cancellationToken) ?? new(Read(buffer.Span));
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            Tunnel?.WriteAsync(buffer, cancellationToken) ?? base.WriteAsync(buffer, cancellationToken);
+
+        protected override void Dispose(bool disposing)
+        {
+            Tunnel?.Dispose();
+            base.Dispose(disposing);
+        }
     }
 }

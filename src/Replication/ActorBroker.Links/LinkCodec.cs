@@ -42,7 +42,7 @@ internal static class LinkCodec
         RefusalMessage => RefusalKind,
         RepairQuestion => RepairQuestionKind,
         RepairAnswer => RepairAnswerKind,
-        _ => throw new ArgumentException($"{message.GetType().Name} does not go over links", nameof(message)),
+        _ => throw new ArgumentException($"{message.GetType().Name} cannot be sent over a link", nameof(message)),
     };
 
     /// <summary>What follows the fields; empty for most messages.</summary>
@@ -63,7 +63,7 @@ internal static class LinkCodec
         RefusalKind => RefusalSize,
         RepairQuestionKind => RepairQuestionSize,
         RepairAnswerKind => RepairAnswerSize,
-        _ => throw new LinkProtocolException($"a frame of the unknown kind {kind}"),
+        _ => throw new LinkProtocolException($"a frame of unknown kind {kind}"),
     };
 
     public static bool HasPayload(byte kind) => kind is PushKind or RepairAnswerKind;
@@ -155,7 +155,9 @@ internal static class LinkCodec
     {
         var push = new Push(
             reader.ReadStream(), reader.ReadOffset(), reader.ReadOffset(), reader.ReadEpoch(), reader.ReadEpoch(), reader.ReadOffset(), reader.ReadOffset(), reader.ReadInt32(), reader.ReadByte() != 0);
-        return push.Bytes == payloadBytes ? new PushMessage(partition, push, null) : throw new LinkProtocolException($"a push that says {push.Bytes} bytes has {payloadBytes}");
+        return push.Bytes == payloadBytes
+            ? new PushMessage(partition, push, null)
+            : throw new LinkProtocolException($"a push that declares {push.Bytes} bytes has {payloadBytes}");
     }
 
     private static ReplicationMessage ReadOfStream(byte kind, TopicIdPartition partition, ref FieldReader reader)
@@ -173,5 +175,6 @@ internal static class LinkCodec
     }
 
     private static T Known<T>(T value)
-        where T : struct, Enum => Enum.IsDefined(value) ? value : throw new LinkProtocolException($"{value} is no {typeof(T).Name}");
+        where T : struct,
+        Enum => Enum.IsDefined(value) ? value : throw new LinkProtocolException($"{value} is not a valid {typeof(T).Name}");
 }

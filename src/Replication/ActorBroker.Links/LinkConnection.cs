@@ -73,7 +73,7 @@ internal sealed class LinkConnection
         var wasAsked = askedAt >= since;
         if (silent >= options.KeepAlive * SilentKeepAlives && wasAsked && Stopwatch.GetElapsedTime(askedAt) >= options.KeepAlive)
         {
-            Close($"it was silent for {SilentKeepAlives * options.KeepAlive.TotalSeconds} s");
+            Close($"it was unresponsive for {SilentKeepAlives * options.KeepAlive.TotalSeconds} s");
         }
         else if (Stopwatch.GetElapsedTime(sender.LastWriteAt) >= options.KeepAlive || (silent >= options.KeepAlive && !wasAsked))
         {
@@ -148,12 +148,12 @@ internal sealed class LinkConnection
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // Of the receiver: it costs this connection, and not the process.
-            Close($"what came could not be handed over: {e.GetType().Name}: {e.Message}");
+            Close($"failed to deliver a received message: {e.GetType().Name}: {e.Message}");
         }
         finally
         {
             buffer.Release();
-            Close("it ended");
+            Close("it was closed");
             transport.Dispose();
             ended.SetResult();
         }

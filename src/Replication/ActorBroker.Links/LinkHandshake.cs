@@ -29,6 +29,8 @@ internal sealed class LinkRefusedException(NodeId node, string reason) : IOExcep
 internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpoken = null)
 {
     private const uint Magic = 0x4B4E4C41; // "ALNK"
+    private const uint TunnelMagic = 0x4E555441; // "ATUN"
+    private const int MaxTunnelHeader = 64 * 1024;
     private const short First = 1;
     private const short Second = 2;
     private const int NonceBytes = 16;
@@ -40,26 +42,29 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
     private const byte ChallengeKind = (byte)'C';
     private const byte ProofKind = (byte)'V';
     private const byte AcceptedKind = (byte)'O';
+    private const byte TunnelKind = (byte)'T';
     private const byte RefusalKind = (byte)'X';
-    private const string OtherCookie = "its cookie is another one: give all nodes the same actorbroker.cluster.cookie";
+    private const string OtherCookie = "its cookie does not match: give all nodes the same actorbroker.cluster.cookie";
 
     private bool? IsFirstSpoken => isFirstSpoken is null ? false : isFirstSpoken();
 
     /// <summary>On a connection that this node made.</summary>
+    /// <param name="tunnelHeader">The header of a tunnel; null for a replication link.</param>
     /// <exception cref="LinkRefusedException">One end does not accept the other.</exception>
     /// <exception cref="IOException">The connection ended, or the other end said nothing in time.</exception>
-    public (LinkTransport Transport, LinkIdentity Peer) Greet(Socket socket, NodeId expected)
+    public (LinkTransport Transport, LinkIdentity Peer) Greet(Socket socket, NodeId expected, byte[]? tunnelHeader = null)
     {
         var clock = new HandshakeClock(socket, options.HandshakeLimit);
         var (transport, flaw) = options.Tls is { Dials: true } ? Encrypt(socket, clock, isDialler: true) : (new LinkTransport(socket), null);
         var wire = new Wire(transport, clock, expected);
+        flaw ??= tunnelHeader is null ? null : TunnelProblemOf(transport);
         if (flaw is not null)
         {
             throw wire.Refuse(flaw);
         }
 
-        var version = IsFirstSpoken == true ? First : Second;
-        var hello = Hello(expected, version);
+        var version = IsFirstSpoken == true && tunnelHeader is null ? First : Second;
+        var hello = Hello(tunnelHeader is null ? Magic : TunnelMagic, expected, version);
         wire.Write(HelloKind, hello);
         var challenge = wire.Read(ChallengeKind, ChallengeBytes(version), ChallengeBytes(version));
         var (identity, early) = (challenge[..IdentityBytes], challenge[IdentityBytes..]);
@@ -76,14 +81,24 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
 
         wire.Write(ProofKind, Proof("client", hello, identity));
         var late = wire.Read(AcceptedKind, ProofBytes - early.Length, ProofBytes - early.Length);
-        return version == First || IsProof("server", hello, identity, late) ? (transport, peer) : throw wire.Refuse(OtherCookie);
+        if (version != First && !IsProof("server", hello, identity, late))
+        {
+            throw wire.Refuse(OtherCookie);
+        }
+
+        if (tunnelHeader is not null)
+        {
+            wire.Write(TunnelKind, tunnelHeader);
+        }
+
+        return (transport, peer);
     }
 
     /// <summary>On a connection that was accepted.</summary>
     /// <param name="problem">Says why this node does not want it, or null.</param>
     /// <exception cref="LinkRefusedException">One end does not accept the other.</exception>
     /// <exception cref="IOException">The connection ended, or the other end said nothing in time.</exception>
-    public (LinkTransport Transport, LinkIdentity Peer) Answer(Socket socket, Func<LinkIdentity, string?> problem)
+    public (LinkTransport Transport, LinkIdentity Peer) Answer(Socket socket, Func<LinkIdentity, string?> problem, out LinkTunnel? tunnel)
     {
         var clock = new HandshakeClock(socket, options.HandshakeLimit);
         var (transport, flaw) = options.Tls is null ? (new LinkTransport(socket), null) : Take(socket, clock);
@@ -99,14 +114,24 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
             throw wire.Refuse(OtherCookie);
         }
 
-        if (problem(peer) is { } reason)
+        if ((problem(peer) ?? (IsTunnel(hello) ? TunnelProblemOf(transport) : null)) is { } reason)
         {
             throw wire.Refuse(reason);
         }
 
         wire.Write(AcceptedKind, version == First ? [] : proof);
+        tunnel = IsTunnel(hello) ? new LinkTunnel(transport, wire.Read(TunnelKind, 1, MaxTunnelHeader), IsAuthenticated(transport)) : null;
         return (transport, peer);
     }
+
+    private static bool IsTunnel(ReadOnlySpan<byte> hello) =>
+        BinaryPrimitives.ReadUInt32LittleEndian(hello) == TunnelMagic && BinaryPrimitives.ReadInt16LittleEndian(hello[4..]) != First;
+
+    private bool IsAuthenticated(LinkTransport transport) => options.Cookie.Length > 0 || transport is EncryptedTransport;
+
+    private string? TunnelProblemOf(LinkTransport transport) => options.AllowsUnauthenticatedTunnels || IsAuthenticated(transport)
+        ? null
+        : "only an authenticated node may act for a user: set cluster.cookie or cluster.tls on all nodes";
 
     /// <summary>In a method of its own, so that nodes without TLS do not load it.</summary>
     private (LinkTransport Transport, string? Flaw) Encrypt(Socket socket, HandshakeClock clock, bool isDialler) => EncryptedTransport.Open(socket, options.Tls!, clock, isDialler);
@@ -118,21 +143,24 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
         clock.Bound();
         if (socket.Receive(first, SocketFlags.Peek) == 0)
         {
-            throw new IOException("the connection ended in the handshake");
+            throw new IOException("the connection closed during the handshake");
         }
 
         return first[0] == PeerTls.FirstByte
             ? Encrypt(socket, clock, isDialler: false)
-            : (new LinkTransport(socket), options.Tls!.TakesPlain ? null : "it is not encrypted, and links of this cluster must be (actorbroker.cluster.tls)");
+            : (new LinkTransport(socket),
+                options.Tls!.TakesPlain
+                    ? null
+                    : "it is not encrypted, but this cluster requires encrypted links (actorbroker.cluster.tls)");
     }
 
     private static int ChallengeBytes(short version) => version == First ? IdentityBytes + ProofBytes : IdentityBytes;
 
-    private byte[] Hello(NodeId expected, short version)
+    private byte[] Hello(uint magic, NodeId expected, short version)
     {
         var cluster = Encoding.UTF8.GetBytes(options.ClusterId);
         var hello = new byte[HelloBytes + cluster.Length];
-        BinaryPrimitives.WriteUInt32LittleEndian(hello, Magic);
+        BinaryPrimitives.WriteUInt32LittleEndian(hello, magic);
         BinaryPrimitives.WriteInt16LittleEndian(hello.AsSpan(4), version);
         BinaryPrimitives.WriteInt32LittleEndian(hello.AsSpan(6), expected.Value);
         WriteIdentity(hello.AsSpan(10));
@@ -142,9 +170,9 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
 
     private (LinkIdentity Peer, short Version) ReadHello(Wire wire, byte[] hello)
     {
-        if (BinaryPrimitives.ReadUInt32LittleEndian(hello) != Magic)
+        if (BinaryPrimitives.ReadUInt32LittleEndian(hello) != Magic && !IsTunnel(hello))
         {
-            throw wire.Refuse("it does not speak the protocol of links");
+            throw wire.Refuse("it does not use the link protocol");
         }
 
         var version = BinaryPrimitives.ReadInt16LittleEndian(hello.AsSpan(4));
@@ -159,23 +187,27 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
 
         if (cluster != options.ClusterId)
         {
-            throw wire.Refuse($"it is of the cluster '{cluster}', and this node of '{options.ClusterId}'");
+            throw wire.Refuse($"it belongs to cluster '{cluster}', but this node belongs to '{options.ClusterId}'");
         }
 
         if (wanted != options.Node)
         {
-            throw wire.Refuse($"it looks for node {wanted}, and this is node {options.Node}");
+            throw wire.Refuse($"it expects node {wanted}, but this is node {options.Node}");
         }
 
-        return peer.Node == options.Node ? throw wire.Refuse($"another process says that it is node {options.Node}, which is this one") : (peer, version);
+        return peer.Node == options.Node
+            ? throw wire.Refuse($"another process claims to be node {options.Node}, which is this node's id")
+            : (peer, version);
     }
 
     private string? ProblemOf(short version) => (version, IsFirstSpoken) switch
     {
         (Second, _) or (First, true) => null,
-        (First, false) => "it runs version 0.1.0 of ActorBroker, which this cluster has left for good: start the version there that the other nodes have",
-        (First, null) => throw new IOException("this node is starting, and does not know the cluster yet"), // nothing is said of it: the other end tries again
-        _ => $"it speaks version {version} of the protocol of links, and this node version {Second}",
+        (First, false) =>
+            "it runs version 0.1.0 of ActorBroker, which this cluster no longer supports: upgrade it to the version that the other "
+            + "nodes run",
+        (First, null) => throw new IOException("this node is starting and has no cluster metadata yet"), // nothing is said of it: the other end tries again
+        _ => $"it uses version {version} of the link protocol, but this node uses version {Second}",
     };
 
     private void WriteIdentity(Span<byte> bytes)
@@ -218,26 +250,27 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
             var head = new byte[5];
             Fill(head);
             var length = BinaryPrimitives.ReadInt32LittleEndian(head) - 1;
-            if (length is < 0 or > MaxFrame)
+            if (length < 0 || length > Math.Max(MaxFrame, most))
             {
                 if (head[0] == PeerTls.FirstByte)
                 {
                     // The whole record is read, or closing would take away what is said here.
                     Fill(new byte[BinaryPrimitives.ReadUInt16BigEndian(head.AsSpan(3))]);
-                    throw Refuse("it is encrypted, and this node takes no such links: see actorbroker.cluster.tls.mode of both");
+                    throw Refuse(
+                        "it is encrypted, but this node does not accept encrypted links: check actorbroker.cluster.tls.mode on both nodes");
                 }
 
-                throw new LinkProtocolException("it does not speak the protocol of links");
+                throw new LinkProtocolException("it does not use the link protocol");
             }
 
             var body = new byte[length];
             Fill(body);
             if (head[4] == RefusalKind)
             {
-                throw new LinkRefusedException(Peer, $"the other end refuses it: {Encoding.UTF8.GetString(body)}");
+                throw new LinkRefusedException(Peer, $"the peer rejected it: {Encoding.UTF8.GetString(body)}");
             }
 
-            return head[4] == kind && length >= least && length <= most ? body : throw Refuse("it does not speak the protocol of links");
+            return head[4] == kind && length >= least && length <= most ? body : throw Refuse("it does not use the link protocol");
         }
 
         /// <summary>Tells the other end; it may hear it or not.</summary>
@@ -279,7 +312,7 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
                 var received = transport.Receive(bytes);
                 if (received == 0)
                 {
-                    throw new IOException("the connection ended in the handshake");
+                    throw new IOException("the connection closed during the handshake");
                 }
 
                 bytes = bytes[received..];

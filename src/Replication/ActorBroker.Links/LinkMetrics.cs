@@ -7,12 +7,14 @@ namespace ActorBroker.Links;
 internal static class LinkMetrics
 {
     private static readonly Meter Meter = new("ActorBroker.Links");
-    private static readonly Tally SentBytes = Meter.CreateTally("actorbroker.links.sent", "By", "Written to links");
+    private static readonly Tally SentBytes = Meter.CreateTally("actorbroker.links.sent", "By", "Bytes written to links");
     private static readonly Tally SentMessages = Meter.CreateTally("actorbroker.links.messages.sent", "{message}", "Messages written to links");
-    private static readonly Tally ReceivedBytes = Meter.CreateTally("actorbroker.links.received", "By", "Read from links");
-    private static readonly Tally BrokenLinks = Meter.CreateTally("actorbroker.links.broken", "{link}", "Links that were there and broke");
-    private static readonly Tally RefusedLinks = Meter.CreateTally("actorbroker.links.refused", "{link}", "Connections that one end did not accept");
-    private static readonly Tally DroppedMessages = Meter.CreateTally("actorbroker.links.dropped", "{message}", "Messages dropped because too much waited, or no link was there");
+    private static readonly Tally ReceivedBytes = Meter.CreateTally("actorbroker.links.received", "By", "Bytes read from links");
+    private static readonly Tally BrokenLinks = Meter.CreateTally("actorbroker.links.broken", "{link}", "Established links that broke");
+    private static readonly Tally RefusedLinks =
+        Meter.CreateTally("actorbroker.links.refused", "{link}", "Link connections rejected by either end");
+    private static readonly Tally DroppedMessages =
+        Meter.CreateTally("actorbroker.links.dropped", "{message}", "Messages dropped because the queue was full or the link was down");
 
     public static void Sent(OutgoingFrames frames)
     {

@@ -16,7 +16,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
     private const int Backlog = 128;
     private const long RetainedBytes = 16 << 20;
     private const int MaxRefusalsSaid = 20;
-    private const string ConnectedAgain = "the node has connected again";
+    private const string ConnectedAgain = "the node has reconnected";
     private static readonly TimeSpan RefusalsAgain = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan OverflowsAgain = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(30);
@@ -43,6 +43,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
         this.receiver = receiver;
         this.listener = listener;
         Handshake = new LinkHandshake(options, () => IsFirstVersionSpoken?.Invoke());
+        Tunnels = new LinkTunnels(options, this);
         trimmedAt = Now;
         seats = new HandshakeSeats(options.MaxHandshakes, options.MaxHandshakesOfAddress);
         pool = new BufferPool(LinkConnection.BufferBytes, long.MaxValue, RetainedBytes, options.PoisonsBuffers);
@@ -60,6 +61,8 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
     public Func<bool>? IsFirstVersionSpoken { get; set; }
 
     internal LinkHandshake Handshake { get; }
+
+    internal LinkTunnels Tunnels { get; }
 
     internal MonotonicTime Now => MonotonicTime.Of(options.Time);
 
@@ -82,7 +85,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
                 if (!addresses.TryGetValue(node, out var address) || address != peer.Address)
                 {
                     peers.TryRemove(node, out _);
-                    peer.Stop("the node is no peer any more, or is somewhere else");
+                    peer.Stop("the node is no longer a peer, or its address has changed");
                 }
             }
 
@@ -117,7 +120,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
         LinkMetrics.Dropped();
         if (!connection.IsClosed && IsNews($"overflow {node}", OverflowsAgain))
         {
-            Tell(new LinkOverflowed(node, $"messages for node {node} are dropped: more than {options.QueueBytes} bytes wait for it"));
+            Tell(new LinkOverflowed(node, $"messages for node {node} are dropped: more than {options.QueueBytes} bytes are queued for it"));
         }
 
         return false;
@@ -136,9 +139,10 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
 
         SetPeers(new Dictionary<NodeId, HostPort>());
         listener.Dispose();
+        Tunnels.Close();
         foreach (var connection in open.Keys)
         {
-            connection.Close("this node stops");
+            connection.Close("this node is stopping");
         }
 
         await timer.DisposeAsync().ConfigureAwait(false);
@@ -192,7 +196,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
         open[connection] = true;
         if (isStopped)
         {
-            connection.Close("this node stops");
+            connection.Close("this node is stopping");
         }
 
         return connection;
@@ -217,7 +221,9 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
                 else
                 {
                     socket.Dispose();
-                    TellRefused(NodeId.None, $"connections from {address} to the link port are closed: {options.MaxHandshakesOfAddress} others from there, or {options.MaxHandshakes} of all, have not said yet who they are");
+                    TellRefused(NodeId.None,
+                        $"rejecting connections from {address} to the link port because too many handshakes are pending: the limits "
+                        + $"are {options.MaxHandshakesOfAddress} per address and {options.MaxHandshakes} in total");
                 }
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -250,15 +256,22 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
         try
         {
             socket.NoDelay = true;
-            connection = Open(Handshake.Answer(socket, ProblemOf));
+            var accepted = Handshake.Answer(socket, ProblemOf, out var tunnel);
+            if (tunnel is not null)
+            {
+                Tunnels.Accept(accepted.Peer.Node, tunnel);
+                return;
+            }
+
+            connection = Open(accepted);
         }
         catch (LinkRefusedException e)
         {
-            TellRefused(e.Node, $"a link from {Who(e.Node, from)} was refused: {e.Message}");
+            TellRefused(e.Node, $"a link from {Who(e.Node, from)} was rejected: {e.Message}");
         }
         catch (LinkProtocolException e)
         {
-            TellRefused(NodeId.None, $"a link from {Who(NodeId.None, from)} was refused: {e.Message}");
+            TellRefused(NodeId.None, $"a link from {Who(NodeId.None, from)} was rejected: {e.Message}");
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
         {
@@ -311,7 +324,7 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
     /// <summary>Why a node that has proved who it is is not wanted; null if it is.</summary>
     private string? ProblemOf(LinkIdentity peer) =>
         inbound.GetValueOrDefault(peer.Node) is { } there && there.Incarnation != peer.Incarnation && there.Incarnation.StartedAtMs > peer.Incarnation.StartedAtMs
-            ? $"a later process of node {peer.Node} is connected: this one has been replaced"
+            ? $"a newer process of node {peer.Node} is connected: this one has been replaced"
             : null;
 
     private static string Who(NodeId node, string from) => node == NodeId.None ? from : $"node {node}";

@@ -54,6 +54,9 @@ public sealed record LinkOptions(NodeId Node, string ClusterId, LinkIncarnation 
     /// <summary>What keeps other nodes' words from this one, in tests; null for nothing.</summary>
     public IWires? Wires { get; init; }
 
+    /// <summary>Gets whether tunnels may be opened and accepted with neither a cookie nor TLS.</summary>
+    internal bool AllowsUnauthenticatedTunnels { get; init; }
+
     /// <summary>For tests: overwrites receive buffers when they are given back, so that late readers notice.</summary>
     internal bool PoisonsBuffers { get; init; }
 }

@@ -98,16 +98,18 @@ internal sealed class LinkPeer
         }
         catch (LinkRefusedException e)
         {
-            network.TellRefused(node, $"the link to node {node} at {address} was refused: {e.Message}");
+            network.TellRefused(node, $"the link to node {node} at {address} was rejected: {e.Message}");
         }
         catch (LinkProtocolException e)
         {
-            network.TellRefused(node, $"the link to node {node} at {address} is none: {e.Message}");
+            network.TellRefused(node, $"the link to node {node} at {address} failed with a protocol error: {e.Message}");
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
         {
             isRefused = e is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-            OnFailed(e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.NotSocket } ? $"nobody accepted it within {ConnectLimit.TotalSeconds} s" : e.Message);
+            OnFailed(e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.NotSocket }
+                ? $"the connection attempt timed out after {ConnectLimit.TotalSeconds} s"
+                : e.Message);
         }
 
         socket.Dispose();
@@ -133,16 +135,16 @@ internal sealed class LinkPeer
 
         if (isStopped)
         {
-            up.Close("the node is no peer any more");
+            up.Close("the node is no longer a peer");
         }
 
         if (last is { } before && before != up.Incarnation && !hasEnded)
         {
-            network.Tell(new LinkProcessEnded(node, IsReplaced: true, $"another process answers at {address}"));
+            network.Tell(new LinkProcessEnded(node, IsReplaced: true, $"another process responds at {address}"));
         }
 
         (last, hasEnded, failingSince) = (up.Incarnation, false, null);
-        network.Tell(new LinkUp(node, up.Incarnation, $"the link to node {node} at {address} is there"));
+        network.Tell(new LinkUp(node, up.Incarnation, $"the link to node {node} at {address} is established"));
         up.Run();
         connection = null;
         network.Forget(up);

@@ -25,5 +25,8 @@ internal class LinkTransport(Socket socket) : IDisposable
     /// <summary>From now on calls may wait for ever.</summary>
     public virtual void EndHandshake() => (socket.ReceiveTimeout, socket.SendTimeout) = (0, 0);
 
+    /// <summary>Returns an asynchronous stream that owns the connection and replaces this transport.</summary>
+    public virtual Stream ToStream() => new NetworkStream(socket, ownsSocket: true);
+
     public virtual void Dispose() => socket.Dispose();
 }

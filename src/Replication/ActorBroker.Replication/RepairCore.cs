@@ -89,7 +89,8 @@ public sealed class RepairCore(long pauseMs)
         return AskNext(now);
     }
 
-    public RepairEffect TimedOut(long attempt, MonotonicTime now) => IsRepairing && this.attempt == attempt ? Refused("it did not answer", now) : default;
+    public RepairEffect TimedOut(long attempt, MonotonicTime now) =>
+        IsRepairing && this.attempt == attempt ? Refused("it did not respond", now) : default;
 
     public void Repaired()
     {
@@ -109,7 +110,9 @@ public sealed class RepairCore(long pauseMs)
         }
 
         givenUpUntil[(current.File, current.Position)] = now + pauseMs;
-        var why = current.Length > MaxBytes ? $"they are more than {MaxBytes}" : reasons.Count == 0 ? "no other replica is there" : string.Join("; ", reasons);
+        var why = current.Length > MaxBytes ? $"the damaged span exceeds {MaxBytes} bytes"
+            : reasons.Count == 0 ? "no other replica is available"
+            : string.Join("; ", reasons);
         return new RepairEffect(RepairEffectKind.GiveUp, current, Reasons: why);
     }
 }

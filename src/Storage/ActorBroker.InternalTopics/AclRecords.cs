@@ -16,8 +16,10 @@ internal static class AclRecords
         Host = created.Acl.Host,
         Operation = (sbyte)created.Acl.Operation,
         PermissionType = (sbyte)created.Acl.Permission,
+        DecimalRange = created.Acl.DecimalRange ?? "",
     }, 0);
 
     public static AclCreated Read(AccessControlEntryRecord record) => new(record.Id, new Acl(
-        (ResourceType)record.ResourceType, record.ResourceName, (AclPatternType)record.PatternType, record.Principal, record.Host, (AclOperation)record.Operation, (AclPermission)record.PermissionType));
+        (ResourceType)record.ResourceType, record.ResourceName, (AclPatternType)record.PatternType, record.Principal, record.Host, (AclOperation)record.Operation, (AclPermission)record.PermissionType)
+    { DecimalRange = record.DecimalRange is "" ? null : record.DecimalRange });
 }

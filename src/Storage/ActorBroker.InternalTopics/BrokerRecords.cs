@@ -86,6 +86,6 @@ internal static class BrokerRecords
         0 => null,
         Set => true,
         Unset => false,
-        _ => throw new ProtocolException($"change of a broker registration with the mark {mark}; known are -1, 0 and 1"),
+        _ => throw new ProtocolException($"change of a broker registration with the mark {mark}; expected -1, 0 or 1"),
     };
 }

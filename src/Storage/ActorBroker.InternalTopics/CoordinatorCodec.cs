@@ -16,7 +16,7 @@ public abstract class CoordinatorCodec<TRecord>
 
     /// <summary>A record that changes nothing, for a write that only has to be committed.</summary>
     /// <exception cref="NotSupportedException">The kind has no reads that need one (<see cref="CoordinatorEvent.Request.MustBeCurrent"/>).</exception>
-    public virtual TRecord Placeholder => throw new NotSupportedException($"{GetType().Name} has no record that changes nothing.");
+    public virtual TRecord Placeholder => throw new NotSupportedException($"{GetType().Name} has no no-op record.");
 
     /// <summary>The id whose coordinator keeps the record.</summary>
     public abstract string IdOf(TRecord record);

@@ -37,7 +37,7 @@ public static class JournalRecords
             Voters = [.. (voters?.Voters ?? []).Select(voter => new LeaderChangeMessage.Voter { VoterId = voter.Node.Value })],
         })),
         JournalBatchKind.Voters => OfControl(batch.BaseOffset, batch.Epoch, nowMs, (ControlRecordType.KRaftVoters, Record(batch.Voters!))),
-        _ => throw new ArgumentException($"{batch} is no control batch", nameof(batch)),
+        _ => throw new ArgumentException($"{batch} is not a control batch", nameof(batch)),
     };
 
     /// <summary>A control batch of any of Kafka's control messages.</summary>
@@ -161,7 +161,9 @@ public static class JournalRecords
         }
         catch (ProtocolException e)
         {
-            throw new InvalidDataException($"the metadata journal holds at offset {record.Offset} what this version cannot read: {e.Message}. When a later version of ActorBroker has run here, start that one", e);
+            throw new InvalidDataException(
+                $"the metadata journal has a record at offset {record.Offset} that this version cannot read: {e.Message}. If a "
+                + "later version of ActorBroker has run here, run that version", e);
         }
     }
 

@@ -25,6 +25,12 @@ public static class MetadataRecordCodec
         MetadataRecordKind.Of<BrokerUnregistered, UnregisterBrokerRecord>(
             static broker => (new() { BrokerId = broker.Id.Value, BrokerEpoch = broker.Epoch.Value }, 0),
             static record => new(new NodeId(record.BrokerId), new BrokerEpoch(record.BrokerEpoch))),
+        MetadataRecordKind.Of<ControllerUnregistered, UnregisterControllerRecord>(
+            static controller => (new() { ControllerId = controller.Id.Value }, 0),
+            static record => new(new NodeId(record.ControllerId))),
+        MetadataRecordKind.Of<ControllerReregistered, RegisterControllerRecord>(
+            static controller => (new() { ControllerId = controller.Id.Value }, 0),
+            static record => new(new NodeId(record.ControllerId))),
         MetadataRecordKind.Of<TopicCreated, TopicRecord>(
             static topic => (new() { Name = topic.Name, TopicId = topic.Id.Value }, 0),
             static record => new(new TopicId(record.TopicId), record.Name)),
@@ -85,7 +91,7 @@ public static class MetadataRecordCodec
         var frame = reader.ReadUVarint();
         if (frame != FrameVersion)
         {
-            throw new ProtocolException($"metadata record of frame version {frame}; this broker knows {FrameVersion}");
+            throw new ProtocolException($"metadata record of frame version {frame}; this broker supports {FrameVersion}");
         }
 
         var type = (int)reader.ReadUVarint();

@@ -83,7 +83,7 @@ public static class MetadataSnapshot
         var voters = JournalRecords.Parse(bytes).LastOrDefault(batch => batch.Voters is not null)?.Voters;
         if (!JournalRecords.IsWholeSnapshot(bytes))
         {
-            throw new InvalidDataException($"snapshot {FileName(position)} does not reach from a header to a footer");
+            throw new InvalidDataException($"snapshot {FileName(position)} is missing its header or footer");
         }
 
         var image = ClusterImage.Empty;

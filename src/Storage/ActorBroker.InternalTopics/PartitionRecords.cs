@@ -83,7 +83,7 @@ internal static class PartitionRecords
     /// <exception cref="ProtocolException">No such state.</exception>
     private static LeaderRecoveryState StateOf(sbyte value) => Enum.IsDefined((LeaderRecoveryState)value)
         ? (LeaderRecoveryState)value
-        : throw new ProtocolException($"partition with leader recovery state {value}; known are 0 and 1");
+        : throw new ProtocolException($"partition with leader recovery state {value}; expected 0 or 1");
 
     private static List<int> Values(ImmutableArray<NodeId> ids) => [.. ids.Select(id => id.Value)];
 

@@ -100,5 +100,5 @@ public sealed class ShareStateRecordCodec : CoordinatorCodec<ShareStateRecord>
 
     private static StateBatch ToBatch(long first, long last, sbyte state, short deliveryCount) => Enum.IsDefined((DeliveryState)state) && first <= last
         ? new StateBatch(new Offset(first), new Offset(last), (DeliveryState)state, deliveryCount)
-        : throw new ProtocolException($"offsets {first} to {last} in state {state} are nothing that is stored of a share partition");
+        : throw new ProtocolException($"offsets {first} to {last} in state {state} are not a valid stored range of a share partition");
 }

@@ -22,8 +22,8 @@ internal static class StreamsGroupRecordCodec
     private const short CurrentType = 22;
     private const short TopologyType = 23;
 
-    /// <summary>The only thing that assignments go by.</summary>
     private const string StandbyReplicas = "num.standby.replicas";
+    private const string RackTags = "rack.aware.assignment.tags";
 
     /// <summary>Null when the type is none of these.</summary>
     /// <param name="reader">Behind the type.</param>
@@ -49,7 +49,9 @@ internal static class StreamsGroupRecordCodec
                 var current = Key<StreamsGroupCurrentMemberAssignmentKey>(ref reader);
                 return new StreamsGroupRecord.Current(current.GroupId, current.MemberId, Value<CurrentValue, CurrentTasks>(value, ToCurrent));
             case TopologyType:
-                return new StreamsGroupRecord.Topology(Key<StreamsGroupTopologyKey>(ref reader).GroupId, Value<StreamsGroupTopologyValue, StreamsTopology>(value, StreamsTopologyCodec.FromValue));
+                var groupId = Key<StreamsGroupTopologyKey>(ref reader).GroupId;
+                return Value<StreamsGroupTopologyValue, StreamsGroupRecord>(value, stored => ToTopology(groupId, stored))
+                    ?? new StreamsGroupRecord.Topology(groupId, null);
             default:
                 return null;
         }
@@ -73,7 +75,7 @@ internal static class StreamsGroupRecordCodec
             Epoch = epoch.Value,
             MetadataHash = epoch.TopicsHash,
             ValidatedTopologyEpoch = epoch.ValidatedTopologyEpoch,
-            LastAssignmentConfigs = epoch.StandbyReplicas is { } replicas ? [new() { Key = StandbyReplicas, Value = replicas.ToString(CultureInfo.InvariantCulture) }] : null,
+            LastAssignmentConfigs = AssignmentConfigsOf(epoch),
         },
         StreamsGroupRecord.Member { Value: { } details } => FromDetails(details),
         StreamsGroupRecord.TargetEpoch { Value: { } target } => new StreamsGroupTargetAssignmentMetadataValue { AssignmentEpoch = target.Value, AssignmentTimestamp = target.ComputedAtMs },
@@ -90,22 +92,35 @@ internal static class StreamsGroupRecordCodec
             StandbyTasksPendingRevocation = FromTasks(current.Revoking.Standby, null),
             WarmupTasksPendingRevocation = FromTasks(current.Revoking.Warmup, null),
         },
-        StreamsGroupRecord.Topology { Value: { } topology } => StreamsTopologyCodec.ToValue(topology),
+        StreamsGroupRecord.Topology { Value: { } topology } stored => StreamsTopologyCodec.ToValue(topology, stored.Description),
         _ => null,
     };
 
+    private static StreamsGroupRecord.Topology ToTopology(string groupId, StreamsGroupTopologyValue value) =>
+        new(groupId, StreamsTopologyCodec.FromValue(value)) { Description = value.Description.Length == 0 ? null : value.Description.ToArray() };
+
+    private static List<StreamsGroupMetadataValue.LastAssignmentConfig>? AssignmentConfigsOf(StreamsGroupEpoch epoch)
+    {
+        List<StreamsGroupMetadataValue.LastAssignmentConfig> tags = epoch.RackTags == "" ? [] : [new() { Key = RackTags, Value = epoch.RackTags }];
+        return epoch.StandbyReplicas is { } replicas
+            ? [new() { Key = StandbyReplicas, Value = replicas.ToString(CultureInfo.InvariantCulture) }, .. tags]
+            : null;
+    }
+
     private static StreamsGroupEpoch ToEpoch(StreamsGroupMetadataValue value) => new(
         value.Epoch, value.MetadataHash, value.ValidatedTopologyEpoch,
-        value.LastAssignmentConfigs?.Find(static config => config.Key == StandbyReplicas) is { } config && int.TryParse(config.Value, CultureInfo.InvariantCulture, out var replicas) ? replicas : null);
+        value.LastAssignmentConfigs?.Find(static config => config.Key == StandbyReplicas) is { } config && int.TryParse(config.Value, CultureInfo.InvariantCulture, out var replicas) ? replicas : null)
+    { RackTags = value.LastAssignmentConfigs?.Find(static config => config.Key == RackTags)?.Value ?? "" };
 
     private static StreamsMemberDetails ToDetails(MemberValue value) => new(
         value.RackId, value.ClientId, value.ClientHost, value.RebalanceTimeoutMs, value.TopologyEpoch, value.ProcessId,
         value.UserEndpoint is { } endpoint ? new StreamsEndpoint(endpoint.Host, endpoint.Port) : null,
-        [.. value.ClientTags.Select(static tag => KeyValuePair.Create(tag.Key, tag.Value))]);
+        [.. value.ClientTags.Select(static tag => KeyValuePair.Create(tag.Key, tag.Value))])
+    { InstanceId = value.InstanceId };
 
     private static MemberValue FromDetails(StreamsMemberDetails details) => new()
     {
-        InstanceId = null,
+        InstanceId = details.InstanceId,
         RackId = details.RackId,
         ClientId = details.ClientId,
         ClientHost = details.ClientHost,

@@ -10,8 +10,9 @@ internal static class StreamsTopologyCodec
         part.SubtopologyId, [.. part.SourceTopics], [.. part.SourceTopicRegex], [.. part.StateChangelogTopics.Select(FromValue)], [.. part.RepartitionSinkTopics], [.. part.RepartitionSourceTopics.Select(FromValue)],
         [.. part.CopartitionGroups.Select(static group => new CopartitionGroup([.. group.SourceTopics], [.. group.SourceTopicRegex], [.. group.RepartitionSourceTopics]))]))]);
 
-    public static Value ToValue(StreamsTopology topology) => new()
+    public static Value ToValue(StreamsTopology topology, byte[]? description) => new()
     {
+        Description = description ?? [],
         Epoch = topology.Epoch,
         Subtopologies = [.. topology.Subtopologies.Select(static part => new Value.Subtopology
         {

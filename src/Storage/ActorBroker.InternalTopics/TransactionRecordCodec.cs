@@ -65,7 +65,7 @@ public sealed class TransactionRecordCodec(Func<TransactionVersion> version) : C
         var stored = Decode<TransactionLogValue>(value);
         if (!Enum.IsDefined((TransactionState)stored.TransactionStatus))
         {
-            throw new ProtocolException($"{stored.TransactionStatus} is no state of a transaction");
+            throw new ProtocolException($"{stored.TransactionStatus} is not a valid transaction state");
         }
 
         return new TransactionSnapshot

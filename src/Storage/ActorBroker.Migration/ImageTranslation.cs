@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Net;
 using ActorBroker.Metadata;
+using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model.Configs;
 
 namespace ActorBroker.Migration;
@@ -9,55 +11,90 @@ internal static class ImageTranslation
 {
     private const string MetadataVersion = "metadata.version";
 
-    /// <summary>Of Kafka 4.3, the newest that it knows.</summary>
-    private const short KafkaMetadataLevel = 30;
-
     /// <summary>Part of no image: who votes in a quorum knows it.</summary>
     private const string QuorumVersion = "kraft.version";
 
-    /// <summary>Settings of topics and groups that Kafka 4.3 does not have, and that would stop it from reading the others of the same resource.</summary>
-    internal static readonly ImmutableHashSet<string> OursAlone =
-    [
-        TopicConfigNames.FlushMode, TopicConfigNames.DeadLetterQueueGroupEnable, GroupConfigs.DeadLetterTopic, GroupConfigs.DeadLetterCopyRecord,
-        GroupConfigs.ShareRedeliveryBackoff, GroupConfigs.ShareRedeliveryBackoffMax, GroupConfigs.SharePartitionMaxDelayedRecords, GroupConfigs.ShareDeliveryTimeHeader,
-        GroupConfigs.SharePriorityHeader, GroupConfigs.SharePriorityWindow, GroupConfigs.ShareDuplicateIdHeader, GroupConfigs.ShareDuplicateWindow,
-    ];
-
-    /// <exception cref="MigrationException">A feature is at a level that this version does not know.</exception>
     public static ClusterImage ToActorBroker(ClusterImage image, List<string> notes)
     {
-        foreach (var (name, level) in image.Features)
+        notes.AddRange(image.Configs.Where(static resource => resource.Key.Type == ConfigResourceType.Topic && resource.Value.GetValueOrDefault(TopicConfigNames.RemoteStorageEnable) == "true")
+            .Select(static resource =>
+                $"topic {resource.Key.Name}: records that are only in remote storage (remote.storage.enable) are not migrated and "
+                + "cannot be read here"));
+
+        // Higher levels stay opt-in, as after an upgrade.
+        var metadataLevel = Math.Max(image.Features.GetValueOrDefault(MetadataVersion), MetadataLevel.CordonedDirectories);
+        foreach (var (id, acl) in image.Acls.ById.Where(static rule => rule.Value.Host.Contains('/')))
         {
-            if (Feature.All.FirstOrDefault(feature => feature.Name == name) is { } feature ? level > feature.MaxLevel : level > 0)
+            if (metadataLevel >= MetadataLevel.AclHostRanges)
             {
-                throw new MigrationException($"the cluster has {name} at level {level}, which this version does not know: a newer Kafka than 4.3 has it so");
+                image = image with { Acls = image.Acls.Add(id, AclHostSyntax.WithDecimalRange(acl)) };
+            }
+            else
+            {
+                notes.Add($"{Describe(acl)}: Kafka before 4.4 matches no client with {acl.Host}, but ActorBroker applies valid ranges");
             }
         }
 
-        notes.AddRange(image.Configs.Where(static resource => resource.Key.Type == ConfigResourceType.Topic && resource.Value.GetValueOrDefault(TopicConfigNames.RemoteStorageEnable) == "true")
-            .Select(static resource => $"topic {resource.Key.Name}: records that are only in remote storage (remote.storage.enable) stay there, and nobody reads them here"));
         return image with
         {
-            Features = image.Features.Where(static level => IsChosen(level.Key)).ToImmutableSortedDictionary().SetItem(MetadataVersion, Feature.MetadataVersion.MaxLevel),
+            Features = image.Features.Where(static level => IsChosen(level.Key)).ToImmutableSortedDictionary().SetItem(MetadataVersion, metadataLevel),
             IsFirstReleaseShutOut = true,
         };
     }
 
-    public static ClusterImage ToKafka(ClusterImage image, List<string> notes)
+    public static ClusterImage ToKafka(ClusterImage image, ExportTarget target, List<string> notes)
     {
         var configs = image.Configs;
-        foreach (var (resource, settings) in image.Configs.Where(static resource => resource.Value.Keys.Any(OursAlone.Contains)))
+        foreach (var (resource, settings) in image.Configs.Where(resource => resource.Value.Keys.Any(target.UnknownSettings.Contains)))
         {
-            var kept = settings.RemoveRange(OursAlone);
+            var kept = settings.RemoveRange(target.UnknownSettings);
             configs = kept.IsEmpty ? configs.Remove(resource) : configs.SetItem(resource, kept);
-            notes.Add($"{resource.Type.ToString().ToLowerInvariant()} {resource.Name}: Kafka has no {string.Join(", ", settings.Keys.Where(OursAlone.Contains))}");
+            var owner = $"{resource.Type.ToString().ToLowerInvariant()} {(resource.Name is "" ? "defaults" : resource.Name)}";
+            var omitted = settings.Keys.Where(target.UnknownSettings.Contains).GroupBy(ExportTarget.Latest.UnknownSettings.Contains);
+            notes.AddRange(omitted.Select(names => names.Key
+                ? $"{owner}: Kafka has no {string.Join(", ", names)}"
+                : $"{owner}: Kafka {target.Version} has no {string.Join(", ", names)}{UpgradeHint}"));
         }
 
-        notes.AddRange(image.Acls.ById.Values.Where(static acl => acl.Host.Contains('/')).Select(static acl => $"ACL of {acl.Principal} on {acl.ResourceType} {acl.ResourceName}: Kafka knows no ranges of addresses, and {acl.Host} fits nobody there"));
-        return image with { IsFirstReleaseShutOut = false, Configs = configs, Features = Feature.All.Where(static feature => feature.Name != QuorumVersion).ToImmutableSortedDictionary(static feature => feature.Name, feature => LevelIn(image, feature)) };
+        foreach (var acl in image.Acls.ById.Values.Where(static acl => acl.Host.Contains('/')))
+        {
+            var owner = Describe(acl);
+            if (IPAddress.TryParse(acl.Host.Split('/')[0], out var address) && address.IsIPv4MappedToIPv6)
+            {
+                notes.Add($"{owner}: Kafka does not support IPv4-mapped ranges. Replace {acl.Host} with an IPv4 range");
+            }
+            else if (target.MetadataVersion < MetadataLevel.AclHostRanges)
+            {
+                notes.Add(
+                    $"{owner}: Kafka {target.Version} does not support address ranges, so {acl.Host} matches no client there{UpgradeHint}");
+            }
+            else if (AclHostSyntax.WithDecimalRange(acl).DecimalRange is var range && range != acl.DecimalRange)
+            {
+                notes.Add($"{owner}: Kafka reads {acl.Host} as {range}");
+            }
+        }
+
+        var levels = Feature.All.Where(static feature => feature.Name != QuorumVersion)
+            .ToImmutableSortedDictionary(static feature => feature.Name, image.LevelOf)
+            .SetItem(MetadataVersion, target.MetadataVersion)
+            .SetItem(Feature.ShareVersion.Name, ShareLevel(image, target));
+        notes.AddRange(levels.Where(level => level.Value < image.Features.GetValueOrDefault(level.Key))
+            .Select(level => $"{level.Key} is lowered to {level.Value} for Kafka {target.Version}{UpgradeHint}"));
+        return image with { IsFirstReleaseShutOut = false, Configs = configs, Features = levels };
     }
 
-    private static short LevelIn(ClusterImage image, Feature feature) => feature.Name == MetadataVersion ? KafkaMetadataLevel : image.LevelOf(feature);
+    private static string Describe(Acl acl) => $"ACL of {acl.Principal} on {acl.ResourceType} {acl.ResourceName}";
+
+    private static string UpgradeHint => $" (--kafka-version {ExportTarget.Latest.Version} retains this)";
+
+    /// <summary>ActorBroker writes dead letters from level 1, but Kafka only from level 2.</summary>
+    private static short ShareLevel(ClusterImage image, ExportTarget target)
+    {
+        var level = image.LevelOf(Feature.ShareVersion);
+        return level > 0 && image.Configs.Values.Any(static settings => settings.ContainsKey(GroupConfigs.DeadLetterTopic))
+            ? target.MaxShareVersion
+            : Math.Min(level, target.MaxShareVersion);
+    }
 
     /// <summary>Whether there is more than one level to be at.</summary>
     private static bool IsChosen(string name) => Feature.All.Any(feature => feature.Name == name && feature.MinLevel < feature.MaxLevel);

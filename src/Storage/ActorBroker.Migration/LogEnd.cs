@@ -27,7 +27,7 @@ internal static class LogEnd
             var size = count < HeadSize ? 0 : BinaryPrimitives.ReadInt32BigEndian(head[RecordBatch.BatchLengthAt..]) + (long)RecordBatch.LogOverhead;
             if (size < HeadSize || position + size > length || head[RecordBatch.MagicAt] > RecordBatch.CurrentMagic)
             {
-                throw new MigrationException($"{segment} is damaged at byte {position} of {length}: no whole batch is there");
+                throw new MigrationException($"{segment} is damaged at byte {position} of {length}: no complete batch was found");
             }
 
             var last = head[RecordBatch.MagicAt] == RecordBatch.CurrentMagic ? BinaryPrimitives.ReadInt32BigEndian(head[RecordBatch.LastOffsetDeltaAt..]) : 0;

@@ -16,6 +16,12 @@ internal sealed class MetadataReplay
     /// <summary>The records of a transaction whose end has not come yet.</summary>
     private List<(Offset Offset, MetadataEvent Change)>? pending;
 
+    /// <summary>The levels that an image cannot hold. A later record may lower them again.</summary>
+    private readonly SortedDictionary<string, short> unsupportedLevels = new(StringComparer.Ordinal);
+
+    private static string NewerWriter =>
+        $"it was written by a Kafka version newer than {ExportTarget.Latest.Version}, or by a later ActorBroker. Upgrade ActorBroker";
+
     public ClusterImage Image { get; private set; } = ClusterImage.Empty;
 
     /// <summary>Behind the last batch, with its epoch.</summary>
@@ -27,7 +33,7 @@ internal sealed class MetadataReplay
     {
         if (!JournalRecords.IsWholeSnapshot(bytes.Span))
         {
-            throw new InvalidDataException("it does not reach from a header to a footer");
+            throw new InvalidDataException("it is missing its header or footer");
         }
 
         Read(bytes, Offset.Zero);
@@ -38,13 +44,24 @@ internal sealed class MetadataReplay
     /// <exception cref="InvalidDataException">They are damaged or cut, do not follow, or this version cannot read them.</exception>
     public void ReadSegment(ReadOnlyMemory<byte> bytes) => Read(bytes, End.Offset);
 
+    /// <exception cref="MigrationException">A feature is at a level that this version does not support.</exception>
+    public void ThrowIfLevelsAreUnsupported(string directory)
+    {
+        if (unsupportedLevels.Count > 0)
+        {
+            var levels = string.Join(" and ", unsupportedLevels.Select(static level => $"{level.Key} at level {level.Value}"));
+            throw new MigrationException($"{directory} has {levels}, which this version does not support: {NewerWriter}");
+        }
+    }
+
     private void Read(ReadOnlyMemory<byte> bytes, Offset from)
     {
         foreach (var description in JournalRecords.Parse(bytes.Span).Where(batch => batch.NextOffset > from).Take(1))
         {
             if (description.BaseOffset > from)
             {
-                throw new InvalidDataException($"there are records at offset {description.BaseOffset}, but none from {from} on");
+                throw new InvalidDataException(
+                    $"there are records at offset {description.BaseOffset}, but those starting at {from} are missing");
             }
         }
 
@@ -103,7 +120,7 @@ internal sealed class MetadataReplay
     {
         switch (record)
         {
-            case NoOpRecord or ZkMigrationStateRecord or RegisterControllerRecord:
+            case NoOpRecord or ZkMigrationStateRecord or RegisterControllerRecord or UnregisterControllerRecord:
                 break;
             case BeginTransactionRecord:
                 pending = [];
@@ -140,7 +157,20 @@ internal sealed class MetadataReplay
         }
     }
 
-    private void Apply(Offset offset, MetadataEvent change) => Image = MetadataSnapshot.Apply(Image, change, offset);
+    private void Apply(Offset offset, MetadataEvent change)
+    {
+        if (change is FeatureLevelSet(var name, var level))
+        {
+            unsupportedLevels.Remove(name);
+            if (level > (Feature.All.FirstOrDefault(feature => feature.Name == name)?.MaxLevel ?? 0))
+            {
+                unsupportedLevels.Add(name, level);
+                return;
+            }
+        }
+
+        Image = MetadataSnapshot.Apply(Image, change, offset);
+    }
 
     /// <summary>Nobody is eligible but who is in sync, in one topic, or in all for an empty name (KIP-966).</summary>
     private IEnumerable<MetadataEvent> Clearing(ClearElrRecord record) => Image.Topics.Values.Where(topic => record.TopicName is "" || topic.Name == record.TopicName)
@@ -156,7 +186,7 @@ internal sealed class MetadataReplay
         var type = (int)reader.ReadUVarint();
         var version = (short)reader.ReadUVarint();
         var record = MetadataRecordCatalog.Create(type)
-            ?? throw new ProtocolException($"it is of type {type}, which this version does not know: a newer Kafka than 4.3 wrote it");
+            ?? throw new ProtocolException($"it is of type {type}, which this version does not support: {NewerWriter}");
         record.Read(ref reader, version);
         return record;
     }

@@ -55,10 +55,13 @@ internal sealed class SourceDirectory : IDisposable
         try
         {
             var owner = MetaProperties.TryRead(files, path)
-                ?? throw new MigrationException($"{path} has no {LogFileNames.MetaProperties}: it is no log directory of a broker (log.dirs)");
+                ?? throw new MigrationException(
+                    $"{path} has no {LogFileNames.MetaProperties}: it is not a broker log directory (log.dirs)");
             if (files.List(path).Any(static entry => entry.Name.StartsWith(LogFileNames.CommitLog, StringComparison.Ordinal)))
             {
-                throw new MigrationException($"{path} has a commit log, with records that its logs may lack: start its node again and stop it (SIGTERM)");
+                throw new MigrationException(
+                    $"{path} has a commit log with records that may be missing from its partition logs: start its node again and stop "
+                    + "it (SIGTERM)");
             }
 
             return new SourceDirectory(files, path, gate, owner);

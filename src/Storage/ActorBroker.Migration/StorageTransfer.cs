@@ -21,19 +21,21 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
     {
         if (File.Exists(source.Combine(LogFileNames.BootId)))
         {
-            throw new MigrationException($"{source.Path} is a directory of ActorBroker already: start a node with it");
+            throw new MigrationException($"{source.Path} is already an ActorBroker directory: start a node with it");
         }
     }, stop);
 
-    /// <summary>Makes directories of Kafka 4.3 from those of ActorBroker.</summary>
+    /// <summary>Creates directories for Kafka 4.3 or later from ActorBroker's.</summary>
     /// <exception cref="MigrationException">They cannot be moved, or there is no room; nothing was changed.</exception>
-    public TransferReport Export(TransferRequest request, CancellationToken stop) => Run(request, ImageTranslation.ToKafka, static _ => { }, stop);
+    public TransferReport Export(TransferRequest request, CancellationToken stop) =>
+        Run(request, (image, notes) => ImageTranslation.ToKafka(image, request.Target, notes), static _ => { }, stop);
 
     private TransferReport Run(TransferRequest request, Func<ClusterImage, List<string>, ClusterImage> translate, Action<SourceDirectory> check, CancellationToken stop)
     {
         if (request.From.Count == 0 || request.From.Count != request.To.Count)
         {
-            throw new MigrationException($"{request.From.Count} directories cannot become {request.To.Count}: each one needs a new one");
+            throw new MigrationException(
+                $"cannot migrate {request.From.Count} directories to {request.To.Count}: each source directory needs one target directory");
         }
 
         var sources = new List<SourceDirectory>();
@@ -48,7 +50,8 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
             CheckTogether(sources, request.TakesUnclosed);
             var targets = request.To.Select(path => TargetDirectory.Of(files, Path.GetFullPath(path))).ToList();
             var (metadata, holder) = FindMetadata(sources);
-            var notes = sources.SelectMany(static source => source.SetAside.Select(name => $"{name} stays behind: it is no replica, but was set aside or not finished")).ToList();
+            var notes = sources.SelectMany(static source =>
+                source.SetAside.Select(name => $"{name} is skipped: it is a stray or incomplete directory, not a replica")).ToList();
             LeaveOutOthers(sources, metadata.Image, notes);
             metadata = metadata with { Image = translate(metadata.Image, notes) };
             var plans = sources.ConvertAll(source => TransferPlan.Of(files, source, request.CopiesAll));
@@ -70,13 +73,16 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
     {
         if (sources.Select(static source => (source.Owner.ClusterId, source.Owner.NodeId)).Distinct().Count() > 1)
         {
-            throw new MigrationException($"the directories are of several nodes: {string.Join(", ", sources.Select(static source => $"{source.Path} of node {source.Owner.NodeId} in cluster {source.Owner.ClusterId}"))}. "
+            throw new MigrationException(
+                "the directories belong to several nodes: "
+                + $"{string.Join(", ", sources.Select(static source => $"{source.Path} of node {source.Owner.NodeId} in cluster {source.Owner.ClusterId}"))}. "
                 + "Move the directories of one node at a time");
         }
 
         if (!takesUnclosed && sources.Find(static source => !source.IsClosed) is { } open)
         {
-            throw new MigrationException($"{open.Path} was not closed in order: start its node again and stop it (SIGTERM), or say that it is to be recovered (--recover)");
+            throw new MigrationException(
+                $"{open.Path} was not shut down cleanly: start its node again and stop it (SIGTERM), or request recovery (--recover)");
         }
     }
 
@@ -90,8 +96,10 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
             }
         }
 
-        throw new MigrationException($"there is no {StoredMetadata.JournalName} in {string.Join(", ", sources.Select(static source => source.Path))}. Where metadata.log.dir is a directory of its own, name that too; "
-            + "a Kafka with ZooKeeper has none: move it to KRaft first, with Kafka 3.9");
+        throw new MigrationException(
+            $"there is no {StoredMetadata.JournalName} in {string.Join(", ", sources.Select(static source => source.Path))}. If "
+            + "metadata.log.dir is a separate directory, specify it too. A ZooKeeper-based cluster has no metadata log: migrate it to "
+            + "KRaft first, with Kafka 3.9");
     }
 
     /// <summary>Only what the metadata says is this node's moves. All of that must be there: an empty log in place of a full one would count as its newest state.</summary>
@@ -105,12 +113,14 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
             var strangers = source.Partitions.Where(partition => !replicas.TryGetValue(partition, out var id) || TopicOf(source, partition) is var found && found != id && found != TopicId.Zero).ToList();
             strangers.ForEach(partition => source.Partitions.Remove(partition));
             notes.AddRange(strangers.Order(Comparer<TopicPartition>.Create(static (left, right) => string.CompareOrdinal(left.ToString(), right.ToString())))
-                .Select(static partition => $"{partition} stays behind: the cluster does not have it on this node any more"));
+                .Select(static partition => $"{partition} is skipped: it is no longer assigned to this node"));
         }
 
         if (replicas.Keys.Except(sources.SelectMany(static source => source.Partitions)).Select(static partition => partition.ToString()).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } missing)
         {
-            throw new MigrationException($"{missing.Count} replicas of node {node} are in none of the directories, {missing[0]} among them: name all directories of the node (log.dirs)");
+            throw new MigrationException(
+                $"{missing.Count} replicas of node {node} are in none of the directories, including {missing[0]}: specify all "
+                + "directories of the node (log.dirs)");
         }
     }
 
@@ -123,7 +133,8 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
         {
             if (target.AvailableBytes() is var available && available < plan.CopiedBytes)
             {
-                throw new MigrationException($"there is no room at {path}: {plan.CopiedBytes:N0} bytes are to be copied, {available:N0} are free");
+                throw new MigrationException(
+                    $"not enough free space at {path}: {plan.CopiedBytes:N0} bytes must be copied, but {available:N0} are free");
             }
         }
     }
@@ -151,7 +162,8 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
 
             if (sources.Find(source => source.IsClosed && !files.FileExists(source.Combine(LogFileNames.CleanShutdown))) is { } started)
             {
-                throw new MigrationException($"a node was started with {started.Path} meanwhile: what was copied may be torn, and is removed again");
+                throw new MigrationException(
+                    $"a node was started with {started.Path} during the migration: the copy may be inconsistent and is removed");
             }
 
             for (var i = 0; i < sources.Count; i++)
@@ -162,7 +174,7 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
         catch (Exception e)
         {
             targets.ForEach(static target => target.GiveUp());
-            throw e is DiskFullException ? new MigrationException($"{e.Message}. What was made is removed again", e) : e;
+            throw e is DiskFullException ? new MigrationException($"{e.Message}. The partial copy is removed", e) : e;
         }
     }
 

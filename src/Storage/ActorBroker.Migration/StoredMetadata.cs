@@ -24,7 +24,11 @@ internal sealed record StoredMetadata(ClusterImage Image, JournalPosition End)
         }
 
         var (replay, names) = (new MetadataReplay(), files.List(directory).Select(static entry => entry.Name).ToList());
-        foreach (var position in names.Select(MetadataSnapshot.TryParseName).OfType<JournalPosition>().OrderByDescending(static position => position.Offset).Take(1))
+
+        // A snapshot at offset 0 holds what kafka-storage proposed (KIP-1170). The log has what the cluster adopted.
+        var snapshots = names.Select(MetadataSnapshot.TryParseName).OfType<JournalPosition>()
+            .Where(static position => position.Offset > Offset.Zero);
+        foreach (var position in snapshots.OrderByDescending(static position => position.Offset).Take(1))
         {
             Read(MetadataSnapshot.FileName(position), bytes => replay.ReadSnapshot(bytes, position));
         }
@@ -38,8 +42,9 @@ internal sealed record StoredMetadata(ClusterImage Image, JournalPosition End)
             }
         }
 
+        replay.ThrowIfLevelsAreUnsupported(logDirectory);
         return replay.End == JournalPosition.Beginning
-            ? throw new MigrationException($"{directory} is empty: no cluster was ever here")
+            ? throw new MigrationException($"{directory} is empty: it contains no cluster metadata")
             : new StoredMetadata(replay.Image with { Version = replay.End.Offset.Value }, replay.End);
 
         void Read(string name, Action<ReadOnlyMemory<byte>> read)
@@ -53,6 +58,7 @@ internal sealed record StoredMetadata(ClusterImage Image, JournalPosition End)
             }
             catch (InvalidDataException e)
             {
+                replay.ThrowIfLevelsAreUnsupported(logDirectory);
                 throw new MigrationException($"the metadata in {path} cannot be used: {e.Message}", e);
             }
         }

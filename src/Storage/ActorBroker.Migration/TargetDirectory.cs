@@ -31,7 +31,8 @@ internal sealed class TargetDirectory
         var target = new TargetDirectory(files, path);
         return target.isNew || files.List(path).FirstOrDefault(static entry => entry.Name is not (Unfinished or "lost+found")) is not { Name: { } name }
             ? target
-            : throw new MigrationException($"{path} is not empty: {name} is there. Nothing is put where something is; name an empty directory, or one that does not exist");
+            : throw new MigrationException(
+                $"{path} is not empty: it contains {name}. Specify an empty directory, or one that does not exist");
     }
 
     /// <summary>Room for new files, bytes.</summary>

@@ -67,7 +67,8 @@ internal sealed class TransferPlan(IFileSystem files, SourceDirectory source, bo
         var end = LogEnd.Find(files, segment, baseOffset);
         if (recoveryPoints.TryGetValue(partition, out var closedAt) && closedAt != end && closedAt > baseOffset)
         {
-            throw new MigrationException($"{segment} ends at offset {end}, but the log was closed at {closedAt}: the directory is not as its node left it");
+            throw new MigrationException(
+                $"{segment} ends at offset {end}, but the log was closed at {closedAt}: the directory was modified after its node stopped");
         }
     }
 }

@@ -13,6 +13,9 @@ public sealed record TransferRequest(IReadOnlyList<string> From, IReadOnlyList<s
 
     /// <summary>Whether everything is checked, and nothing made.</summary>
     public bool IsDryRun { get; init; }
+
+    /// <summary>Gets the Kafka release that an export is for.</summary>
+    internal ExportTarget Target { get; init; } = ExportTarget.Default;
 }
 
 /// <summary>What a node has in its new directories, or would have.</summary>

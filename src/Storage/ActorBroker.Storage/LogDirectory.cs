@@ -299,7 +299,9 @@ public sealed class LogDirectory : IDisposable
     {
         if (CommitReplay.Run(State, FileSystem.FileExists(FileOf(LogFileNames.CleanShutdown)), listener.Warning) is > 0 and var bytes)
         {
-            listener.Warning($"the logs in {Path} lacked {bytes} bytes of records that were committed, as after a power failure; the commit log had them, and they are back");
+            listener.Warning(
+                $"the logs in {Path} were missing {bytes} bytes of committed records, as after a power failure; they were restored "
+                + "from the commit log");
         }
     }
 

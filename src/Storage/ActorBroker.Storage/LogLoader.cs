@@ -59,7 +59,9 @@ internal sealed class LogLoader(
         var strays = directory.Strays;
         if (strays.Count > 0)
         {
-            listener.Warning($"{directory.Path} has {strays.Count} director{(strays.Count == 1 ? "y" : "ies")} of {strays.Bytes} bytes whose names end in {LogFileNames.StrayDirectorySuffix}: nobody uses them; look, then delete them");
+            listener.Warning(
+                $"{directory.Path} has {strays.Count} director{(strays.Count == 1 ? "y" : "ies")} of {strays.Bytes} bytes whose names "
+                + $"end in {LogFileNames.StrayDirectorySuffix}: they are unused; inspect them, then delete them");
         }
     }
 
@@ -138,7 +140,7 @@ internal sealed class LogLoader(
         if (source is null)
         {
             // Its directory may have failed: then the move goes on when it is back.
-            listener.Warning($"{found.Path} is the copy of a partition that is not here; its files are kept");
+            listener.Warning($"{found.Path} is the copy of a partition that is not on this node; its files are kept");
             return;
         }
         var saved = default(OpenState) with { LostPower = found.Directory.LostPower };

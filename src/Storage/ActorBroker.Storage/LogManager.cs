@@ -126,7 +126,7 @@ public sealed class LogManager : IDisposable
 
             if (log.TopicId == TopicId.ClusterMetadata)
             {
-                throw new IOException($"the directory of {partition} holds the cluster's metadata, which gives way to no topic");
+                throw new IOException($"the directory of {partition} contains the cluster metadata and cannot be used for a topic");
             }
 
             MarkStray(log);

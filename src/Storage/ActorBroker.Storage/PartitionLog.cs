@@ -136,6 +136,11 @@ public sealed class PartitionLog : ICommittable
     [MemberNotNull(nameof(config))]
     public void UpdateConfig(LogConfig config)
     {
+        if (config.MaxDecompressedMessageBytes > this.config?.MaxDecompressedMessageBytes)
+        {
+            compaction.Resume();
+        }
+
         Volatile.Write(ref this.config, config);
         if (config.HasFlushInterval)
         {

@@ -54,7 +54,7 @@ public sealed class ReplicaMove
         lock (future.Gate)
         {
             return future.IsGivenUp
-                ? throw new IOException($"the move of {Source.Partition} to {Target.Directory.Path} was given up")
+                ? throw new IOException($"the move of {Source.Partition} to {Target.Directory.Path} was abandoned")
                 : CopyBatches(maxBytes, nowMs);
         }
     }

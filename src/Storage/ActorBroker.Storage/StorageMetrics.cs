@@ -39,40 +39,52 @@ public sealed class StorageMetrics : IStorageListener, IDisposable
     {
         meter = (meters ?? new NodeMeters()).Create(MeterName);
         this.inner = inner ?? NullStorageListener.Instance;
-        meter.CreateObservableGauge("actorbroker.storage.recovery.logs.found", () => Volatile.Read(ref logsFound), "{log}", "Logs found at start so far");
-        meter.CreateObservableGauge("actorbroker.storage.recovery.logs.loaded", () => Volatile.Read(ref logsLoaded), "{log}", "Logs opened at start so far");
+        meter.CreateObservableGauge("actorbroker.storage.recovery.logs.found", () => Volatile.Read(ref logsFound), "{log}",
+            "Logs found so far during startup");
+        meter.CreateObservableGauge("actorbroker.storage.recovery.logs.loaded", () => Volatile.Read(ref logsLoaded), "{log}",
+            "Logs opened so far during startup");
         meter.CreateObservableGauge("actorbroker.storage.recovery.verified", () => Volatile.Read(ref verifiedBytes), "By", "Bytes checked by recovery");
-        meter.CreateObservableGauge("actorbroker.storage.recovery.cut", () => Volatile.Read(ref cutBytes), "By", "Bytes of torn tails cut by recovery");
+        meter.CreateObservableGauge("actorbroker.storage.recovery.cut", () => Volatile.Read(ref cutBytes), "By",
+            "Bytes of incomplete writes truncated by recovery");
         meter.CreateObservableGauge("kafka.log.logmanager.offlinelogdirectorycount", () => offline.Count, description: "Data directories that failed");
         meter.CreateObservableGauge("actorbroker.storage.directories.full", () => full.Count, "{directory}", "Directories with less free space than the reserve");
         compactions = meter.CreateTally("actorbroker.storage.compactions", "{compaction}", "Logs that were compacted");
         compactionsFailed = meter.CreateTally("actorbroker.storage.compactions.failed", "{compaction}", "Compactions that failed");
         compactedBytes = meter.CreateTally("actorbroker.storage.compaction.read", "By", "Bytes of segments that were compacted");
-        reclaimedBytes = meter.CreateTally("actorbroker.storage.compaction.reclaimed", "By", "Bytes by which compaction made logs smaller");
+        reclaimedBytes = meter.CreateTally("actorbroker.storage.compaction.reclaimed", "By", "Bytes reclaimed by compaction");
         recordsDropped = meter.CreateTally("actorbroker.storage.compaction.records.dropped", "{record}", "Records that compaction removed");
-        scrubbedBytes = meter.CreateTally("actorbroker.storage.scrub.checked", "By", "Bytes whose checksums were compared in the background");
-        scrubRounds = meter.CreateTally("actorbroker.storage.scrub.rounds", "{round}", "Rounds over all logs that were ended");
+        scrubbedBytes =
+            meter.CreateTally("actorbroker.storage.scrub.checked", "By", "Bytes whose checksums were verified in the background");
+        scrubRounds = meter.CreateTally("actorbroker.storage.scrub.rounds", "{round}", "Completed scrub passes over all logs");
         repairs = meter.CreateTally("actorbroker.storage.repairs", "{span}", "Damaged spans that were replaced by another replica's bytes");
-        repairsFailed = meter.CreateTally("actorbroker.storage.repairs.failed", "{span}", "Attempts at damaged spans that no other replica had the bytes of");
+        repairsFailed = meter.CreateTally("actorbroker.storage.repairs.failed", "{span}",
+            "Repair attempts that failed because no other replica had an intact copy");
     }
 
     /// <summary>Adds gauges of what an open log manager holds now.</summary>
     public void Observe(LogManager logs)
     {
         meter.CreateObservableGauge("actorbroker.storage.logs", () => logs.Logs.Count, "{log}", "Open logs");
-        meter.CreateObservableGauge("actorbroker.storage.directories.cordoned", () => logs.Directories.Count(directory => directory.State.IsCordoned), "{directory}", "Directories that get no new replicas");
-        meter.CreateObservableGauge("actorbroker.storage.strays", () => logs.Directories.Sum(directory => directory.Strays.Count), "{directory}", "Directories of replicas that were set aside; an operator is to look at them");
-        meter.CreateObservableGauge("actorbroker.storage.strays.size", () => logs.Directories.Sum(directory => directory.Strays.Bytes), "By", "What they hold");
-        meter.CreateObservableGauge("actorbroker.storage.files.open", () => logs.OpenFiles, "{file}", "Files of logs that are open");
-        meter.CreateObservableGauge("actorbroker.storage.flush.waiting", () => logs.WaitingForSync, "{log}", "Logs that wait for an fsync");
+        meter.CreateObservableGauge("actorbroker.storage.directories.cordoned",
+            () =>
+                logs.Directories.Count(directory => directory.State.IsCordoned), "{directory}",
+                "Cordoned directories, which receive no new replicas");
+        meter.CreateObservableGauge("actorbroker.storage.strays", () => logs.Directories.Sum(directory => directory.Strays.Count),
+            "{directory}", "Stray replica directories that an operator should inspect");
+        meter.CreateObservableGauge("actorbroker.storage.strays.size", () => logs.Directories.Sum(directory => directory.Strays.Bytes),
+            "By", "Bytes in stray replica directories");
+        meter.CreateObservableGauge("actorbroker.storage.files.open", () => logs.OpenFiles, "{file}", "Open log files");
+        meter.CreateObservableGauge("actorbroker.storage.flush.waiting", () => logs.WaitingForSync, "{log}", "Logs waiting for an fsync");
         meter.CreateObservableGauge("actorbroker.storage.corrupt", () => logs.Logs.Sum(log => log.CorruptRanges.Count), "{batch}", "Known damage that is still part of a log");
         meter.CreateObservableGauge("actorbroker.storage.uncleanable", () => logs.Logs.Count(log => log.CompactionProblem is not null), "{log}", "Logs that cannot be compacted");
         meter.CreateObservableGauge("kafka.log.logmanager.logdirectoryoffline", () => OfDirectories(static state => state.IsOffline ? 1L : 0), description: "1 when the data directory failed, by logDirectory");
-        meter.CreateDurations("kafka.log.logflushstats.logflushrateandtimems", "Milliseconds that it takes to make a log durable (fsync)", () => [new TaggedDurations(logs.FlushTimes)]);
+        meter.CreateDurations("kafka.log.logflushstats.logflushrateandtimems", "Milliseconds taken to flush a log to disk (fsync)",
+            () => [new TaggedDurations(logs.FlushTimes)]);
         meter.CreateObservableGauge("actorbroker.storage.space.free", () => OfDirectories(static state => state.Space.AvailableBytes), "By", "Free bytes of the file system, by logDirectory");
         meter.CreateObservableGauge(
             "actorbroker.storage.space.full.after", () => OfDirectories(static state => state.Space.SecondsUntilFull(state.MinFreeBytes)), "s",
-            "When no room is left but the reserve, at the rate of the last day at most; 10 years when it does not shrink, by logDirectory");
+            "Estimated time until only the reserve is free, based on up to one day of usage; 10 years if free space is not "
+            + "shrinking, by logDirectory");
 
         IEnumerable<Measurement<long>> OfDirectories(Func<DirectoryState, long> value) =>
             logs.Directories.Select(directory => new Measurement<long>(value(directory.State), new KeyValuePair<string, object?>("logDirectory", directory.Path)));

@@ -116,7 +116,7 @@ internal static class LossScenarios
     {
         using var log = new StreamReader(new FileStream(cluster.LogOf(id), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
         var text = log.ReadToEnd();
-        if (!cluster[id].IsRunning || text.Contains("starts anew", StringComparison.Ordinal))
+        if (!cluster[id].IsRunning || text.Contains("the cluster removed this node", StringComparison.Ordinal))
         {
             throw new FaultException($"broker {id} has ended or started anew");
         }

@@ -13,9 +13,11 @@ internal static class RefusalScenarios
         new("cookie", "a node with another cookie is refused, and both sides say why", true,
             stage => Refuse(stage, "faults.cookie = another", "does not have the same cookie", "does not have the same cookie")),
         new("other-cluster", "a node with data of another cluster is refused, and both sides say why", true,
-            stage => Refuse(stage, "faults.cluster-id = another", "this node has data of cluster another", "node 4 has data of cluster another")),
+            stage =>
+                Refuse(stage, "faults.cluster-id = another", "this node has data from cluster another",
+                    "node 4 has data from cluster another")),
         new("stranger", "Akka.NET without the handshake is refused, and the members say why", true,
-            stage => Refuse(stage, "faults.guard = off", null, "does not speak as a node of a cluster")),
+            stage => Refuse(stage, "faults.guard = off", null, "does not use the inter-node protocol")),
     ];
 
     /// <param name="ofIntruder">What makes the fourth node one that does not belong.</param>

@@ -1,4 +1,4 @@
-// Apache Kafka's own Java clients (../shared/peers/kafka/libs): admin, idempotent producer, consumer. Run as a single source file.
+// Apache Kafka's own Java clients: admin, idempotent producer, consumer. Run as a single source file.
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.*;

@@ -5,7 +5,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
 import java.util.*;
 import java.util.stream.StreamSupport;
-import org.apache.kafka.common.utils.Exit;
+// Exit is in the first package up to Kafka 4.3, and in the second from 4.4.
+import org.apache.kafka.common.utils.*;
+import org.apache.kafka.common.utils.internals.*;
 
 /** Runs Kafka's command-line tools one after the other in one process, since most of a tool's time is the start of its JVM. Reads {"class": …, "args": […], "input": …} from each line, answers {"code": …, "output": …}. */
 public final class KafkaTools {

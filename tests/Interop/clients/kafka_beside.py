@@ -7,6 +7,7 @@ import concurrent.futures, glob, json, os, random, re, shlex, shutil, subprocess
 from confluent_kafka import Consumer, Producer
 
 from checks import RECORDS, await_condition, check, expect
+from launcher import Launcher
 from tools import Tools
 
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -35,18 +36,15 @@ NORMAL = [
 NUMBER = (re.compile(r"\d[\d.:]*"), "<number>")
 
 
-class Cluster:
+class Cluster(Launcher):
     """Three nodes, and a process in which Kafka's tools run against them."""
 
     def __init__(self, name, launcher, port, settings, env=None):
-        self.name, self.launcher, self.port, self.settings, self.env = name, launcher, port, settings, env
-        self.dir = tempfile.mkdtemp(prefix="beside-%s." % name)
-        self.bootstrap = ",".join("127.0.0.1:%d" % (port + i) for i in range(3))
-        self.clients, self.tools = [], Tools()
+        super().__init__(tempfile.mkdtemp(prefix="beside-%s." % name), port, 3, settings, script=launcher, env=env)
+        self.name, self.clients, self.tools = name, [], Tools()
 
     def start(self):
-        sets = [part for setting in self.settings for part in ("--set", setting)]
-        subprocess.run([self.launcher, "start", "--dir", self.dir, "--nodes", "3", "--port", str(self.port), *sets], env=self.env, stdout=subprocess.DEVNULL, check=True)
+        super().start()
         await_condition(lambda: self.run("metadata-quorum describe --replication")[1].count("Follower") == 2, self.name + " has three controllers", seconds=120)
         await_condition(lambda: self.run("broker-api-versions")[1].count("(id: ") == 3, self.name + " has three brokers", seconds=120)
 
@@ -100,7 +98,7 @@ class Cluster:
         for client in self.clients:
             client.close() if isinstance(client, Consumer) else None
         self.tools.stop()
-        subprocess.run([self.launcher, "stop", "--dir", self.dir], check=False)
+        super().stop()
         shutil.rmtree(self.dir, ignore_errors=True)
 
 

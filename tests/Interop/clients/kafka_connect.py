@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Kafka Connect in distributed mode (../shared/peers/kafka/libs) with exactly once for sources: two workers run the connectors of connect/*.java. The source has
+"""Kafka Connect in distributed mode with exactly once for sources: two workers run the connectors of connect/*.java. The source has
 no end; it is stopped when its records are counted, and its offsets then tell how many there must be."""
 import glob, json, os, re, signal, subprocess, tempfile, time, urllib.error, urllib.request
 
@@ -7,8 +7,8 @@ from confluent_kafka import Consumer, TopicPartition
 
 from checks import ACCESS, BOOTSTRAP, CONNECT, RECORDS, REPLICATION, RUN, SECURITY, await_condition, check, equal, expect
 from free_port import free_port
+from tools import KAFKA, RELEASE
 
-KAFKA = os.environ["INTEROP_KAFKA"]
 HERE = os.path.dirname(os.path.realpath(__file__))
 GROUP, TOPIC, SOURCE, SINK = RUN + "-connect", RUN + "-connect-numbers", "numbers", "file"
 TASKS = 2
@@ -35,8 +35,8 @@ class Worker:
             f.writelines("%s=%s\n" % s for s in settings.items())
 
     def start(self):
-        self.process = subprocess.Popen(["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j2.configurationFile=" + KAFKA + "/log4j2-tool.properties",
-                                         "-cp", KAFKA + "/libs/*:" + self.classes, "org.apache.kafka.connect.cli.ConnectDistributed", self.settings], stdin=subprocess.DEVNULL, stdout=2)
+        self.process = subprocess.Popen([*RELEASE.java(self.classes), "-Xmx512m",
+                                         "org.apache.kafka.connect.cli.ConnectDistributed", self.settings], stdin=subprocess.DEVNULL, stdout=2)
 
     def send(self, signal_):
         self.process.send_signal(signal_)
@@ -154,7 +154,7 @@ def reaches_a_sink():
 
 with tempfile.TemporaryDirectory(prefix="interop-connect.") as directory:
     Worker.classes = os.path.join(directory, "classes")
-    subprocess.run(["javac", "-nowarn", "-d", Worker.classes, "-cp", KAFKA + "/libs/*", *glob.glob(HERE + "/connect/*.java")], check=True, stdout=2)
+    subprocess.run(["javac", "-nowarn", "-d", Worker.classes, "-cp", RELEASE.classpath, *glob.glob(HERE + "/connect/*.java")], check=True, stdout=2)
     os.makedirs(Worker.classes + "/META-INF/services")
     for kind, name in ("source.SourceConnector", "NumberSource"), ("sink.SinkConnector", "FileSink"):
         with open(Worker.classes + "/META-INF/services/org.apache.kafka.connect." + kind, "w") as f:

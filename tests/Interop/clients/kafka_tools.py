@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Apache Kafka's own command-line tools (../shared/peers/kafka/tool), each with its output checked."""
+"""Apache Kafka's own command-line tools, each with its output checked."""
 import glob, json, os, re, struct, subprocess, sys, tempfile
 
 from confluent_kafka import KafkaException, Producer
@@ -356,14 +356,14 @@ def hanging_transactions():
 
 
 def features():
-    has(run("features", "describe"), r"transaction\.version\s+SupportedMinVersion: 0\s+SupportedMaxVersion: 2\s+FinalizedVersionLevel: 2", r"metadata\.version\s.*FinalizedVersionLevel: 4\.3-IV0")
+    has(run("features", "describe"), r"transaction\.version\s+SupportedMinVersion: 0\s+SupportedMaxVersion: 2\s+FinalizedVersionLevel: 2", r"metadata\.version\s.*FinalizedVersionLevel: 4\.4-IV2")
     has(run("features", "disable", "--feature", "transaction.version", "--dry-run"), r"^transaction\.version can be disabled\.")
     has(run("features", "upgrade", "--feature", "transaction.version=9", code=1), r"^Could not upgrade transaction\.version to 9\.", r"^1 out of 1 operation\(s\) failed\.")
     has(run("features", "downgrade", "--feature", "transaction.version=1"), r"^transaction\.version was downgraded to 1\.")
     has(run("features", "describe"), r"transaction\.version.*FinalizedVersionLevel: 1")
     has(run("features", "upgrade", "--feature", "transaction.version=2"), r"^transaction\.version was upgraded to 2\.")
-    has(run("features", "upgrade", "--metadata", "4.3-IV0"), r"^metadata\.version was upgraded to 30\.")
-    has(run("features", "upgrade", "--release-version", "4.3"), r"^streams\.version was upgraded to 1\.")
+    has(run("features", "upgrade", "--metadata", "4.4-IV2"), r"^metadata\.version was upgraded to 33\.")
+    has(run("features", "upgrade", "--release-version", "4.4"), r"^streams\.version was upgraded to 1\.")
     has(run("features", "downgrade", "--release-version", "4.0", code=1), r"^Could not downgrade metadata\.version to 25\.")
 
 

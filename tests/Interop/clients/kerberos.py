@@ -37,7 +37,7 @@ class KerberosNodes(Nodes):
         self.bootstrap = self.addresses().replace("127.0.0.1", "localhost")
 
     def logs(self):
-        for i in range(self.count):
+        for i in range(self.nodes):
             with open(os.path.join(self.dir, "%d.log" % (i + 1))) as log:
                 yield from log
 
@@ -150,7 +150,7 @@ def ours():
     write_and_read("ours", ([PROGRAM, "produce", *place, "--command-config", by_key("alice")], {}),
                    ([PROGRAM, "consume", *place, "--command-config", ticket, "--from-beginning", "--max-messages", str(COUNT)], cache))
     said = run(PROGRAM, "topics", "--bootstrap-server", NODES.bootstrap, "--list", "--command-config", access("tickets", "useTicketCache=true"), code=1)
-    expect("gets no ticket for kafka/localhost" in said, "who has no ticket is told: " + said)
+    expect("failed to obtain a ticket for kafka/localhost" in said, "who has no ticket is told: " + said)
 
 
 def log_in(wire, context):
@@ -164,7 +164,7 @@ def log_in(wire, context):
 def users():
     for node, (principal, user) in enumerate([("alice", "alice"), ("Carol/OPS", "carol-ops"), ("bob", "bob")]):
         equal(log_in(Wire(NODES.plain_port + node).begin(), client(principal)), (0, b""), "end of the login of " + principal)
-        NODES.await_line("User:%s has logged in with GSSAPI" % user)
+        NODES.await_line("User:%s authenticated with GSSAPI" % user)
 
 
 def old_clients():
@@ -184,18 +184,18 @@ def refused(token, reason, *before):
         equal(wire.authenticate(t)[0], 0, "error of an earlier token")
     equal((wire.authenticate(token) or [None])[0], SASL_AUTHENTICATION_FAILED, "error")
     equal(wire.receive(), None, "what follows a refusal")
-    NODES.await_line("the login failed", reason)
+    NODES.await_line("closed, authentication failed", reason)
 
 
 def garbage():
     good = client().step()
-    refused(b"", "there is no ticket")
-    refused(b"\x60" + os.urandom(400), "Kerberos refuses the ticket")
-    refused(os.urandom(100_000), "Kerberos refuses the ticket")
+    refused(b"", "the client sent no ticket")
+    refused(b"\x60" + os.urandom(400), "Kerberos rejected the ticket")
+    refused(os.urandom(100_000), "Kerberos rejected the ticket")
     refused(good[:-20] + bytes(20), "Decrypt integrity check failed")
-    refused(good[:200], "Kerberos refuses the ticket")
-    refused(b"more", "did not wait for what protects the connection", client().step())
-    refused(b"no signature", "Kerberos refuses alice@", client().step(), b"")
+    refused(good[:200], "Kerberos rejected the ticket")
+    refused(b"more", "did not wait for the security layer offer", client().step())
+    refused(b"no signature", "Kerberos rejected alice@", client().step(), b"")
 
 
 def other_protection():
@@ -203,7 +203,7 @@ def other_protection():
     context.step(wire.authenticate(context.step())[1])
     wire.authenticate(b"")
     equal(wire.authenticate(context.wrap(b"\4\0\1\0", True).message)[0], SASL_AUTHENTICATION_FAILED, "error")
-    NODES.await_line("the login failed", "which was not offered")
+    NODES.await_line("closed, authentication failed", "which was not offered")
 
 
 def replay():
@@ -211,7 +211,7 @@ def replay():
     token = client().step()
     equal(Wire(NODES.plain_port).begin().authenticate(token)[0], 0, "error of the first time")
     equal(Wire(NODES.plain_port).begin().authenticate(token), None, "answer to the second time")
-    NODES.await_line("the login failed", "replay")
+    NODES.await_line("closed, authentication failed", "replay")
 
 
 def new_keys():
@@ -228,7 +228,7 @@ def foreign_realm():
     try:
         other.add("kafka/localhost", "server.keytab")
         other.add("alice", "clients.keytab")
-        refused(other.ticket("alice", "clients.keytab"), "Kerberos refuses the ticket")
+        refused(other.ticket("alice", "clients.keytab"), "Kerberos rejected the ticket")
     finally:
         other.stop()
 
@@ -272,7 +272,7 @@ def main():
                 check("a replayed ticket is refused", replay)
                 check("new keys need no restart", new_keys)
                 check("a ticket of a foreign realm is refused", foreign_realm)
-                check("a ticket for another service is refused", refused, client(service="http").step(), "Kerberos refuses the ticket")
+                check("a ticket for another service is refused", refused, client(service="http").step(), "Kerberos rejected the ticket")
                 check("an expired ticket is refused", refused, expired, "expired")
                 check("a silent client does not stay", silent_client)
         finally:

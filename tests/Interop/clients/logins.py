@@ -12,6 +12,7 @@ from kafka.errors import KafkaError
 from kafka.oauth.abstract import AbstractTokenProvider
 
 from checks import DEADLINE_SECONDS, RECORDS, await_condition, check, equal, expect
+from kafka_release import KafkaRelease
 from secured import AUDIENCE, ISSUER, LIBRDKAFKA, PASSWORD, PLAIN_MODULE, Issuer, Nodes, Tokens, built, java, librdkafka
 
 IS_SHORT = RECORDS < 1000
@@ -143,10 +144,10 @@ def kcat(way, nodes):
 
 def program(name):
     """The command of a client that is a program of its own; None when it is not here."""
-    kafka = os.environ["INTEROP_KAFKA"]
+    kafka = KafkaRelease.selected()
     if name == "java":
-        return ["java", "-Dlog4j2.configurationFile=" + os.path.join(kafka, "log4j2-tool.properties"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=" + TOKENS.url, "-cp", os.path.join(kafka, "libs", "*"), os.path.join(HERE, "JavaLogins.java")] if os.path.isdir(kafka) else None
+        return [*kafka.java(), "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=" + TOKENS.url,
+                os.path.join(HERE, "JavaLogins.java")] if kafka.exists else None
     return {"kafkajs": ["node", os.path.join(HERE, "kafkajs_logins.js")], "confluent-dotnet": ["dotnet", built("ConfluentDotnet"), "logins"],
             "actorbroker": ["dotnet", built("ActorBrokerClient"), "logins"]}[name]
 

@@ -21,7 +21,7 @@ class Cluster(Nodes):
 
     def restart_with(self, settings):
         """Gives each node new settings, and restarts one after the other."""
-        for node in range(1, self.count + 1):
+        for node in range(1, self.nodes + 1):
             path = os.path.join(self.dir, "%d.settings" % node)
             kept = [line for line in open(path) if line.split("=")[0] not in settings]
             def place(value):

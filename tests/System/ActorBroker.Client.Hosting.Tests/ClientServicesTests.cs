@@ -134,7 +134,7 @@ public sealed class ClientServicesTests(OneNode node) : IClassFixture<OneNode>
         var problem = Assert.Throws<ClientPropertyException>(() => clients.CreateShareConsumer());
         await using var member = clients.CreateShareConsumer(KeyValuePair.Create("group.id", "g"));
 
-        Assert.Equal("group.id is missing, and a share consumer needs it.", problem.Message);
+        Assert.Equal("group.id is required for a share consumer.", problem.Message);
     }
 
     [Fact]

@@ -15,6 +15,7 @@ public sealed class KafkaPeer : BrokerPeer, IAsyncLifetime
     private static readonly string? Given = Environment.GetEnvironmentVariable("KAFKA_BOOTSTRAP");
     private static readonly string Script = Path.GetFullPath(Path.Combine(Checkout.Root, "..", "shared", "peers", "kafka", "cluster"));
     private readonly string directory = Path.Combine(Scratch.Create("kafka-").FullName, "peer");
+    private Launcher? launcher;
 
     /// <summary>Java starts slowly where others are at work.</summary>
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);
@@ -38,15 +39,17 @@ public sealed class KafkaPeer : BrokerPeer, IAsyncLifetime
         }
 
         // Its controller listens 101 above.
-        Bootstrap = "127.0.0.1:" + FreePorts.WithAnother(101);
-        string[] pace = [.. new[] { "consumer", "share" }.SelectMany(static type => new[] { "--set", $"group.{type}.min.heartbeat.interval.ms=200", "--set", $"group.{type}.heartbeat.interval.ms=200" })];
+        var port = FreePorts.WithAnother(101);
+        Bootstrap = $"127.0.0.1:{port}";
+        string[] pace = [.. new[] { "consumer", "share" }.SelectMany(static type => new[] { $"group.{type}.min.heartbeat.interval.ms=200", $"group.{type}.heartbeat.interval.ms=200" })];
 
         // Tests write records of 1970, which Kafka would remove when it looks for old ones, half a minute after its start.
-        string[] keep = ["--set", "log.initial.task.delay.ms=86400000"];
+        string[] keep = ["log.initial.task.delay.ms=86400000"];
 
         // With 50 partitions each, the first group, transaction and share group wait until they are made and loaded.
-        string[] small = [.. new[] { "offsets.topic", "transaction.state.log", "share.coordinator.state.topic" }.SelectMany(static topic => new[] { "--set", $"{topic}.num.partitions=1" })];
-        await RunAsync(["start", "--dir", directory, "--port", Bootstrap.Split(':')[1], .. pace, .. keep, .. small]);
+        string[] small = [.. new[] { "offsets.topic", "transaction.state.log", "share.coordinator.state.topic" }.Select(static topic => $"{topic}.num.partitions=1")];
+        launcher = new Launcher(Script, directory, port, [.. pace, .. keep, .. small]);
+        await Task.Run(launcher.Start);
         var clock = Stopwatch.StartNew();
         while (!await AnswersAsync(isLastTry: clock.Elapsed > StartLimit))
         {
@@ -71,17 +74,10 @@ public sealed class KafkaPeer : BrokerPeer, IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        if (Given is null && Directory.Exists(directory))
+        if (launcher is not null && Directory.Exists(directory))
         {
-            await RunAsync("stop", "--dir", directory);
+            await Task.Run(launcher.Stop);
             Directory.Delete(Path.GetDirectoryName(directory)!, recursive: true);
         }
-    }
-
-    private static async Task RunAsync(params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(Script, arguments) { RedirectStandardOutput = true })!;
-        await process.WaitForExitAsync();
-        Assert.Equal(0, process.ExitCode);
     }
 }

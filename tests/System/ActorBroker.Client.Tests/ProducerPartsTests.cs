@@ -193,7 +193,7 @@ public sealed class ProducerPartsTests
         await using var plain = new KafkaProducer(Options);
         await using var transactional = new KafkaProducer(new ProducerOptions { BootstrapServers = "nowhere:1", TransactionalId = "t" });
 
-        Assert.Contains("need a TransactionalId", Assert.Throws<InvalidOperationException>(plain.BeginTransaction).Message);
+        Assert.Contains("require a TransactionalId", Assert.Throws<InvalidOperationException>(plain.BeginTransaction).Message);
         Assert.Contains("not initialized", Assert.Throws<InvalidOperationException>(transactional.BeginTransaction).Message);
         Assert.Contains("no transaction is open", (await Assert.ThrowsAsync<InvalidOperationException>(() => transactional.ProduceAsync(new ProducerRecord("t", null, "v")))).Message);
         Assert.Contains("no transaction is open", (await Assert.ThrowsAsync<InvalidOperationException>(() => transactional.CommitTransactionAsync())).Message);

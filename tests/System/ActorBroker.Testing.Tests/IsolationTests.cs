@@ -57,7 +57,7 @@ public sealed class IsolationTests
     {
         await using var kafka = await TestKafka.StartAsync();
 
-        Assert.Contains("the nodes 1 to 1", Assert.Throws<ArgumentException>(() => kafka.Faults.Pause(2)).Message);
+        Assert.Contains("has nodes 1 to 1", Assert.Throws<ArgumentException>(() => kafka.Faults.Pause(2)).Message);
         Assert.Contains("on both sides", Assert.Throws<ArgumentException>(() => kafka.Faults.Partition([1])).Message);
     }
 

@@ -76,7 +76,8 @@ public sealed class TimeTests
     {
         await using var kafka = await TestKafka.StartAsync();
 
-        Assert.Contains("start another cluster", Assert.Throws<ArgumentOutOfRangeException>(() => kafka.Advance(TimeSpan.FromSeconds(-1))).Message);
+        Assert.Contains("Start a new cluster",
+            Assert.Throws<ArgumentOutOfRangeException>(() => kafka.Advance(TimeSpan.FromSeconds(-1))).Message);
     }
 
     private static async Task Produce(TestKafka kafka, ProducerOptions options)

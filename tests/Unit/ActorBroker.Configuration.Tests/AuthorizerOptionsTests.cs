@@ -26,7 +26,7 @@ public sealed class AuthorizerOptionsTests
     [Theory]
     [InlineData("authorizer.class.name=com.example.Mine", "expected off or standard, found \"com.example.Mine\"")]
     [InlineData("super.users=admin", "expected principals such as User:admin, found \"admin\"")]
-    [InlineData("actorbroker.audit.topic=__consumer_offsets", "cannot be the name of a topic for it")]
+    [InlineData("actorbroker.audit.topic=__consumer_offsets", "is invalid or reserved. Choose another name for the audit topic")]
     public void What_cannot_be_is_refused_at_the_start(string setting, string problem) =>
         Assert.Contains(problem, Assert.Throws<OptionsException>(() => Load(setting)).Message, StringComparison.Ordinal);
 

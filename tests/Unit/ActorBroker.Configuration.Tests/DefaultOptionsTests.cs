@@ -232,6 +232,10 @@ public sealed class DefaultOptionsTests
         Assert.Equal((1_000, 0, 15_000), (streams.AssignmentIntervalMs, streams.MinAssignmentIntervalMs, streams.MaxAssignmentIntervalMs));
         Assert.Equal((3_000, 0, 2), (streams.InitialRebalanceDelayMs, streams.StandbyReplicas, streams.MaxStandbyReplicas));
         Assert.Equal(2_147_483_647, streams.MaxSize);
+        Assert.Equal((2, 20, 10_000L), (streams.WarmupReplicas, streams.MaxWarmupReplicas, streams.AcceptableRecoveryLag));
+        Assert.Equal((60_000, 15_000), (streams.TaskOffsetIntervalMs, streams.MinTaskOffsetIntervalMs));
+        Assert.Equal(["sticky"], streams.Assignors);
+        Assert.Empty(streams.RackTags);
     }
 
     [Fact]

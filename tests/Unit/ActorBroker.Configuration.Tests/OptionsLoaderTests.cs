@@ -110,18 +110,19 @@ public sealed class OptionsLoaderTests : IDisposable
         Assert.Empty(loaded.Options.Topics.Defaults);
         Assert.Equal(
             [
-                $"{properties}:4: controller.quorum.bootstrap.servers: this property of Kafka's has no effect here.",
-                $"{properties}:6: inter.broker.listener.name: this property of Kafka's has no effect here.",
+                $"{properties}:4: controller.quorum.bootstrap.servers: this Kafka property has no effect here.",
+                $"{properties}:6: inter.broker.listener.name: this Kafka property has no effect here.",
                 $"{properties}:15: num.partitons: unknown property, ignored; did you mean num.partitions?",
             ],
             loaded.Warnings);
     }
 
     [Theory]
-    [InlineData("classic,consumer,streams", "it is deprecated and has no effect.")]
-    [InlineData("classic,streams", "it is deprecated, and keeps groups of the type consumer away.")]
-    [InlineData("classic", "it is deprecated, and keeps groups of the type consumer and streams away.")]
-    [InlineData("classic,consumer,share,streams", "share has no effect: the feature share.version switches share groups.", "it is deprecated and has no effect.")]
+    [InlineData("classic,consumer,streams", "this setting is deprecated and has no effect.")]
+    [InlineData("classic,streams", "this deprecated setting disables consumer groups.")]
+    [InlineData("classic", "this deprecated setting disables consumer and streams groups.")]
+    [InlineData("classic,consumer,share,streams", "share has no effect: the share.version feature controls share groups.",
+        "this setting is deprecated and has no effect.")]
     public void The_list_of_rebalance_protocols_is_taken_with_a_warning(string protocols, params string[] warnings)
     {
         var loaded = OptionsLoader.Load(new SettingSources { Sets = [$"group.coordinator.rebalance.protocols={protocols}"] });
@@ -140,6 +141,20 @@ public sealed class OptionsLoaderTests : IDisposable
         var error = Assert.Throws<OptionsException>(() => OptionsLoader.Load(new SettingSources { Sets = [$"group.coordinator.rebalance.protocols={protocols}"] }));
 
         Assert.Contains("expected classic, and any of consumer, streams and share", Assert.Single(error.Problems));
+    }
+
+    [Theory]
+    [InlineData("assignors", "org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor", "my.Assignor", "expected sticky")]
+    [InlineData("topology.description.plugin.class", "org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin", "my.Store", "Java")]
+    [InlineData("num.warmup.replicas", "20", "21", "0 to 20")]
+    [InlineData("task.offset.interval.ms", "15000", "14999", "15000 ms")]
+    [InlineData("rack.aware.assignment.tags", "a,b", "a,a", "repeated")]
+    public void Streams_settings_are_validated(string name, string valid, string invalid, string message)
+    {
+        void Load(string value) => OptionsLoader.Load(new SettingSources { Sets = [$"group.streams.{name}={value}"] });
+
+        Load(valid);
+        Assert.Contains(message, Assert.Single(Assert.Throws<OptionsException>(() => Load(invalid)).Problems));
     }
 
     [Fact]
@@ -178,8 +193,10 @@ public sealed class OptionsLoaderTests : IDisposable
 
     [Theory]
     [InlineData("akka = 5", ":1:1: akka: expected an object, found \"5\".")]
-    [InlineData("akka {\n  x = [\"null\"] }", ":2:8: akka.x: Akka.NET cannot take \"null\": a text must neither begin nor end with white space, nor be \"null\".")]
-    [InlineData("akka.x = \" y\"", ":1:1: akka.x: Akka.NET cannot take \" y\": a text must neither begin nor end with white space, nor be \"null\".")]
+    [InlineData("akka {\n  x = [\"null\"] }",
+        ":2:8: akka.x: Akka.NET does not accept \"null\": a string must not start or end with whitespace, or be \"null\".")]
+    [InlineData("akka.x = \" y\"",
+        ":1:1: akka.x: Akka.NET does not accept \" y\": a string must not start or end with whitespace, or be \"null\".")]
     public void What_akka_would_read_otherwise_is_refused(string hocon, string expected)
     {
         var file = Write("bad.conf", hocon);
@@ -205,11 +222,14 @@ public sealed class OptionsLoaderTests : IDisposable
     [InlineData("actorbroker.topics.defaults.retention.ms = -2", ":1:1: actorbroker.topics.defaults.retention.ms: Invalid value -2 for configuration retention.ms: Value must be at least -1.")]
     [InlineData("actorbroker.listeners = [\"127.0.0.1:9092\"]", ":1:1: actorbroker.listeners: expected NAME://host:port with a port from 0 to 65535, found \"127.0.0.1:9092\".")]
     [InlineData("actorbroker.listeners = [\"OUT://:9092\"]", ":1:1: actorbroker.listeners: the listener OUT has no security protocol; add OUT:PLAINTEXT to actorbroker.listener-security-protocols (Kafka: listener.security.protocol.map).")]
-    [InlineData("actorbroker.advertised-listeners = [\"PLAINTEXT://0.0.0.0:9092\"]", ":1:1: actorbroker.advertised-listeners: PLAINTEXT advertises all interfaces, to which no client can connect; give the name or address by which clients reach this machine.")]
+    [InlineData("actorbroker.advertised-listeners = [\"PLAINTEXT://0.0.0.0:9092\"]",
+        ":1:1: actorbroker.advertised-listeners: PLAINTEXT advertises a wildcard address, which clients cannot connect to; "
+        + "set a host name or IP address that they can reach.")]
     [InlineData("actorbroker.node.cluster-id = abc", ":1:1: actorbroker.node.cluster-id: expected 22 characters of URL-safe base64 or null, found \"abc\".")]
     [InlineData("actorbroker.metrics.listener = 9404", ":1:1: actorbroker.metrics.listener: expected host:port or null, found \"9404\".")]
-    [InlineData("actorbroker.otlp.endpoint = \"collector:4318\"", ":1:1: actorbroker.otlp.endpoint: expected an address such as http://collector:4318, or null, found \"collector:4318\".")]
-    [InlineData("a = [", ":1:6: expected the ']' that closes the list opened in line 1, found the end of the text.")]
+    [InlineData("actorbroker.otlp.endpoint = \"collector:4318\"",
+        ":1:1: actorbroker.otlp.endpoint: expected a URL such as http://collector:4318, or null, found \"collector:4318\".")]
+    [InlineData("a = [", ":1:6: expected the ']' that closes the list opened on line 1, found the end of the text.")]
     public void What_is_wrong_in_a_file_is_named_with_its_place(string hocon, string expected)
     {
         var file = Write("bad.conf", hocon);
@@ -268,11 +288,12 @@ public sealed class OptionsLoaderTests : IDisposable
     }
 
     [Theory]
-    [InlineData("process.roles=broker", "actorbroker.node.roles: a node that is alone must be controller and broker")]
+    [InlineData("process.roles=broker", "actorbroker.node.roles: a standalone node must be both controller and broker")]
     [InlineData("process.roles=zookeeper", "actorbroker.node.roles: expected controller or broker, found \"zookeeper\".")]
     [InlineData("controller.quorum.voters=1:9093", "actorbroker.cluster.voters: expected id@host:port, found \"1:9093\".")]
-    [InlineData("controller.quorum.voters=1@a:1,1@b:1", "actorbroker.cluster.voters: \"1@b:1\" repeats the id or the address of another voter.")]
-    [InlineData("controller.quorum.voters=7@a:1", "actorbroker.cluster.listener: node 1 is not among the voters and must say where it listens")]
+    [InlineData("controller.quorum.voters=1@a:1,1@b:1",
+        "actorbroker.cluster.voters: \"1@b:1\" has the same id or address as another voter.")]
+    [InlineData("controller.quorum.voters=7@a:1", "actorbroker.cluster.listener: node 1 is not a voter, so this setting is required")]
     [InlineData("cluster.listener=nowhere", "actorbroker.cluster.listener: expected host:port with a port from 1 to 65535, found \"nowhere\".")]
     [InlineData("broker.session.timeout.ms=1500", "actorbroker.cluster.broker-heartbeat-interval: must be at most half")]
     public void What_cannot_be_a_cluster_is_explained(string setting, string problem)
@@ -283,8 +304,11 @@ public sealed class OptionsLoaderTests : IDisposable
     }
 
     [Theory]
-    [InlineData("cluster.listener=127.0.0.1:9999", "actorbroker.cluster.listener: the others look for node 1 at a:9093, as cluster.voters says, but it listens at 127.0.0.1:9999; make both the same")]
-    [InlineData("cluster.advertised=b:9093", "actorbroker.cluster.advertised: the others look for node 1 at a:9093, as cluster.voters says, but it advertises b:9093; make both the same")]
+    [InlineData("cluster.listener=127.0.0.1:9999",
+        "actorbroker.cluster.listener: cluster.voters lists node 1 at a:9093, but it listens on 127.0.0.1:9999; "
+        + "use the same address for both")]
+    [InlineData("cluster.advertised=b:9093",
+        "actorbroker.cluster.advertised: cluster.voters lists node 1 at a:9093, but it advertises b:9093; use the same address for both")]
     public void A_voter_that_is_elsewhere_than_the_others_look_for_it_is_refused(string setting, string problem)
     {
         var error = Assert.Throws<OptionsException>(() => Set("controller.quorum.voters=1@a:9093", setting));
@@ -313,7 +337,7 @@ public sealed class OptionsLoaderTests : IDisposable
     {
         var loaded = OptionsLoader.Load(new SettingSources { Sets = ["num.io.threads=8"] });
 
-        Assert.Equal(["--set num.io.threads: this property of Kafka's has no effect here."], loaded.Warnings);
+        Assert.Equal(["--set num.io.threads: this Kafka property has no effect here."], loaded.Warnings);
     }
 
     [Theory]
@@ -337,9 +361,9 @@ public sealed class OptionsLoaderTests : IDisposable
 
         Assert.Equal(
             [
-                $"actorbroker.{section}.session-timeout: 5000 ms is not between the limits for single groups, 45000 and 60000 ms.",
-                $"actorbroker.{section}.assignment-interval: 1000 ms is not between the limits for single groups, 0 and 999 ms.",
-                $"actorbroker.{section}.heartbeat-interval: it must be shorter than session-timeout.",
+                $"actorbroker.{section}.session-timeout: 5000 ms is outside the range allowed for groups, 45000 to 60000 ms.",
+                $"actorbroker.{section}.assignment-interval: 1000 ms is outside the range allowed for groups, 0 to 999 ms.",
+                $"actorbroker.{section}.heartbeat-interval: must be shorter than session-timeout.",
             ],
             error.Problems.Select(static problem => problem[problem.IndexOf("actorbroker.", StringComparison.Ordinal)..]));
     }

@@ -15,6 +15,23 @@ public sealed class SecurityPropertiesTests : IDisposable
 
     public void Dispose() => files.Dispose();
 
+    [Theory]
+    [InlineData("file", "${file:ROOT/in/up/server.properties:b}")]
+    [InlineData("dir", "${dir:ROOT/in:secret}")]
+    public void A_symbolic_link_does_not_lead_out_of_the_allowed_paths(string provider, string placeholder)
+    {
+        var inside = Directory.CreateDirectory(Path.Combine(files.Root, "in")).FullName;
+        Directory.CreateSymbolicLink(Path.Combine(inside, "up"), "..");
+        File.CreateSymbolicLink(Path.Combine(inside, "secret"), "up/server.properties");
+        var text = $"ssl.key.password={placeholder}\n{Providers}\nconfig.providers.{provider}.param.allowed.paths=ROOT/in";
+
+        Assert.Contains("is outside", files.Error(text.Replace("ROOT", files.Root)));
+    }
+
+    [Fact]
+    public void A_custom_dead_letter_manager_stops_the_start() =>
+        Assert.Contains("DefaultShareGroupDLQManager", files.Error("group.share.dlq.manager.class.name=com.example.Manager"));
+
     [Fact]
     public void Providers_resolve_placeholders_in_the_file_and_on_the_command_line()
     {

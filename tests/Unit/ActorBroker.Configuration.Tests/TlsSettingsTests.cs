@@ -67,7 +67,7 @@ public sealed class TlsSettingsTests
 
     [Theory]
     [InlineData("ssl.keystore.location=", "actorbroker.tls.keystore.location: the listener INSIDE needs a key and a certificate")]
-    [InlineData("ssl.keystore.key=/key.pem", "actorbroker.tls.keystore.location: give either the file with everything, or")]
+    [InlineData("ssl.keystore.key=/key.pem", "actorbroker.tls.keystore.location: set either this file, or")]
     [InlineData("ssl.client.auth=maybe", "actorbroker.tls.client-auth: expected none, requested or required, found \"maybe\".")]
     [InlineData("ssl.enabled.protocols=TLSv1.1,TLSv1.2", "actorbroker.tls.protocols: expected TLSv1.2, TLSv1.3 or both, found \"TLSv1.1, TLSv1.2\"")]
     [InlineData("ssl.principal.mapping.rules=CN", "actorbroker.tls.principal-mapping-rules: expected DEFAULT or RULE:")]
@@ -87,7 +87,7 @@ public sealed class TlsSettingsTests
     {
         var error = Assert.Throws<OptionsException>(() => Load("listeners=SSL://:9092", "ssl.keystore.location=/a.pem", "ssl.client.auth=required"));
 
-        Assert.Contains("cannot check certificates of clients without a list of their issuers", Assert.Single(error.Problems));
+        Assert.Contains("needs a truststore to verify client certificates", Assert.Single(error.Problems));
     }
 
     [Fact]
@@ -106,9 +106,11 @@ public sealed class TlsSettingsTests
     [Theory]
     [InlineData("cluster.tls.mode=on", "actorbroker.cluster.tls.mode: expected off, accept, prefer or required, found \"on\".")]
     [InlineData("cluster.tls.mode=2", "actorbroker.cluster.tls.mode: expected off, accept, prefer or required, found \"2\".")]
-    [InlineData("cluster.tls.keystore.location=", "actorbroker.cluster.tls.keystore.location: a node shows its certificate to the others")]
-    [InlineData("cluster.tls.truststore.location=", "actorbroker.cluster.tls.truststore.location: a node checks the certificates of the others")]
-    [InlineData("cluster.tls.keystore.key=/key.pem", "actorbroker.cluster.tls.keystore.location: give either the file with everything, or cluster.tls.keystore.key")]
+    [InlineData("cluster.tls.keystore.location=",
+        "actorbroker.cluster.tls.keystore.location: TLS between nodes needs a key and a certificate")]
+    [InlineData("cluster.tls.truststore.location=", "actorbroker.cluster.tls.truststore.location: TLS between nodes needs a truststore")]
+    [InlineData("cluster.tls.keystore.key=/key.pem",
+        "actorbroker.cluster.tls.keystore.location: set either this file, or cluster.tls.keystore.key")]
     public void What_cannot_be_between_nodes_is_explained(string setting, string problem)
     {
         var error = Assert.Throws<OptionsException>(() => Load("cluster.tls.mode=accept", "cluster.tls.keystore.location=/node.pem", "cluster.tls.truststore.location=/nodes.pem", setting));

@@ -10,7 +10,7 @@ public sealed class BrokerLifecycleActorTests : TestKit
 {
     private static readonly TimeSpan Patience = Eventually.Deadline;
 
-    private static readonly VerdictReply Ends = new(new Verdict(MetadataError.NotController, "Try again: the controller stops."));
+    private static readonly VerdictReply Ends = new(new Verdict(MetadataError.NotController, "Try again: the controller is stopping."));
 
     private bool canDecide = true;
 

@@ -83,7 +83,7 @@ public sealed class PersistentControllerTests
         quorum.Open();
 
         Assert.Equal(MetadataError.NotController, refused.Error);
-        Assert.Contains("3 commands wait for the controller already", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("3 commands are already waiting for the controller", refused.Message, StringComparison.Ordinal);
         Assert.All(await Task.WhenAll(waiting), reply => Assert.IsType<BrokerRegistration>(reply));
     }
 
@@ -101,7 +101,7 @@ public sealed class PersistentControllerTests
         var log = new LogLines(quorum.System);
         var early = quorum.Register(1);
 
-        await log.Says("no metadata can be decided yet: controllers 2 and 3 do not answer");
+        await log.Says("metadata cannot be changed yet: controllers 2 and 3 are not responding");
         var description = await quorum.Describe();
         quorum.Open();
 
@@ -117,7 +117,7 @@ public sealed class PersistentControllerTests
         await using var quorum = GatedQuorum.Start(hocon: "actorbroker.controller.journal.recovery-event-timeout = 100ms", isOpen: false);
         var log = new LogLines(quorum.System);
         var early = quorum.Register(1);
-        await log.Says("the controller is started again");
+        await log.Says("restarting the controller");
 
         quorum.Open();
 

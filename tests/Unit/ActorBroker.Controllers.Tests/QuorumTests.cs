@@ -50,7 +50,7 @@ public sealed class QuorumTests
         cluster.MoveController(cluster.Nodes[0]);
 
         await Eventually.Holds(async () => await inbox.ReceiveAsync(QuorumCluster.Patience) is Warning { Message: { } message }
-            && message.ToString()!.Contains("controller 3 does not answer. The cluster is new", StringComparison.Ordinal));
+            && message.ToString()!.Contains("controller 3 is not responding. A new cluster needs", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -6,6 +6,17 @@ namespace ActorBroker.Coordinators.Tests;
 public sealed class LiveGroupSettingsTests
 {
     [Fact]
+    public void Warm_up_tasks_wait_for_the_metadata_version_that_rules_out_older_nodes()
+    {
+        var cluster = new ClusterState("c", ClusterImage.Empty with { IsFirstReleaseShutOut = true });
+        var settings = new LiveGroupSettings(cluster, new LiveOptions(new BrokerOptions(), cluster));
+        cluster.Image = cluster.Image.Apply(new FeatureLevelSet(Feature.MetadataVersion.Name, 30));
+        Assert.Equal(0, settings.OfStreamsGroup("g").WarmupReplicas);
+        cluster.Image = cluster.Image.Apply(new FeatureLevelSet(Feature.MetadataVersion.Name, 31));
+        Assert.Equal(2, settings.OfStreamsGroup("g").WarmupReplicas);
+    }
+
+    [Fact]
     public void Groups_wait_between_assignments_as_long_as_is_set_now_for_them_or_for_all()
     {
         var cluster = new ClusterState("c", ClusterImage.Empty);

@@ -117,6 +117,6 @@ public sealed class HoconSubstitutionTests
     {
         var hocon = string.Concat(Enumerable.Range(0, 50_000).Select(i => string.Format(CultureInfo.InvariantCulture, line, i, i + 1))) + "a50000 = 1";
 
-        Assert.Contains("within each other", Assert.Throws<HoconException>(() => Parse(hocon)).Message);
+        Assert.Contains("nested substitutions and objects", Assert.Throws<HoconException>(() => Parse(hocon)).Message);
     }
 }

@@ -123,15 +123,17 @@ public sealed class HoconSyntaxTests
     }
 
     [Theory]
-    [InlineData("a = 1\nb = {\n  c = 2\n", "hocon:4:1: expected the '}' that closes the object opened in line 2, found the end of the text")]
-    [InlineData("a = [1, 2", "hocon:1:10: expected the ']' that closes the list opened in line 1")]
-    [InlineData("a = 1\n}", "hocon:2:1: expected a key; there is no open object")]
+    [InlineData("a = 1\nb = {\n  c = 2\n",
+        "hocon:4:1: expected the '}' that closes the object opened on line 2, found the end of the text")]
+    [InlineData("a = [1, 2", "hocon:1:10: expected the ']' that closes the list opened on line 1")]
+    [InlineData("a = 1\n}", "hocon:2:1: expected a key; this brace has no matching '{'")]
     [InlineData("a = \"x\n", "hocon:1:5: expected the closing double quote")]
     [InlineData("a = \"\"\"x\n", "hocon:1:5: expected the closing triple quotes")]
     [InlineData("a\nb = 1", "hocon:1:2: expected '=', ':', '+=' or '{' after the key 'a', found the end of the line")]
     [InlineData("a =", "hocon:1:4: expected a value for 'a', found the end of the text")]
-    [InlineData("a = 127.0.0.1:9092", "hocon:1:14: expected a comma, a new line or '}' after the value, found ':'. Text with ':' in it has to be in double quotes.")]
-    [InlineData("x {\n a = *\n}", "hocon:2:6: expected a value for 'a', found '*'. Text with '*'")]
+    [InlineData("a = 127.0.0.1:9092",
+        "hocon:1:14: expected a comma, a new line or '}' after the value, found ':'. A string that contains ':' must be in double quotes.")]
+    [InlineData("x {\n a = *\n}", "hocon:2:6: expected a value for 'a', found '*'. A string that contains '*'")]
     [InlineData("a..b = 1", "hocon:1:3: expected a key, found '.'")]
     [InlineData("a = ${b", "hocon:1:8: expected '}' at the end of the substitution")]
     [InlineData("a = \"\\q\"", "hocon:1:6: expected one of")]

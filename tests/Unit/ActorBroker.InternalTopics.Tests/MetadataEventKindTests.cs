@@ -20,6 +20,8 @@ public sealed class MetadataEventKindTests
         new BrokerRegistered(new BrokerImage(new NodeId(2), new BrokerEpoch(9), Guid.NewGuid(), [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], "rack", Fenced: true) { LogDirs = [Guid.NewGuid()], CordonedLogDirs = [Guid.NewGuid()], Features = Feature.Ranges }),
         new BrokerChanged(One, Epoch, Fenced: true, InControlledShutdown: true, LogDirs: [Guid.NewGuid()], CordonedLogDirs: [Guid.NewGuid()]),
         new BrokerUnregistered(One, Epoch),
+        new ControllerUnregistered(new NodeId(2)),
+        new ControllerReregistered(One),
         new TopicCreated(TopicId.NewRandom(), "more"),
         new PartitionCreated(Orders, PartitionOf(1) with { Elr = [One], LastKnownElr = [One], Adding = [One], Removing = [One], LeaderRecoveryState = LeaderRecoveryState.Recovering }),
         new PartitionChanged(Orders, 0, [new(2)], new NodeId(2), LeaderRecoveryState.Recovering, [new(2), new(3)], [new(3)], [new(2)], [new(3)], [new(3)]),
@@ -40,6 +42,7 @@ public sealed class MetadataEventKindTests
     private static readonly ClusterImage Before = ((MetadataEvent[])
     [
         new BrokerRegistered(new BrokerImage(One, Epoch, Guid.NewGuid(), [], null, Fenced: false)),
+        new ControllerUnregistered(One),
         new TopicCreated(Orders, "orders"),
         new PartitionCreated(Orders, PartitionOf(0)),
         new ConfigChanged(ConfigResource.Topic("orders"), "cleanup.policy", "compact"),

@@ -68,6 +68,34 @@ public sealed class StreamsGroupRecordCodecTests
         Assert.Equal((key, value), (Convert.ToHexStringLower(records.Current.Key.ToArray()!), records.Current.Value.ToArray() is { } bytes ? Convert.ToHexStringLower(bytes) : null));
     }
 
+    [Fact]
+    public void Instance_ids_and_rack_tags_are_stored()
+    {
+        GroupRecord[] records =
+        [
+            new StreamsGroupRecord.Member("g", "m", StreamsMemberDetails.None with { InstanceId = "pod" }),
+            new StreamsGroupRecord.Epoch("g", new StreamsGroupEpoch(2, 0, 0, 1) { RackTags = "zone,host" }),
+        ];
+        Assert.Equal(records, records.Select(static record => RoundTrip(record).Decoded));
+    }
+
+    [Fact]
+    public void A_description_is_tagged_field_10000_of_the_topology()
+    {
+        var (value, decoded) = RoundTrip(new StreamsGroupRecord.Topology("g", new StreamsTopology(1, [])) { Description = [7] });
+        Assert.Equal("0000" + "00000001" + "01" + "01" + "904e" + "02" + "0207", value);
+        Assert.Equal(7, Assert.Single(Assert.IsType<StreamsGroupRecord.Topology>(decoded).Description!));
+    }
+
+    private static (string Value, GroupRecord Decoded) RoundTrip(GroupRecord record)
+    {
+        Assert.True(RecordBatchView.TryRead(GroupRecordCodec.Instance.EncodeBatch([record], 1234), out var batch, out _));
+        var records = new RecordEnumerator(batch.Payload, batch);
+        Assert.True(records.MoveNext());
+        var value = records.Current.Value.ToArray()!;
+        return (Convert.ToHexStringLower(value), GroupRecordCodec.Instance.Decode(records.Current.Key.ToArray(), value)!);
+    }
+
     private static StreamsTasks Tasks(params int[] partitions) => StreamsTasks.None with { Active = [.. partitions.Select(static partition => new TaskId("0", partition))] };
 
     private static ImmutableDictionary<TaskId, int> Since(int epoch, params int[] partitions) => partitions.ToImmutableDictionary(static partition => new TaskId("0", partition), _ => epoch);

@@ -159,7 +159,7 @@ public sealed class BrokenLinkTests
         Assert.Equal([(byte)'K'], silent.ReadFrame());
         await one.Hears<LinkBroken>();
 
-        Assert.Contains("silent", one.Receiver.Heard<LinkBroken>()[0].Reason);
+        Assert.Contains("unresponsive", one.Receiver.Heard<LinkBroken>()[0].Reason);
     }
 
     [Fact]

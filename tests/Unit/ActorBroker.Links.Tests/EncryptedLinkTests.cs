@@ -21,11 +21,11 @@ public sealed class EncryptedLinkTests
         var two = nodes.Start(2, options => options with { Tls = nodes.Certificates.Stranger(flaw) });
 
         one.SetPeers((two.Id, two.Address));
-        await Hears(one, "the link to node 2", "the certificate CN=stranger is refused");
-        await Hears(two, "a link from 127.0.0.1", "the other end refuses it: the certificate CN=stranger is refused");
+        await Hears(one, "the link to node 2", "the certificate CN=stranger was rejected");
+        await Hears(two, "a link from 127.0.0.1", "the peer rejected it: the certificate CN=stranger was rejected");
         two.SetPeers((one.Id, one.Address));
-        await Hears(two, "the link to node 1", "the other end refuses it: the certificate CN=stranger is refused");
-        await Hears(one, "a link from 127.0.0.1", "the certificate CN=stranger is refused");
+        await Hears(two, "the link to node 1", "the peer rejected it: the certificate CN=stranger was rejected");
+        await Hears(one, "a link from 127.0.0.1", "the certificate CN=stranger was rejected");
 
         Assert.Empty(one.Receiver.Heard<LinkUp>());
         Assert.Empty(two.Receiver.Heard<LinkUp>());
@@ -44,8 +44,8 @@ public sealed class EncryptedLinkTests
 
         var answer = new MemoryStream();
         await stream.CopyToAsync(answer).WaitAsync(Eventually.Deadline);
-        Assert.Contains("Xit shows no certificate", Encoding.UTF8.GetString(answer.ToArray()));
-        await Hears(one, "a link from 127.0.0.1", "it shows no certificate");
+        Assert.Contains("Xthe peer presented no certificate", Encoding.UTF8.GetString(answer.ToArray()));
+        await Hears(one, "a link from 127.0.0.1", "the peer presented no certificate");
     }
 
     [Theory]
@@ -77,11 +77,11 @@ public sealed class EncryptedLinkTests
         var (plain, strict) = (nodes.Start(1), nodes.Start(2, options => options with { Tls = Of(nodes, PeerEncryption.Required) }));
 
         plain.SetPeers((strict.Id, strict.Address));
-        await Hears(plain, "the link to node 2", "the other end refuses it: it is not encrypted");
-        await Hears(strict, "a link from 127.0.0.1", "it is not encrypted, and links of this cluster must be");
+        await Hears(plain, "the link to node 2", "the peer rejected it: it is not encrypted");
+        await Hears(strict, "a link from 127.0.0.1", "it is not encrypted, but this cluster requires encrypted links");
         strict.SetPeers((plain.Id, plain.Address));
-        await Hears(strict, "the link to node 1", "it takes no encrypted links");
-        await Hears(plain, "a link from 127.0.0.1", "it is encrypted, and this node takes no such links");
+        await Hears(strict, "the link to node 1", "it does not accept encrypted links");
+        await Hears(plain, "a link from 127.0.0.1", "it is encrypted, but this node does not accept encrypted links");
     }
 
     [Fact]

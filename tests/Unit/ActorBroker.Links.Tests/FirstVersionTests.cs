@@ -53,7 +53,7 @@ public sealed class FirstVersionTests
 
         peer.SendHello(TestNodes.Options(2), wanted: 1, version: 1);
 
-        Assert.Contains("version 0.1.0 of ActorBroker, which this cluster has left for good", peer.ReadRefusal());
+        Assert.Contains("version 0.1.0 of ActorBroker, which this cluster no longer supports", peer.ReadRefusal());
     }
 
     [Fact]

@@ -45,7 +45,7 @@ internal sealed class RawPeer : IDisposable
 
     public void Answer(LinkOptions options)
     {
-        new LinkHandshake(options).Answer(Socket, static _ => null);
+        new LinkHandshake(options).Answer(Socket, static _ => null, out _);
         Socket.ReceiveTimeout = (int)Eventually.Deadline.TotalMilliseconds;
     }
 

@@ -56,8 +56,8 @@ public sealed class RefusedLinkTests
 
         one.SetPeers((two.Id, two.Address));
 
-        await HearRefusal(one, two.Id, "of the cluster 'links-test', and this node of 'elsewhere'");
-        await HearRefusal(two, one.Id, "of the cluster 'links-test', and this node of 'elsewhere'");
+        await HearRefusal(one, two.Id, "belongs to cluster 'links-test', but this node belongs to 'elsewhere'");
+        await HearRefusal(two, one.Id, "belongs to cluster 'links-test', but this node belongs to 'elsewhere'");
     }
 
     [Fact]
@@ -82,8 +82,8 @@ public sealed class RefusedLinkTests
 
         one.SetPeers((new NodeId(3), two.Address));
 
-        await HearRefusal(one, new NodeId(3), "it looks for node 3, and this is node 2");
-        await HearRefusal(two, one.Id, "it looks for node 3, and this is node 2");
+        await HearRefusal(one, new NodeId(3), "it expects node 3, but this is node 2");
+        await HearRefusal(two, one.Id, "it expects node 3, but this is node 2");
     }
 
     [Fact]
@@ -111,8 +111,8 @@ public sealed class RefusedLinkTests
 
         twin.SendHello(TestNodes.Options(1), wanted: 1);
 
-        Assert.Contains("another process says that it is node 1", twin.ReadRefusal());
-        await HearRefusal(one, one.Id, "another process says that it is node 1");
+        Assert.Contains("another process claims to be node 1", twin.ReadRefusal());
+        await HearRefusal(one, one.Id, "another process claims to be node 1");
     }
 
     [Fact]
@@ -127,8 +127,8 @@ public sealed class RefusedLinkTests
 
         earlier.SetPeers((one.Id, one.Address));
 
-        await HearRefusal(earlier, one.Id, "a later process of node 2 is connected");
-        await HearRefusal(one, earlier.Id, "a later process of node 2 is connected");
+        await HearRefusal(earlier, one.Id, "a newer process of node 2 is connected");
+        await HearRefusal(one, earlier.Id, "a newer process of node 2 is connected");
     }
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class RefusedLinkTests
         browser.Send("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
 
         Assert.True(browser.IsClosedByPeer());
-        await HearRefusal(one, NodeId.None, "does not speak the protocol");
+        await HearRefusal(one, NodeId.None, "does not use the link protocol");
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class RefusedLinkTests
 
         server.Send("HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray());
 
-        await HearRefusal(one, new NodeId(2), "does not speak the protocol");
+        await HearRefusal(one, new NodeId(2), "does not use the link protocol");
     }
 
     [Fact]

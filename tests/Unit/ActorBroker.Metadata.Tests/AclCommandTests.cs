@@ -4,6 +4,49 @@ public sealed class AclCommandTests
 {
     private static readonly AclFilter Everything = new(ResourceType.Any, null, AclPatternType.Any, null, null, AclOperation.Any, AclPermission.Any);
 
+    [Theory]
+    [InlineData("127.0.1.77/24", true)]
+    [InlineData("::/0", true)]
+    [InlineData("2001:db8::/128", true)]
+    [InlineData("office", true)]
+    [InlineData("", false)]
+    [InlineData("10.0.0.0/33", false)]
+    [InlineData("10.0.0/8", false)]
+    [InlineData("10.0.0.0/", false)]
+    [InlineData("10.0.0.256/8", false)]
+    [InlineData("010.0.0.0/8", true)]
+    [InlineData("010.0.0/8", false)]
+    [InlineData(" 10.0.0.0/8", false)]
+    [InlineData("10.0.0.0/255.0.0.0", false)]
+    [InlineData("office/24", false)]
+    [InlineData("::/129", false)]
+    [InlineData("::ffff:10.0.0.0/104", false)]
+    public void New_hosts_are_validated_from_their_metadata_level(string host, bool isValid)
+    {
+        var create = new CreateAcls([new NewAcl(Guid.NewGuid(), Rule("t") with { Host = host })]);
+
+        var stored = ClusterImage.Empty.After(create, out var beforeUpgrade);
+        Upgraded(stored).After(create, out var repeated);
+        Upgraded(ClusterImage.Empty).After(create, out var afterUpgrade);
+
+        Assert.Equal(
+            [true, true, isValid], new[] { beforeUpgrade, repeated, afterUpgrade }.Select(reply => ((CreateAclsReply)reply).Verdicts[0].IsOk));
+    }
+
+    [Fact]
+    public void Leading_zeros_are_decimal_only_in_new_ACLs()
+    {
+        const string Host = "010.008.000.0/16";
+        var stored = Create(Upgraded(Create(ClusterImage.Empty)));
+        var created = Create(Create(Upgraded(ClusterImage.Empty)));
+
+        Assert.Equal(Host, Assert.Single(stored.Acls.ById).Value.EffectiveHost);
+        Assert.Equal("10.8.0.0/16", Assert.Single(created.Acls.Find(Everything with { Host = Host })).Value.EffectiveHost);
+
+        static ClusterImage Create(ClusterImage image) =>
+            image.After(new CreateAcls([new NewAcl(Guid.NewGuid(), Rule("t") with { Host = Host })]), out _);
+    }
+
     [Fact]
     public void What_exists_is_not_written_again()
     {
@@ -63,4 +106,7 @@ public sealed class AclCommandTests
     private static Acl Rule(string topic) => new(ResourceType.Topic, topic, AclPatternType.Literal, "User:alice", "*", AclOperation.Read, AclPermission.Allow);
 
     private static CreateAcls Create(params string[] topics) => new([.. topics.Select(static topic => new NewAcl(Guid.NewGuid(), Rule(topic)))]);
+
+    private static ClusterImage Upgraded(ClusterImage image) =>
+        image with { IsFirstReleaseShutOut = true, Features = image.Features.SetItem("metadata.version", MetadataLevel.AclHostRanges) };
 }

@@ -42,7 +42,7 @@ public sealed class MetadataLevelTests
         var then = Raise(controller);
 
         Assert.Equal(MetadataError.InvalidUpdateVersion, early.Error);
-        Assert.Contains("broker 2 has not said", early.Message);
+        Assert.Contains("broker 2 has not reported support", early.Message);
         Assert.True(then.IsOk, then.Message);
         Assert.Equal(Level.MaxLevel, controller.Image.LevelOf(Level));
     }
@@ -55,8 +55,8 @@ public sealed class MetadataLevelTests
         var back = controller.Do<VerdictReply>(new UpdateFeatures([new FeatureUpdate(Level.Name, MetadataLevel.First, FeatureChange.UnsafeDowngrade)], ValidateOnly: false)).Verdict;
         var earlier = Register(controller, 1, []);
 
-        Assert.Contains("never goes back", back.Message);
-        Assert.Contains("Start the version that the other brokers have", earlier.Message);
+        Assert.Contains("cannot be downgraded", back.Message);
+        Assert.Contains("Run the same version as the other brokers", earlier.Message);
     }
 
     [Fact]
@@ -99,7 +99,8 @@ public sealed class MetadataLevelTests
     {
         var later = new FeatureLevelSet(Level.Name, (short)(Level.MaxLevel + 1));
 
-        Assert.Contains("Start the version that ran here before", Assert.Throws<ArgumentException>(() => ClusterImage.Empty.Apply(later)).Message);
+        Assert.Contains("Run the version that ran here before",
+            Assert.Throws<ArgumentException>(() => ClusterImage.Empty.Apply(later)).Message);
     }
 
     private static TestController Raised()

@@ -46,7 +46,7 @@ public sealed class ExportTests : IDisposable
             .Apply(new ConfigChanged(ConfigResource.Topic("orders"), TopicConfigNames.FlushMode, "group-commit"))
             .Apply(new ConfigChanged(ConfigResource.Topic("orders"), TopicConfigNames.RetentionMs, "5"));
 
-        var result = ImageTranslation.ToKafka(image, notes);
+        var result = ImageTranslation.ToKafka(image, ExportTarget.Default, notes);
 
         Assert.Equal(TopicConfigNames.RetentionMs, Assert.Single(Assert.Single(result.Configs).Value).Key);
         Assert.Equal(["group queue: Kafka has no share.priority.header.name", "topic orders: Kafka has no flush.mode"], notes.Order(StringComparer.Ordinal));
@@ -59,6 +59,7 @@ public sealed class ExportTests : IDisposable
         var ours = typeof(TopicConfigNames).GetFields().Concat(typeof(GroupConfigs).GetFields()).Where(static field => field.IsLiteral).Select(static field => (string)field.GetRawConstantValue()!);
         var ofOlderKafkas = new[] { TopicConfigNames.MessageDownconversionEnable, TopicConfigNames.MessageFormatVersion, TopicConfigNames.MessageTimestampDifferenceMaxMs };
 
-        Assert.Equal(ours.Except(known).Except(ofOlderKafkas).Order(), ImageTranslation.OursAlone.Order());
+        Assert.Equal(ours.Except(known).Except(ofOlderKafkas).Order(), ExportTarget.Default.UnknownSettings.Intersect(ours).Order());
+        Assert.Empty(ExportTarget.Default.UnknownSettings.Intersect(known));
     }
 }

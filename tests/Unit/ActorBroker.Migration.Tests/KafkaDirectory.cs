@@ -11,9 +11,9 @@ internal sealed class KafkaDirectory : IDisposable
 {
     private readonly DirectoryInfo root = Scratch.Create("migration");
 
-    public KafkaDirectory()
+    public KafkaDirectory(string archive = "kraft.zip")
     {
-        using var zip = new ZipArchive(typeof(KafkaDirectory).Assembly.GetManifestResourceStream("kraft.zip")!);
+        using var zip = new ZipArchive(typeof(KafkaDirectory).Assembly.GetManifestResourceStream(archive)!);
         zip.ExtractToDirectory(Source);
     }
 
@@ -32,7 +32,8 @@ internal sealed class KafkaDirectory : IDisposable
 
     public TransferReport Import(TransferRequest? request = null, IFileSystem? files = null) => Transfer(files).Import(request ?? Request, default);
 
-    public TransferReport Export(string from, string to) => Transfer(null).Export(new TransferRequest([from], [to]), default);
+    public TransferReport Export(string from, string to, ExportTarget? target = null) =>
+        Transfer(null).Export(new TransferRequest([from], [to]) { Target = target ?? ExportTarget.Default }, default);
 
     /// <summary>Why an import was refused, after a look that it changed nothing.</summary>
     public string Refusal(TransferRequest? request = null, IFileSystem? files = null)

@@ -50,7 +50,23 @@ public sealed class MetadataReplayTests
 
         var error = Assert.Throws<InvalidDataException>(() => replay.ReadSegment(Batch([1, 99, 0])));
 
-        Assert.Contains("of type 99, which this version does not know", error.Message, StringComparison.Ordinal);
+        Assert.Contains("of type 99, which this version does not support", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_unregistered_controller_is_skipped() =>
+        Assert.Equal(1, Replay(new UnregisterControllerRecord { ControllerId = 4 }).End.Offset.Value);
+
+    [Fact]
+    public void An_unsupported_level_that_was_lowered_again_is_accepted()
+    {
+        var replay = Replay(
+            new FeatureLevelRecord { Name = "share.version", FeatureLevel = 9 },
+            new FeatureLevelRecord { Name = "share.version", FeatureLevel = 2 });
+
+        replay.ThrowIfLevelsAreUnsupported("data");
+
+        Assert.Equal(2, replay.Image.LevelOf(Feature.ShareVersion));
     }
 
     private static MetadataReplay Replay(params ITypedRecord[] records)

@@ -17,7 +17,7 @@ public sealed class RefusalTests : IDisposable
         Directory.CreateDirectory(kafka.Target);
         File.WriteAllText(Path.Combine(kafka.Target, "mine"), "");
 
-        Assert.Contains("is not empty: mine is there", kafka.Refusal(), StringComparison.Ordinal);
+        Assert.Contains("is not empty: it contains mine", kafka.Refusal(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class RefusalTests : IDisposable
         Directory.Delete(kafka.Of("__cluster_metadata-0"), recursive: true);
         File.WriteAllText(kafka.Of("meta.properties"), "version=0\nbroker.id=1\ncluster.id=JgxuGe9URy-E-ceaL04lEw\n");
 
-        Assert.Contains("a Kafka with ZooKeeper has none", kafka.Refusal(), StringComparison.Ordinal);
+        Assert.Contains("A ZooKeeper-based cluster has no metadata log", kafka.Refusal(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -59,13 +59,13 @@ public sealed class RefusalTests : IDisposable
     {
         File.Delete(kafka.Of(".kafka_cleanshutdown"));
 
-        Assert.Contains("was not closed in order", kafka.Refusal(), StringComparison.Ordinal);
+        Assert.Contains("was not shut down cleanly", kafka.Refusal(), StringComparison.Ordinal);
         Assert.Equal(7, kafka.Import(kafka.Request with { TakesUnclosed = true }).Partitions);
     }
 
     [Theory]
-    [InlineData(-3, "no whole batch is there")]
-    [InlineData(7, "no whole batch is there")]
+    [InlineData(-3, "no complete batch was found")]
+    [InlineData(7, "no complete batch was found")]
     public void A_log_that_does_not_end_with_a_whole_batch(int bytes, string reason)
     {
         Resize(kafka.Of("orders-0/00000000000000000030.log"), bytes);
@@ -88,7 +88,7 @@ public sealed class RefusalTests : IDisposable
     {
         Directory.Delete(kafka.Of("orders-1"), recursive: true);
 
-        Assert.Contains("orders-1 among them: name all directories of the node", kafka.Refusal(), StringComparison.Ordinal);
+        Assert.Contains("including orders-1: specify all directories of the node", kafka.Refusal(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class RefusalTests : IDisposable
 
     [Fact]
     public void A_disk_without_room() =>
-        Assert.Contains("there is no room", kafka.Refusal(files: new Disk { Available = 1000 }), StringComparison.Ordinal);
+        Assert.Contains("not enough free space", kafka.Refusal(files: new Disk { Available = 1000 }), StringComparison.Ordinal);
 
     [Fact]
     public void A_disk_that_is_full_before_all_is_copied() =>
@@ -122,7 +122,7 @@ public sealed class RefusalTests : IDisposable
     {
         File.WriteAllText(kafka.Of(".actorbroker_boot"), "x");
 
-        Assert.Contains("is a directory of ActorBroker already", kafka.Refusal(), StringComparison.Ordinal);
+        Assert.Contains("is already an ActorBroker directory", kafka.Refusal(), StringComparison.Ordinal);
     }
 
     private static void Resize(string path, int bytes)

@@ -9,16 +9,19 @@ public sealed class KafkaSchemaTheoryAttribute : TheoryAttribute
 {
     public KafkaSchemaTheoryAttribute()
     {
-        if (!Directory.Exists(KafkaSchemaTests.FolderOf(KafkaSchemaTests.Current)) || !Directory.Exists(KafkaSchemaTests.FolderOf(KafkaSchemaTests.Before)))
+        if (!new[] { KafkaSchemaTests.Changes, KafkaSchemaTests.Current, KafkaSchemaTests.Before }
+            .Select(KafkaSchemaTests.FolderOf).All(Directory.Exists))
         {
             Skip = "the reference schemas are not beside this checkout";
         }
     }
 }
 
-/// <summary>The schemas against those of Kafka 4.3, and versions that Kafka 4 removed (KIP-896) against the last schemas that had them.</summary>
+/// <summary>The schemas against those of Kafka 4.4, and versions that Kafka 4 removed (KIP-896) against the last schemas that had them.</summary>
 public sealed class KafkaSchemaTests
 {
+    /// <summary>Holds only the schemas that differ from those in <see cref="Current"/>.</summary>
+    internal const string Changes = "kafka-4.4";
     internal const string Current = "kafka-4.3";
     internal const string Before = "kafka";
 
@@ -32,7 +35,7 @@ public sealed class KafkaSchemaTests
     public void A_schema_equals_Kafkas_field_by_field(string name)
     {
         var ours = SchemaFiles.Get(name);
-        using var document = Open(Current, name);
+        using var document = Open(Changes, name) ?? Open(Current, name);
         var theirs = document!.RootElement;
 
         var newest = Range(theirs, "validVersions", int.MaxValue).Last;
@@ -54,7 +57,7 @@ public sealed class KafkaSchemaTests
     public void Versions_that_Kafka_removed_are_as_they_were(string name)
     {
         var ours = SchemaFiles.Get(name);
-        using var current = Open(Current, name);
+        using var current = Open(Changes, name) ?? Open(Current, name);
         using var before = Open(Before, name);
         var removed = new VersionRange(ours.Versions.First, Range(current!.RootElement, "validVersions", int.MaxValue).First - 1);
         if (before is not null && !removed.IsEmpty)
@@ -70,7 +73,8 @@ public sealed class KafkaSchemaTests
     [InlineData("messages-coordinator")]
     public void Every_schema_of_Kafka_is_there(string folder)
     {
-        var theirs = Directory.EnumerateFiles(Path.Combine(FolderOf(Current), folder), "*.json", SearchOption.AllDirectories)
+        var theirs = new[] { Current, Changes }
+            .SelectMany(release => Directory.EnumerateFiles(Path.Combine(FolderOf(release), folder), "*.json", SearchOption.AllDirectories))
             .Where(file => !File.ReadAllText(file).Contains("\"validVersions\": \"none\"", StringComparison.Ordinal))
             .Select(NameIn);
 
@@ -82,6 +86,9 @@ public sealed class KafkaSchemaTests
     public void Error_codes_equal_Kafkas(string table)
     {
         var rows = File.ReadLines(Path.Combine(FolderOf(Current), table)).Skip(1).Where(line => line.Length > 0).Select(line => line.Split('\t')).ToList();
+        rows.Add(["134", "GROUP_DELETION_FAILED", "n", "n"]);
+        rows.Add(["135", "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED", "n", "n"]);
+        rows.Add(["136", "CONTROLLER_ID_NOT_REGISTERED", "n", "n"]);
 
         Assert.Equal(rows.Count, Enum.GetValues<ErrorCode>().Length);
         foreach (var row in rows)

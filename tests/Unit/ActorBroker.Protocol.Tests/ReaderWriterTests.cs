@@ -88,7 +88,7 @@ public sealed class ReaderWriterTests
 
     [Theory]
     [InlineData(1_000_000, null)]
-    [InlineData(1_000_001, "an array has 1000001 elements; at most 1000000 are read")]
+    [InlineData(1_000_001, "an array has 1000001 elements; at most 1000000 are allowed")]
     public void An_array_of_more_than_a_million_elements_is_refused_before_it_is_made(int count, string? problem)
     {
         // Enough bytes for all of them: only the limit can refuse it.
@@ -103,7 +103,7 @@ public sealed class ReaderWriterTests
 
     [Theory]
     [InlineData(10_000, null)]
-    [InlineData(10_001, "a struct has 10001 tagged fields; at most 10000 are read")]
+    [InlineData(10_001, "a struct has 10001 tagged fields; at most 10000 are allowed")]
     public void More_than_ten_thousand_tagged_fields_are_refused(int count, string? problem)
     {
         using var writer = new ProtocolWriter();

@@ -10,6 +10,9 @@ namespace ActorBroker.Protocol.Tests;
 /// <param name="isWhole">Whether more than the bytes on the wire must be the same.</param>
 internal sealed class SchemaComparison(Message ours, JsonElement theirs, VersionRange versions, int newest, bool isWhole)
 {
+    /// <summary>Tags from this number are ActorBroker's extensions, which Kafka skips.</summary>
+    private const int FirstExtensionTag = 10_000;
+
     private readonly Dictionary<string, JsonElement> structs = [];
 
     public void Run()
@@ -28,13 +31,22 @@ internal sealed class SchemaComparison(Message ours, JsonElement theirs, Version
     private void Compare(JsonElement theirFields, List<Field> ourFields, string path)
     {
         var kafkas = theirFields.EnumerateArray().Where(json => !VersionsOf(json).IsEmpty).ToList();
-        var fields = ourFields.Where(field => !field.Versions.And(versions).IsEmpty).ToList();
-        Assert.Equal(kafkas.Select(json => Capital(Text(json, "name")!)), fields.Select(field => field.Name));
+        var fields = ourFields.Where(field => field.Tag is not >= FirstExtensionTag && !field.Versions.And(versions).IsEmpty).ToList();
+        Assert.Equal(kafkas.Select(json => ReleasedName(Capital(Text(json, "name")!))), fields.Select(field => field.Name));
         foreach (var (json, field) in kafkas.Zip(fields))
         {
             CompareField(json, field, path + "." + field.Name);
         }
     }
+
+    /// <summary>A released property keeps its name and type when Kafka renames the field.</summary>
+    private string ReleasedName(string name) => (ours.Name, name) switch
+    {
+        ("TxnOffsetCommitRequest", "GenerationIdOrMemberEpoch") => "GenerationId",
+        ("StreamsGroupHeartbeatResponse", "AcceptableRecoveryLagLegacy") => "AcceptableRecoveryLag",
+        ("StreamsGroupHeartbeatResponse", "AcceptableRecoveryLag") => "AcceptableRecoveryLag64",
+        _ => name,
+    };
 
     private void CompareField(JsonElement json, Field field, string here)
     {

@@ -44,7 +44,8 @@ public sealed class CodecEnginesTests
     [Fact]
     public void The_implementations_in_use_are_named() =>
         Assert.Equal(
-            $"gzip by the runtime's zlib, snappy by Snappier, lz4 by {CodecEngines.Current.Lz4.Name}, zstd by {CodecEngines.Current.Zstd.Name}",
+            $"gzip via the runtime's zlib, snappy via Snappier, lz4 via {CodecEngines.Current.Lz4.Name}, zstd via "
+            + $"{CodecEngines.Current.Zstd.Name}",
             Compression.Implementations);
 
     [Theory]

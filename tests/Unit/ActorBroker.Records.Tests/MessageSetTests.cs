@@ -46,6 +46,21 @@ public sealed class MessageSetTests
         }
     }
 
+    [Theory]
+    [InlineData(0, CompressionCodec.Gzip, 1014, true)]
+    [InlineData(0, CompressionCodec.Gzip, 1013, false)]
+    [InlineData(1, CompressionCodec.Snappy, 1022, true)]
+    [InlineData(1, CompressionCodec.Snappy, 1021, false)]
+    [InlineData(1, CompressionCodec.None, 100, true)]
+    public void The_decompression_limit_applies_to_each_inner_message(byte magic, CompressionCodec codec, int limit, bool isValid)
+    {
+        var set = Batches.MessageSet(magic, codec, (Batches.Now, null, "small"), (Batches.Now, null, new string('a', 1000)));
+
+        using var result = BatchValidator.Validate(set, Options with { MaxDecompressedMessageBytes = limit });
+
+        Assert.Equal(isValid ? AppendError.None : AppendError.InvalidRecord, result.Error);
+    }
+
     [Fact]
     public void Magic_1_is_converted_to_magic_0()
     {

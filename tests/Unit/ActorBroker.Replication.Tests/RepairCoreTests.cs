@@ -17,12 +17,13 @@ public sealed class RepairCoreTests
     public void The_others_are_asked_one_after_the_other_until_nobody_is_left()
     {
         var first = core.Begin([First, Second], Others, At(0));
-        var second = core.Refused("it does not have them whole", At(1));
+        var second = core.Refused("it has no intact copy", At(1));
         var end = core.TimedOut(second.Attempt, At(2));
 
         Assert.Equal(new RepairEffect(RepairEffectKind.Ask, First, new NodeId(2), 1), first);
         Assert.Equal(new RepairEffect(RepairEffectKind.Ask, First, new NodeId(3), 2), second);
-        Assert.Equal(new RepairEffect(RepairEffectKind.GiveUp, First, Reasons: "node 2: it does not have them whole; node 3: it did not answer"), end with { Node = default });
+        Assert.Equal(new RepairEffect(RepairEffectKind.GiveUp, First, Reasons: "node 2: it has no intact copy; node 3: it did not respond"),
+            end with { Node = default });
         Assert.False(core.IsRepairing);
     }
 
@@ -51,7 +52,8 @@ public sealed class RepairCoreTests
 
     [Fact]
     public void Nobody_is_asked_for_more_than_an_answer_can_hold() =>
-        Assert.Equal($"they are more than {RepairCore.MaxBytes}", core.Begin([First with { Length = RepairCore.MaxBytes + 1 }], Others, At(0)).Reasons);
+        Assert.Equal($"the damaged span exceeds {RepairCore.MaxBytes} bytes",
+            core.Begin([First with { Length = RepairCore.MaxBytes + 1 }], Others, At(0)).Reasons);
 
     [Fact]
     public void Segments_are_searched_now_and_then()

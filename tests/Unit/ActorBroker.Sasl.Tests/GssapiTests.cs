@@ -39,9 +39,9 @@ public sealed class GssapiTests
     }
 
     [Theory]
-    [InlineData("", "there is no ticket")]
+    [InlineData("", "the client sent no ticket")]
     [InlineData("nonsense", "it is nonsense")]
-    [InlineData("ticket of bob@S", "no rule makes a user of bob@S")]
+    [InlineData("ticket of bob@S", "no rule matches the principal bob@S")]
     [InlineData("ticket of alice@R", "did not wait", "signed:\u0001\0\0\0")]
     [InlineData("ticket of alice@R", "not signed", "", "\u0001\0\0\0")]
     [InlineData("ticket of alice@R", "which was not offered", "", "signed:\u0002\0\0\0")]

@@ -43,7 +43,7 @@ public sealed class ScramServerTests
         var other = new ScramServer(ScramMechanism.Sha256, new KnownUsers());
         await other.StepAsync(first, CancellationToken.None);
 
-        Assert.Contains("another login", (await other.StepAsync(proof, CancellationToken.None)).Refusal);
+        Assert.Contains("another authentication exchange", (await other.StepAsync(proof, CancellationToken.None)).Refusal);
     }
 
     [Theory]

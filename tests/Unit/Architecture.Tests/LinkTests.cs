@@ -9,13 +9,15 @@ public sealed partial class LinkTests
     {
         var pages = Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Concat(Directory.GetFiles(Checkout.Root, "*.md"));
-        var links = pages.SelectMany(static page => Link().Matches(File.ReadAllText(page)).Select(link => (page, link))).ToList();
+        var links = pages.SelectMany(static page => Link().Matches(WithoutCode(page)).Select(link => (page, link))).ToList();
 
         var broken = links.Where(static one => !Exists(one.page, one.link.Groups["file"].Value, one.link.Groups["anchor"].Value)).ToList();
 
         Assert.NotEmpty(links);
         Assert.True(broken.Count == 0, string.Join('\n', broken));
     }
+
+    private static string WithoutCode(string page) => CodeSpan().Replace(File.ReadAllText(page), "");
 
     private static bool Exists(string page, string file, string anchor)
     {
@@ -27,6 +29,9 @@ public sealed partial class LinkTests
 
     [GeneratedRegex(@"\]\((?<file>[\w./-]*)(#(?<anchor>[\w-]+))?\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"`[^`\n]+`")]
+    private static partial Regex CodeSpan();
 
     [GeneratedRegex(@"[^\w -]")]
     private static partial Regex Punctuation();

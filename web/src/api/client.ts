@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { plural } from "../ui/format";
 import type { Problem, Session } from "./types";
 
 /** What the API refused or could not do, with the server's own words. */
@@ -24,7 +25,7 @@ export function has(method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE", path: s
     return routes.value.has(`${method} ${path.replace(/\{[^}]+\}/g, "{}")}`) && (method === "GET" || !session.value?.readOnly);
 }
 
-/** Asks the API. Throws an ApiError; also when no node answers (status 0). */
+/** Asks the API. Throws an ApiError; also when no node answers (status 0). Uploads and downloads are Blobs. */
 export async function request<T>(method: string, path: string, body?: unknown, abort?: AbortSignal): Promise<T> {
     try {
         return await send<T>(method, path, body, abort);
@@ -38,9 +39,20 @@ export async function request<T>(method: string, path: string, body?: unknown, a
     }
 }
 
+/** Sends a change whose response has a result for each partition. Throws an ApiError if any partition failed. */
+export async function changePartitions(method: string, path: string, body: unknown): Promise<void> {
+    const results = await request<{ topic?: string; partition: number; error: string | null }[]>(method, path, body);
+    const failed = results.filter(({ error }) => error);
+    if (failed.length > 0) {
+        const hint = failed.slice(0, 3).map(({ topic, partition, error }) => `${topic ? `${topic}-` : "Partition "}${partition}: ${error}`);
+        const message = `The operation failed for ${failed.length} of ${plural(results.length, "partition")}.`;
+        throw new ApiError(200, { error: "PARTITIONS_FAILED", message, hint: hint.join(" ") });
+    }
+}
+
 async function send<T>(method: string, path: string, body: unknown, abort: AbortSignal | undefined): Promise<T> {
     const headers: Record<string, string> = { Accept: "application/json" };
-    if (body !== undefined) {
+    if (body !== undefined && !(body instanceof Blob)) {
         headers["Content-Type"] = "application/json";
     }
 
@@ -50,13 +62,17 @@ async function send<T>(method: string, path: string, body: unknown, abort: Abort
 
     let answer: Response;
     try {
-        answer = await fetch(root + path, { method, headers, body: body === undefined ? null : JSON.stringify(body), signal: abort ?? null, credentials: "same-origin" });
+        answer = await fetch(root + path, { method, headers, body: body === undefined ? null : body instanceof Blob ? body : JSON.stringify(body), signal: abort ?? null, credentials: "same-origin" });
     } catch (error) {
         if (abort?.aborted) {
             throw error;
         }
 
-        throw new ApiError(0, { error: "NO_ANSWER", message: "This node does not answer.", hint: "It may be starting again. The page asks on; any other node of the cluster shows the same console." });
+        throw new ApiError(0, { error: "NO_ANSWER", message: "This node is not responding.", hint: "It may be restarting. Try again, or use the console on another node." });
+    }
+
+    if (answer.ok && answer.headers.has("Content-Disposition")) {
+        return await answer.blob() as T;
     }
 
     const text = await answer.text();
@@ -81,7 +97,7 @@ function readProblem(text: string, status: number): Problem {
         // Not ours: a proxy in between, perhaps.
     }
 
-    return { error: `HTTP ${status}`, message: `The node answered with status ${status}.` };
+    return { error: `HTTP ${status}`, message: `The node returned HTTP status ${status}.` };
 }
 
 /** Asks who is logged in and which routes there are. */

@@ -62,7 +62,7 @@ export function Chart({ title, history, lines, unit, now }: { title: string; his
                 })}
             </figcaption>
             {measured ? <div ref={place} class="plot" aria-hidden="true" />
-                : <div class="plot unmeasured">{history === null ? "Loading…" : "Nothing measured yet: a value comes every ten seconds."}</div>}
+                : <div class="plot unmeasured">{history === null ? "Loading…" : "No data yet. Metrics are sampled every 10 seconds."}</div>}
         </figure>
     );
 }

@@ -152,9 +152,9 @@ export function DeleteDialog({ kind, name, loses, work, then, onClose }: { kind:
         go(then);
     };
     return (
-        <ActionDialog title={`Delete the ${kind} ${name}`} act="Delete" danger ready={typed === name} work={all} done={`The ${kind} ${name} is deleted`} onClose={onClose}>
+        <ActionDialog title={`Delete ${kind} ${name}`} act="Delete" danger ready={typed === name} work={all} done={`Deleted ${kind} ${name}`} onClose={onClose}>
             <p>{loses}</p>
-            <Field label={`Type its name to delete it: ${name}`}><input value={typed} autocomplete="off" spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} /></Field>
+            <Field label={`Type its name to confirm: ${name}`}><input value={typed} autocomplete="off" spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} /></Field>
         </ActionDialog>
     );
 }

@@ -25,11 +25,11 @@ export function Acls(): JSX.Element {
         loaded.reload();
     };
     const columns: Column<Acl>[] = [
-        { id: "permission", head: "Rule", width: 5.6, value: (acl) => acl.permission, cell: (acl) => <Tag level={acl.permission === "DENY" ? "critical" : "ok"}>{word(acl.permission)}</Tag> },
-        { id: "principal", head: "Who", value: (acl) => acl.principal, title: (acl) => acl.principal, cell: (acl) => acl.principal },
-        { id: "operation", head: "May", width: 9, value: (acl) => acl.operation, cell: (acl) => word(acl.operation) },
-        { id: "resource", head: "On", value: where, title: where, cell: where },
-        { id: "host", head: "From", width: 9, from: "wide", value: (acl) => acl.host, cell: (acl) => (acl.host === "*" ? "anywhere" : acl.host) },
+        { id: "permission", head: "Type", width: 5.6, value: (acl) => acl.permission, cell: (acl) => <Tag level={acl.permission === "DENY" ? "critical" : "ok"}>{word(acl.permission)}</Tag> },
+        { id: "principal", head: "Principal", value: (acl) => acl.principal, title: (acl) => acl.principal, cell: (acl) => acl.principal },
+        { id: "operation", head: "Operation", width: 9, value: (acl) => acl.operation, cell: (acl) => word(acl.operation) },
+        { id: "resource", head: "Resource", value: where, title: where, cell: where },
+        { id: "host", head: "Host", width: 9, from: "wide", value: (acl) => acl.host, cell: (acl) => (acl.host === "*" ? "any" : acl.host) },
         ...(has("DELETE", "/acls") ? [{ id: "delete", head: "", width: 6, from: "medium" as const, cell: (acl: Acl) => <button type="button" class="small" onClick={() => setDialog(acl)}>Delete</button> }] : []),
     ];
     return (
@@ -40,12 +40,12 @@ export function Acls(): JSX.Element {
                     <Search label="Search rules" of="rule" total={all.length} found={rows.length} />
                     {has("POST", "/acls") && <button type="button" class="primary" onClick={() => setDialog("add")}>Add a rule</button>}
                 </div>
-                <Show of={loaded}>{() => <Table label="ACLs" rows={rows} columns={columns} rowKey={rule} sort="principal" empty={all.length > 0 ? <p>No rule matches.</p> : <><p><strong>There are no rules.</strong></p><p>Without an authorizer everybody may do everything; with one, only super users.</p></>} />}</Show>
+                <Show of={loaded}>{() => <Table label="ACLs" rows={rows} columns={columns} rowKey={rule} sort="principal" empty={all.length > 0 ? <p>No matching rules.</p> : <><p><strong>No ACLs yet.</strong></p><p>Without an authorizer, all users have full access. With an authorizer, only super users have access by default.</p></>} />}</Show>
             </Section>
             {dialog === "add" && <Add onClose={close} />}
             {dialog !== null && dialog !== "add" && (
-                <ActionDialog title="Delete the rule" act="Delete" danger onClose={close} done="The rule is deleted" work={() => request("DELETE", "/acls", dialog)}>
-                    <p>{dialog.permission === "ALLOW" ? "Then" : "Then nothing forbids that"} {dialog.principal} {dialog.permission === "ALLOW" ? `may ${word(dialog.operation)} on ${where(dialog)} only if another rule allows it.` : `does ${word(dialog.operation)} on ${where(dialog)}, if a rule allows it.`}</p>
+                <ActionDialog title="Delete rule" act="Delete" danger onClose={close} done="Rule deleted" work={() => request("DELETE", "/acls", dialog)}>
+                    <p>This rule {dialog.permission === "ALLOW" ? "grants" : "denies"} {dialog.principal} the {word(dialog.operation)} permission on {where(dialog)}. After you delete it, the remaining rules apply.</p>
                 </ActionDialog>
             )}
         </>
@@ -69,20 +69,20 @@ function Ask(): JSX.Element {
         void run(async () => setAnswer(await request<Why>("GET", `/acls/why${query({ principal: full, host: "127.0.0.1", operation, resourceType, resourceName: resourceType === "CLUSTER" ? "kafka-cluster" : resourceName })}`)));
     };
     return (
-        <Section title="May somebody do this?">
+        <Section title="Check a permission">
             <form class="tools" onSubmit={submit}>
                 <Field label="User"><input value={principal} required autocomplete="off" placeholder="alice" onInput={(event) => setPrincipal(event.currentTarget.value)} /></Field>
-                <Field label="May"><select value={operation} onChange={(event) => setOperation(event.currentTarget.value)}><Options of={operations} /></select></Field>
-                <Field label="On"><select value={resourceType} onChange={(event) => setResourceType(event.currentTarget.value)}><Options of={resources} /></select></Field>
-                {resourceType !== "CLUSTER" && <Field label="Named"><input value={resourceName} required autocomplete="off" placeholder="orders" onInput={(event) => setResourceName(event.currentTarget.value)} /></Field>}
-                <button type="submit" disabled={busy}>Ask</button>
+                <Field label="Operation"><select value={operation} onChange={(event) => setOperation(event.currentTarget.value)}><Options of={operations} /></select></Field>
+                <Field label="Resource type"><select value={resourceType} onChange={(event) => setResourceType(event.currentTarget.value)}><Options of={resources} /></select></Field>
+                {resourceType !== "CLUSTER" && <Field label="Resource name"><input value={resourceName} required autocomplete="off" placeholder="orders" onInput={(event) => setResourceName(event.currentTarget.value)} /></Field>}
+                <button type="submit" disabled={busy}>Check</button>
             </form>
             {problem && <Failure problem={problem} />}
             {answer && (
                 <div class={`health ${answer.allowed ? "" : "critical"}`} role="status">
-                    <p>{answer.allowed ? "Yes" : "No"}: {answer.sentence}</p>
-                    {answer.rule && <div class="muted">By the rule: {word(answer.rule.permission)} {answer.rule.principal} {word(answer.rule.operation)} on {where(answer.rule)}</div>}
-                    {answer.command && <div>This would allow it: <code>{answer.command}</code> <Copy text={() => answer.command ?? ""}>Copy</Copy></div>}
+                    <p>{answer.sentence}</p>
+                    {answer.rule && <div class="muted">Matching rule: {word(answer.rule.permission)} {answer.rule.principal} {word(answer.rule.operation)} on {where(answer.rule)}</div>}
+                    {answer.command && <div>To grant access: <code>{answer.command}</code> <Copy text={() => answer.command ?? ""}>Copy</Copy></div>}
                 </div>
             )}
         </Section>
@@ -93,21 +93,21 @@ function Add({ onClose }: { onClose: () => void }): JSX.Element {
     const [acl, setAcl] = useState<Acl>({ resourceType: "TOPIC", resourceName: "", patternType: "LITERAL", principal: "User:", host: "*", operation: "READ", permission: "ALLOW" });
     const set = (change: Partial<Acl>) => setAcl({ ...acl, ...change });
     return (
-        <ActionDialog title="Add a rule" act="Add" ready={acl.resourceName !== "" && /^\w+:./.test(acl.principal)} onClose={onClose} done="The rule counts now" work={() => request("POST", "/acls", acl)}>
+        <ActionDialog title="Add a rule" act="Add" ready={acl.resourceName !== "" && /^\w+:./.test(acl.principal)} onClose={onClose} done="Rule added" work={() => request("POST", "/acls", acl)}>
             <div class="row">
-                <Field label="Rule"><select value={acl.permission} onChange={(event) => set({ permission: event.currentTarget.value as Acl["permission"] })}><Options of={["ALLOW", "DENY"]} /></select></Field>
-                <Field label="Who" hint="User:alice, or User:* for all"><input value={acl.principal} autocomplete="off" onInput={(event) => set({ principal: event.currentTarget.value })} /></Field>
+                <Field label="Permission"><select value={acl.permission} onChange={(event) => set({ permission: event.currentTarget.value as Acl["permission"] })}><Options of={["ALLOW", "DENY"]} /></select></Field>
+                <Field label="Principal" hint="User:alice, or User:* for all"><input value={acl.principal} autocomplete="off" onInput={(event) => set({ principal: event.currentTarget.value })} /></Field>
             </div>
             <div class="row">
-                <Field label="May"><select value={acl.operation} onChange={(event) => set({ operation: event.currentTarget.value })}><Options of={operations} /></select></Field>
-                <Field label="On"><select value={acl.resourceType} onChange={(event) => set({ resourceType: event.currentTarget.value, resourceName: event.currentTarget.value === "CLUSTER" ? "kafka-cluster" : "" })}><Options of={resources} /></select></Field>
+                <Field label="Operation"><select value={acl.operation} onChange={(event) => set({ operation: event.currentTarget.value })}><Options of={operations} /></select></Field>
+                <Field label="Resource type"><select value={acl.resourceType} onChange={(event) => set({ resourceType: event.currentTarget.value, resourceName: event.currentTarget.value === "CLUSTER" ? "kafka-cluster" : "" })}><Options of={resources} /></select></Field>
             </div>
             <div class="row">
-                <Field label="Named" hint="* for all"><input value={acl.resourceName} autocomplete="off" onInput={(event) => set({ resourceName: event.currentTarget.value })} /></Field>
-                <Field label="The name is"><select value={acl.patternType} onChange={(event) => set({ patternType: event.currentTarget.value as Acl["patternType"] })}><option value="LITERAL">the whole one</option><option value="PREFIXED">how it begins</option></select></Field>
-                <Field label="From" hint="* for anywhere"><input value={acl.host} autocomplete="off" onInput={(event) => set({ host: event.currentTarget.value })} /></Field>
+                <Field label="Resource name" hint="* for all"><input value={acl.resourceName} autocomplete="off" onInput={(event) => set({ resourceName: event.currentTarget.value })} /></Field>
+                <Field label="Pattern type"><select value={acl.patternType} onChange={(event) => set({ patternType: event.currentTarget.value as Acl["patternType"] })}><option value="LITERAL">literal</option><option value="PREFIXED">prefixed</option></select></Field>
+                <Field label="Host" hint="* for any host"><input value={acl.host} autocomplete="off" onInput={(event) => set({ host: event.currentTarget.value })} /></Field>
             </div>
-            <p class="muted">{acl.principal} {acl.permission === "ALLOW" ? "may" : "may not"} {word(acl.operation)} on {where(acl)}{acl.host === "*" ? "" : ` from ${acl.host}`}.</p>
+            <p class="muted">{acl.principal} {acl.permission === "ALLOW" ? "is granted" : "is denied"} the {word(acl.operation)} permission on {where(acl)}{acl.host === "*" ? "" : ` from ${acl.host}`}.</p>
         </ActionDialog>
     );
 }

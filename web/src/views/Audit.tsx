@@ -16,22 +16,22 @@ export function Audit(): JSX.Element {
     const all = useMemo(() => (loaded.data ?? []).map((entry, index) => ({ ...entry, index })).filter((entry) => refused === "" || !entry.allowed), [loaded.data, refused]);
     const rows = useMemo(() => all.filter((entry) => matcher(search)(`${entry.principal} ${entry.client} ${entry.host} ${entry.operation} ${entry.resource}`)), [all, search]);
     return (
-        <Page title="Audit" under="Who changed what, and who was refused">
+        <Page title="Audit" under="Changes and denied requests">
             <div class="tools">
-                <Search label="Search entries" of="change" total={all.length} found={rows.length} />
-                <label class="check"><input type="checkbox" checked={refused !== ""} onChange={(event) => setRefused(event.currentTarget.checked ? "yes" : "")} />Only refusals</label>
+                <Search label="Search events" of="event" total={all.length} found={rows.length} />
+                <label class="check"><input type="checkbox" checked={refused !== ""} onChange={(event) => setRefused(event.currentTarget.checked ? "yes" : "")} />Rejected only</label>
             </div>
-            {loaded.problem?.error === "NO_AUDIT" ? <div class="empty"><p><strong>This cluster keeps no audit in a topic.</strong></p><p>{loaded.problem.hint}</p></div>
-                : <Show of={loaded}>{() => <Table label="Audit" rows={rows} columns={columns} rowKey={(entry) => `${entry.atMs} ${entry.index}`} sort="-time" empty={search !== "" || refused !== "" ? <p>No entry matches.</p> : <p>Nobody has changed anything yet.</p>} />}</Show>}
+            {loaded.problem?.error === "NO_AUDIT" ? <div class="empty"><p><strong>No audit topic is configured.</strong></p><p>{loaded.problem.hint}</p></div>
+                : <Show of={loaded}>{() => <Table label="Audit" rows={rows} columns={columns} rowKey={(entry) => `${entry.atMs} ${entry.index}`} sort="-time" empty={search !== "" || refused !== "" ? <p>No matching events.</p> : <p>No audit events yet.</p>} />}</Show>}
         </Page>
     );
 }
 
 const columns: Column<Entry>[] = [
     { id: "time", head: "Time", width: 10.5, value: (entry) => entry.atMs, title: (entry) => ago(entry.atMs), cell: (entry) => <span class="figures">{time(entry.atMs)}</span> },
-    { id: "principal", head: "Who", value: (entry) => entry.principal, title: (entry) => `${entry.principal}, client ${entry.client} at ${entry.host.replace(/^\//, "")}`, cell: (entry) => entry.principal },
-    { id: "operation", head: "What", from: "medium", value: (entry) => entry.operation, title: (entry) => entry.operation, cell: (entry) => entry.operation },
-    { id: "resource", head: "Of", value: (entry) => entry.resource, title: (entry) => entry.resource, cell: (entry) => entry.resource },
+    { id: "principal", head: "Principal", value: (entry) => entry.principal, title: (entry) => `${entry.principal}, client ${entry.client} at ${entry.host.replace(/^\//, "")}`, cell: (entry) => entry.principal },
+    { id: "operation", head: "Operation", from: "medium", value: (entry) => entry.operation, title: (entry) => entry.operation, cell: (entry) => entry.operation },
+    { id: "resource", head: "Resource", value: (entry) => entry.resource, title: (entry) => entry.resource, cell: (entry) => entry.resource },
     { id: "reason", head: "Details", from: "wide", value: (entry) => entry.reason, title: (entry) => entry.reason, cell: (entry) => entry.reason },
-    { id: "allowed", head: "Result", width: 6.8, value: (entry) => Number(entry.allowed), title: (entry) => entry.reason, cell: (entry) => <Tag level={entry.allowed ? "ok" : "critical"}>{entry.allowed ? "done" : "refused"}</Tag> },
+    { id: "allowed", head: "Result", width: 6.8, value: (entry) => Number(entry.allowed), title: (entry) => entry.reason, cell: (entry) => <Tag level={entry.allowed ? "ok" : "critical"}>{entry.allowed ? "success" : "rejected"}</Tag> },
 ];

@@ -16,15 +16,15 @@ export function Clients(): JSX.Element {
     const rows = useMemo(() => all.filter((client) => matcher(search)(`${client.clientId} ${client.principal} ${client.address} ${client.software} ${client.group ?? ""}`)), [all, search]);
     const shown = all.find((client) => client.instanceId === picked);
     return (
-        <Page title="Clients" under="Those that send metrics of their own">
+        <Page title="Clients" under="Clients that push their metrics to the cluster">
             <Search label="Search clients" of="client" total={all.length} found={rows.length} />
             <Show of={loaded}>
                 {() => <Table label="Clients" rows={rows} columns={columns} rowKey={(client) => client.instanceId} sort="client" picked={picked} onPick={(client) => setPicked(client.instanceId === picked ? "" : client.instanceId)}
-                    empty={all.length > 0 ? <p>No client matches.</p> : <><p><strong>No client has sent metrics yet.</strong></p><p>With <code>console.client-metrics = true</code> they send what a subscription asks for: <code>actorbroker client-metrics</code> makes one.</p></>} />}
+                    empty={all.length > 0 ? <p>No matching clients.</p> : <><p><strong>No client has sent metrics yet.</strong></p><p>Set <code>console.client-metrics = true</code> and create a subscription with <code>actorbroker client-metrics</code>.</p></>} />}
             </Show>
             {shown && (
                 <Section title={`Metrics of ${shown.clientId}`} aside={plural(Object.keys(shown.metrics).length, "metric")}>
-                    <Table label="Metrics" rows={Object.entries(shown.metrics)} rowKey={([name]) => name} sort="name" param="metrics" empty={<p>It has sent none yet.</p>} columns={[
+                    <Table label="Metrics" rows={Object.entries(shown.metrics)} rowKey={([name]) => name} sort="name" param="metrics" empty={<p>No metrics received yet.</p>} columns={[
                         { id: "name", head: "Metric", value: ([name]) => name, title: ([name]) => name, cell: ([name]) => <code>{name}</code> },
                         { id: "value", head: "Value", width: 9, number: true, value: ([, value]) => value, cell: ([, value]) => rate(value) },
                     ]} />
@@ -37,8 +37,8 @@ export function Clients(): JSX.Element {
 const columns: Column<Client>[] = [
     { id: "client", head: "Client", value: (client) => client.clientId, title: (client) => `${client.clientId}\n${client.instanceId}`, cell: (client) => <button type="button" class="link">{client.clientId}</button> },
     { id: "software", head: "Software", from: "medium", value: (client) => client.software, title: (client) => client.software, cell: (client) => client.software },
-    { id: "principal", head: "Logged in as", from: "wide", value: (client) => client.principal, title: (client) => client.principal, cell: (client) => client.principal },
+    { id: "principal", head: "Principal", from: "wide", value: (client) => client.principal, title: (client) => client.principal, cell: (client) => client.principal },
     { id: "address", head: "Address", width: 10, from: "wide", value: (client) => client.address, cell: (client) => client.address.replace(/^\//, "") },
     { id: "group", head: "Group", value: (client) => client.group, title: (client) => client.group ?? "", cell: (client) => (client.group ? <a href={route("groups", client.group)}>{client.group}</a> : none) },
-    { id: "last", head: "Last sent", width: 10, number: true, value: (client) => client.lastPushMs, title: (client) => time(client.lastPushMs), cell: (client) => ago(client.lastPushMs) },
+    { id: "last", head: "Last push", width: 10, number: true, value: (client) => client.lastPushMs, title: (client) => time(client.lastPushMs), cell: (client) => ago(client.lastPushMs) },
 ];

@@ -10,7 +10,7 @@ import { type Column, matcher, Search, Table } from "../ui/Table";
 
 /** `DYNAMIC_TOPIC_CONFIG` in words. */
 const sources: Record<string, string> = {
-    DYNAMIC_TOPIC_CONFIG: "this topic", TOPIC_CONFIG: "this topic", DYNAMIC_BROKER_CONFIG: "this node", DYNAMIC_DEFAULT_BROKER_CONFIG: "the cluster", STATIC_BROKER_CONFIG: "the node's file",
+    DYNAMIC_TOPIC_CONFIG: "this topic", TOPIC_CONFIG: "this topic", DYNAMIC_BROKER_CONFIG: "this node", DYNAMIC_DEFAULT_BROKER_CONFIG: "the cluster", STATIC_BROKER_CONFIG: "static config",
     DEFAULT_CONFIG: "default", DYNAMIC_BROKER_LOGGER_CONFIG: "this logger", DYNAMIC_CLIENT_METRICS_CONFIG: "this subscription", DYNAMIC_GROUP_CONFIG: "this group", GROUP_CONFIG: "this group",
 };
 const source = (name: string): string => sources[name] ?? name.toLowerCase().replace(/_/g, " ");
@@ -28,15 +28,15 @@ export function Configs({ type, name }: { type: "topic" | "broker" | "group"; na
         { id: "name", head: "Name", value: (config) => config.name, title: (config) => config.documentation ?? config.name,
             cell: (config) => (writable && !config.readOnly ? <button type="button" class="link" onClick={() => setEdited(config)}>{config.name}</button> : config.name) },
         { id: "value", head: "Value", value: (config) => config.value, title: (config) => config.value ?? "", cell: (config) => (config.sensitive ? <span class="muted">hidden</span> : <code>{config.value === "" ? "(empty)" : config.value ?? none}</code>) },
-        { id: "source", head: "Comes from", width: 10, from: "medium", value: (config) => source(config.source), cell: (config) => <Tag level={config.isDefault ? undefined : "ok"}>{source(config.source)}</Tag> },
+        { id: "source", head: "Source", width: 10, from: "medium", value: (config) => source(config.source), cell: (config) => <Tag level={config.isDefault ? undefined : "ok"}>{source(config.source)}</Tag> },
     ];
     return (
         <>
             <div class="tools">
                 <Search label="Search settings" of="setting" total={all.length} found={rows.length} />
-                <label class="check"><input type="checkbox" checked={set !== ""} onChange={(event) => setSet(event.currentTarget.checked ? "yes" : "")} />Only what somebody has set</label>
+                <label class="check"><input type="checkbox" checked={set !== ""} onChange={(event) => setSet(event.currentTarget.checked ? "yes" : "")} />Overrides only</label>
             </div>
-            <Show of={loaded}>{() => <Table label="Settings" rows={rows} columns={columns} rowKey={(config) => config.name} sort="name" param="order" empty={<p>{set !== "" ? "Nothing is set here: all values are defaults." : "No setting matches."}</p>} />}</Show>
+            <Show of={loaded}>{() => <Table label="Settings" rows={rows} columns={columns} rowKey={(config) => config.name} sort="name" param="order" empty={<p>{set !== "" ? "All settings have their default values." : "No matching settings."}</p>} />}</Show>
             {edited && <Edit type={type} name={name} config={edited} onClose={() => { setEdited(null); loaded.reload(); }} />}
         </>
     );
@@ -48,7 +48,7 @@ function Edit({ type, name, config, onClose }: { type: string; name: string; con
     const seen = config.sensitive ? {} : { ifUnchanged: { [config.name]: config.value } }; // another's change in between is refused
     const inherited = config.synonyms.find((one) => one.source !== config.source);
     return (
-        <ActionDialog title={config.name} act={reset ? "Take it back" : "Set"} ready={reset || value !== config.value} done={`${config.name} of ${name} is changed`} onClose={onClose}
+        <ActionDialog title={config.name} act={reset ? "Reset" : "Save"} ready={reset || value !== config.value} done={`Updated ${config.name} for ${name}`} onClose={onClose}
             work={() => request("PATCH", `/configs${query({ type, name })}`, reset ? { reset: [config.name], ...seen } : { set: { [config.name]: value }, ...seen })}>
             {config.documentation && <p class="muted">{config.documentation}</p>}
             <Field label={`Value (${config.type.toLowerCase()})`}>
@@ -57,9 +57,9 @@ function Edit({ type, name, config, onClose }: { type: string; name: string; con
                     : <input value={value} disabled={reset} autocomplete="off" spellcheck={false} onInput={(event) => setValue(event.currentTarget.value)} />}
             </Field>
             {!config.isDefault && (
-                <label class="check"><input type="checkbox" checked={reset} onChange={(event) => setReset(event.currentTarget.checked)} />Take it back{inherited && `: ${inherited.value ?? none} counts then, from ${source(inherited.source)}`}</label>
+                <label class="check"><input type="checkbox" checked={reset} onChange={(event) => setReset(event.currentTarget.checked)} />Remove the override{inherited && ` and use ${inherited.value ?? none} (${source(inherited.source)})`}</label>
             )}
-            <p class="muted">Now: <code>{config.sensitive ? "hidden" : config.value ?? none}</code>, from {source(config.source)}{!reset && value !== config.value && <> · then: <code>{config.sensitive ? "hidden" : value}</code></>}</p>
+            <p class="muted">Current: <code>{config.sensitive ? "hidden" : config.value ?? none}</code> ({source(config.source)}){!reset && value !== config.value && <> · New: <code>{config.sensitive ? "hidden" : value}</code></>}</p>
         </ActionDialog>
     );
 }

@@ -9,6 +9,7 @@ import { ago, count, duration, none, plural, time } from "../ui/format";
 import { DeleteDialog, Facts, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { ResetOffsets } from "./ResetOffsets";
+import { Topology } from "./Topology";
 
 /** A group: who is in it, what it has read, and what happened to it. */
 export function Group({ name }: { name: string }): JSX.Element {
@@ -25,19 +26,22 @@ export function Group({ name }: { name: string }): JSX.Element {
         <Page title={name} under={<><a href="/groups">Groups</a>{group && ` · ${group.type}`}</>} actions={actions}>
             <Show of={loaded}>{(data) => <Details group={data} />}</Show>
             {group && dialog === "reset" && <ResetOffsets group={group} onClose={() => { setDialog(null); loaded.reload(); }} />}
-            {dialog === "delete" && <DeleteDialog kind="group" name={name} then="/groups" onClose={() => setDialog(null)} loses="It forgets up to where it has read. Its members must have left." work={() => request("DELETE", route("groups", name))} />}
+            {dialog === "delete" && <DeleteDialog kind="group" name={name} then="/groups" onClose={() => setDialog(null)} loses="This deletes the group's committed offsets. The group must have no active members." work={() => request("DELETE", route("groups", name))} />}
         </Page>
     );
 }
 
 function Details({ group }: { group: Answer }): JSX.Element {
+    const uncommitted = group.type === "share" ? 0 : group.offsets.filter((row) => row.committed === null).length;
+    const note = uncommitted > 0 && `${plural(uncommitted, "uncommitted partition")}, with lag counted from the earliest offset`;
     return (
         <>
             <GroupHead group={group} />
-            <Section title="What it reads">
-                <Table label="Offsets" rows={group.offsets} columns={offsets} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>It has committed no offsets.</p>} />
+            <Section title="Offsets" aside={note}>
+                <Table label="Offsets" rows={group.offsets} columns={offsets} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has no subscriptions or committed offsets.</p>} />
             </Section>
             <Members group={group} />
+            {group.type === "streams" && has("GET", "/groups/{group}/topology") && <Topology group={group.group} />}
             <Timeline group={group} />
         </>
     );
@@ -58,8 +62,8 @@ export function GroupHead({ group }: { group: Answer }): JSX.Element {
                 { name: "Coordinator", value: `node ${group.coordinator}`, link: has("GET", "/nodes") ? route("nodes", group.coordinator) : undefined },
                 ...(group.groupEpoch === null ? [] : [{ name: "Epoch", value: group.assignmentEpoch === group.groupEpoch ? group.groupEpoch : `${group.groupEpoch} (assigned: ${group.assignmentEpoch ?? none})` }]),
             ]} />
-            {group.why.length > 0 && <ul class="why" aria-label="What holds it back">{group.why.map((reason) => <li key={reason}>{reason}</li>)}</ul>}
-            {has("GET", "/history") && (group.type !== "share" || measured) && <Chart title="Lag" history={history.data} unit="records" lines={[{ subject, metric: "lag", name: "lag" }]} />}
+            {group.why.length > 0 && <ul class="why" aria-label="Why the group is not stable">{group.why.map((reason) => <li key={reason}>{reason}</li>)}</ul>}
+            {has("GET", "/history") && (group.type !== "share" || measured) && <Chart title={group.type === "share" ? "Lag" : "Lag of committed partitions"} history={history.data} unit="records" lines={[{ subject, metric: "lag", name: "lag" }]} />}
         </>
     );
 }
@@ -67,43 +71,44 @@ export function GroupHead({ group }: { group: Answer }): JSX.Element {
 const offsets: Column<Answer["offsets"][number]>[] = [
     { id: "topic", head: "Topic", value: (one) => one.topic, title: (one) => one.topic, cell: (one) => <a href={route("topics", one.topic)}>{one.topic}</a> },
     { id: "partition", head: "Part.", width: 4.5, number: true, value: (one) => one.partition, cell: (one) => one.partition },
-    { id: "committed", head: "Committed", width: 7.5, from: "medium", number: true, value: (one) => one.committed, cell: (one) => count(one.committed) },
+    { id: "committed", head: "Committed", width: 7.5, from: "medium", number: true, value: (one) => one.committed,
+        cell: (one) => (one.committed === null ? <Tag>none</Tag> : count(one.committed)) },
     { id: "end", head: "End", width: 7.5, from: "medium", number: true, value: (one) => one.end, cell: (one) => count(one.end) },
     { id: "lag", head: "Lag", width: 7, number: true, value: (one) => one.lag, cell: (one) => count(one.lag) },
-    { id: "member", head: "Read by", from: "wide", value: (one) => one.member, title: (one) => one.member ?? "", cell: (one) => one.member ?? <span class="muted">nobody</span> },
+    { id: "member", head: "Member", from: "wide", value: (one) => one.member, title: (one) => one.member ?? "", cell: (one) => one.member ?? <span class="muted">unassigned</span> },
 ];
 
 type Member = Answer["membersList"][number];
 
 /** `orders 0, 1 · payments 2` */
 const places = (all: { topic: string; partition: number }[]): string =>
-    [...Map.groupBy(all, (one) => one.topic)].map(([topic, of]) => `${topic} ${of.map((one) => one.partition).sort((a, b) => a - b).join(", ")}`).join(" · ") || "nothing";
+    [...Map.groupBy(all, (one) => one.topic)].map(([topic, of]) => `${topic} ${of.map((one) => one.partition).sort((a, b) => a - b).join(", ")}`).join(" · ") || "none";
 
 const members: Column<Member>[] = [
     { id: "client", head: "Client", value: (member) => member.clientId, title: (member) => `${member.clientId}\n${member.id}`, cell: (member) => <>{member.clientId}{member.instanceId && <> <Tag>{member.instanceId}</Tag></>}</> },
     { id: "host", head: "Host", width: 10, from: "medium", value: (member) => member.host, title: (member) => member.host, cell: (member) => member.host.replace(/^\//, "") },
     { id: "epoch", head: "Epoch", width: 5, from: "wide", number: true, value: (member) => member.epoch, cell: (member) => member.epoch ?? none },
-    { id: "assigned", head: "Reads", title: (member) => places(member.assigned), cell: (member) => places(member.assigned) },
-    { id: "target", head: "Will read", from: "wide", title: (member) => (member.target ? places(member.target) : ""),
-        cell: (member) => (member.target === null || places(member.target) === places(member.assigned) ? <span class="muted">the same</span> : places(member.target)) },
+    { id: "assigned", head: "Assignment", title: (member) => places(member.assigned), cell: (member) => places(member.assigned) },
+    { id: "target", head: "Target assignment", from: "wide", title: (member) => (member.target ? places(member.target) : ""),
+        cell: (member) => (member.target === null || places(member.target) === places(member.assigned) ? <span class="muted">unchanged</span> : places(member.target)) },
 ];
 
 export const Members = ({ group }: { group: Answer }): JSX.Element => (
     <Section title="Members" aside={plural(group.membersList.length, "member")}>
-        <Table label="Members" rows={group.membersList} columns={members} rowKey={(member) => member.id} sort="client" param="members" empty={<p>Nobody is in it now. What it has read stays known.</p>} />
+        <Table label="Members" rows={group.membersList} columns={members} rowKey={(member) => member.id} sort="client" param="members" empty={<p>The group has no active members. Its offsets are retained.</p>} />
     </Section>
 );
 
 /** `took 3 s`: how the rebalance went that began with an event. */
 function rebalance({ rebalance: how, tookMs }: Answer["timeline"][number]): string {
-    return how === null ? "" : how === "under way" ? `rebalancing for ${duration(tookMs)}` : how === "interrupted" ? `another rebalance began after ${duration(tookMs)}` : tookMs === 0 ? "" : `rebalance took ${duration(tookMs)}`;
+    return how === null ? "" : how === "under way" ? `rebalancing for ${duration(tookMs)}` : how === "interrupted" ? `rebalance restarted after ${duration(tookMs)}` : tookMs === 0 ? "" : `rebalance took ${duration(tookMs)}`;
 }
 
 /** Who came and went, by the coordinator's own word. */
 export function Timeline({ group }: { group: Answer }): JSX.Element | null {
     return group.timeline.length === 0 ? null : (
-        <Section title="What happened">
-            <ol class="timeline" tabIndex={0} aria-label="What happened">
+        <Section title="Timeline">
+            <ol class="timeline" tabIndex={0} aria-label="Timeline">
                 {group.timeline.map((event, index) => (
                     <li key={index}>
                         <span class="muted figures" title={ago(event.atMs)}>{time(event.atMs)}</span>

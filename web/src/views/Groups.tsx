@@ -31,7 +31,7 @@ function List(): JSX.Element {
             </div>
             <Show of={loaded}>
                 {() => <Table label="Groups" rows={rows} columns={groupColumns} rowKey={(group) => group.group} sort="-lag"
-                    empty={all.length > 0 ? <p>No group matches.</p> : <><p><strong>There are no groups yet.</strong></p><p>Consumers with a <code>group.id</code> make one when they subscribe.</p></>} />}
+                    empty={all.length > 0 ? <p>No matching groups.</p> : <><p><strong>There are no groups yet.</strong></p><p>A group is created when a consumer with a <code>group.id</code> subscribes.</p></>} />}
             </Show>
         </Page>
     );

@@ -25,7 +25,7 @@ export function Login({ done }: { done: () => void }): JSX.Element {
             <form onSubmit={submit}>
                 <p class="brand"><img src="/icon.svg" alt="" />ActorBroker</p>
                 <h1>Log in</h1>
-                <p class="muted">{byToken ? "With a token of your identity provider." : "With a user of this broker. What you may see and do is what its ACLs allow."}</p>
+                <p class="muted">{byToken ? "Enter a token from your identity provider." : "Enter your cluster credentials. The cluster's ACLs determine your permissions."}</p>
                 {!byToken && <Field label="User"><input value={user} autocomplete="username" autofocus required onInput={(event) => setUser(event.currentTarget.value)} /></Field>}
                 <Field label={byToken ? "Token" : "Password"}>
                     <input type="password" value={secret} autocomplete={byToken ? "off" : "current-password"} required onInput={(event) => setSecret(event.currentTarget.value)} />
@@ -33,9 +33,9 @@ export function Login({ done }: { done: () => void }): JSX.Element {
                 {problem && <Failure problem={problem} />}
                 <button type="submit" class="primary" disabled={busy}>{busy ? "Working…" : "Log in"}</button>
                 {ways.includes("password") && ways.includes("token") && (
-                    <button type="button" class="link" onClick={() => setByToken(!byToken)}>{byToken ? "Use a user and password" : "Use a token"}</button>
+                    <button type="button" class="link" onClick={() => setByToken(!byToken)}>{byToken ? "Use a password" : "Use a token"}</button>
                 )}
-                {ways.includes("certificate") && <p class="muted">A client certificate that the browser shows logs you in by itself.</p>}
+                {ways.includes("certificate") && <p class="muted">If your browser presents a client certificate, you are logged in automatically.</p>}
             </form>
         </main>
     );

@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { has, request } from "../api/client";
 import { Editor } from "../ui/Editor";
@@ -13,6 +13,7 @@ interface Props {
     ask: (changes: Record<string, string | null>) => void;
     reload: () => void;
     produce: (() => void) | null;
+    children: ComponentChildren;
 }
 
 const formats: [string, string][] = [["auto", "automatic"], ["text", "text"], ["json", "JSON"], ["hex", "hex"], ["msgpack", "MessagePack"], ["avro", "Avro"], ["protobuf", "Protobuf"]];
@@ -21,7 +22,7 @@ const formats: [string, string][] = [["auto", "automatic"], ["text", "text"], ["
 const local = (ms: number): string => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 
 /** Where to begin, which partition, the filter, and following. */
-export function Toolbar({ question, partitions, ask, reload, produce }: Props): JSX.Element {
+export function Toolbar({ question, partitions, ask, reload, produce, children }: Props): JSX.Element {
     const [kind, rest = ""] = question.from.split(/:(.*)/s);
     const choose = (next: string) => ask({ from: next === "offset" ? "offset:0" : next === "time" ? `time:${Date.now() - 3_600_000}` : next === "end" ? null : next });
     return (
@@ -30,7 +31,7 @@ export function Toolbar({ question, partitions, ask, reload, produce }: Props): 
                 <>
                     <Field label="From">
                         <select value={kind} onChange={(event) => choose(event.currentTarget.value)}>
-                            <option value="end">the last ones</option><option value="beginning">the beginning</option><option value="offset">an offset</option><option value="time">a time</option>
+                            <option value="end">latest</option><option value="beginning">earliest</option><option value="offset">offset</option><option value="time">timestamp</option>
                         </select>
                     </Field>
                     {kind === "offset" && <Field label="Offset"><input type="number" class="short" min={0} value={rest} onChange={(event) => ask({ from: `offset:${Math.max(0, event.currentTarget.valueAsNumber || 0)}` })} /></Field>}
@@ -48,8 +49,9 @@ export function Toolbar({ question, partitions, ask, reload, produce }: Props): 
             <Field label="Format"><select value={question.format} onChange={(event) => ask({ as: event.currentTarget.value === "auto" ? null : event.currentTarget.value })}>{formats.map(([value, name]) => <option key={value} value={value}>{name}</option>)}</select></Field>
             <Filter now={question.filter} ask={(filter) => ask({ filter: filter || null })} />
             <div class="actions">
-                {!question.live && <button type="button" onClick={reload}>Read again</button>}
+                {!question.live && <button type="button" onClick={reload}>Refresh</button>}
                 {has("GET", "/topics/{topic}/tail") && <button type="button" aria-pressed={question.live} onClick={() => ask({ live: question.live ? null : "yes" })}>Follow</button>}
+                {children}
                 {produce && <button type="button" class="primary" onClick={produce}>Produce</button>}
             </div>
         </div>
@@ -76,9 +78,9 @@ function Filter({ now, ask }: { now: string; ask: (filter: string) => void }): J
     }, [text]);
     return (
         <div class="field filter">
-            <span>{wrong.problem ? <span class="is-critical" role="alert">{wrong.problem}</span> : text !== now ? "Filter: Enter applies it" : "Filter"}</span>
+            <span>{wrong.problem ? <span class="is-critical" role="alert">{wrong.problem}</span> : text !== now ? "Filter: press Enter to apply" : "Filter"}</span>
             <Editor label="Filter" language="filter" text={text} onChange={setText} onEnter={() => ask(text.trim())} wrongAt={wrong.problem ? wrong.position : null}
-                placeholder={'value.customer.id == 17'} />
+                placeholder="Search text, or value.customer.id == 17" />
         </div>
     );
 }

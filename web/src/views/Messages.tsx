@@ -10,6 +10,7 @@ import { type Column, Table } from "../ui/Table";
 import { type Question, Toolbar } from "./MessageTools";
 import { Produce } from "./Produce";
 import { Record } from "./Record";
+import { TransferActions } from "./Transfer";
 
 /** How many records the page keeps while it follows a topic. */
 const keptLive = 1000;
@@ -35,7 +36,9 @@ export function Messages({ topic, partitions }: { topic: string; partitions: num
     return (
         <>
             <Toolbar question={question} partitions={partitions} ask={(changes) => setParams({ ...changes, record: null })} reload={pages.reload}
-                produce={has("POST", "/topics/{topic}/messages") ? () => setProduces(true) : null} />
+                produce={has("POST", "/topics/{topic}/messages") ? () => setProduces(true) : null}>
+                <TransferActions topic={topic} question={question} records={records ?? []} changed={pages.reload} />
+            </Toolbar>
             {question.live && <Following tail={tail} />}
             {question.live && tail.problem && <Failure problem={tail.problem} />}
             {pages.problem && <Failure problem={pages.problem} retry={pages.reload} />}
@@ -46,7 +49,7 @@ export function Messages({ topic, partitions }: { topic: string; partitions: num
                             empty={question.live ? <p>Waiting for the next record…</p> : <Nothing question={question} more={pages.more !== null} />} />}
                     {!question.live && records !== null && <Reached pages={pages} backwards={from === "end"} />}
                 </div>
-                {shown && <Record topic={topic} record={shown} onClose={() => setPicked("")} />}
+                {shown && <Record topic={topic} record={shown} changed={pages.reload} onClose={() => setPicked("")} />}
             </div>
             {produces && <Produce topic={topic} partitions={partitions ?? 1} onClose={() => { setProduces(false); pages.reload(); }} />}
         </>
@@ -59,7 +62,7 @@ const id = (record: Message): string => `${record.partition}:${record.offset}`;
 const beginning = (shown: Message["key"]): JSX.Element | string => (shown === null ? <span class="muted">null</span> : shown.text === "" ? <span class="muted">empty</span> : visible(shown.text.slice(0, 400).replace(/\n\s*/g, shown.format === "text" ? " " : "")));
 
 const columns: Column<Message>[] = [
-    { id: "time", head: "Time", width: 8.6, from: "medium", cell: (record) => <span class="figures">{time(record.timestampMs, true)}</span>, title: (record) => `${new Date(record.timestampMs).toISOString()}, from the ${record.timestampType === "append" ? "broker" : "producer"}` },
+    { id: "time", head: "Time", width: 8.6, from: "medium", cell: (record) => <span class="figures">{time(record.timestampMs, true)}</span>, title: (record) => `${new Date(record.timestampMs).toISOString()}, set by the ${record.timestampType === "append" ? "broker" : "producer"}` },
     { id: "partition", head: "Part.", width: 3.9, number: true, cell: (record) => record.partition },
     { id: "offset", head: "Offset", width: 6.5, number: true, cell: (record) => count(record.offset) },
     { id: "key", head: "Key", width: 10, cell: (record) => beginning(record.key) },
@@ -111,7 +114,7 @@ function usePages(path: string, asked: string, backwards: boolean, off: boolean)
 
     const next = () => {
         const search = new URLSearchParams(asked);
-        search.set("from", `cursor:${state.more}`);
+        search.set("from", state.more ?? "");
         void get(`?${search}`, state.records ?? []);
     };
     return { ...state, busy, reload: () => setTurn((turn) => turn + 1), next };
@@ -153,26 +156,26 @@ function useTail(path: string | null): Tail {
 
 const Following = ({ tail }: { tail: Tail }): JSX.Element => (
     <div class="tools">
-        <button type="button" class="small" aria-pressed={tail.paused} onClick={tail.pause}>{tail.paused ? "Go on" : "Pause"}</button>
+        <button type="button" class="small" aria-pressed={tail.paused} onClick={tail.pause}>{tail.paused ? "Resume" : "Pause"}</button>
         <span class="muted figures">
-            {tail.paused ? "Paused" : tail.problem || tail.state === "refused" ? "Ended" : tail.state === null ? "Connecting…" : tail.state === "open" ? "Following" : "The connection is lost; trying again…"} · {plural(tail.seen, "record")}
-            {tail.seen > keptLive && `, the last ${count(keptLive)} are kept here`}
-            {tail.dropped.records > 0 && <span class="is-warning"> · {plural(tail.dropped.records, "record")} ({bytes(tail.dropped.bytes)}) left out: they came faster than this page may take. A filter helps.</span>}
+            {tail.paused ? "Paused" : tail.problem || tail.state === "refused" ? "Stopped" : tail.state === null ? "Connecting…" : tail.state === "open" ? "Following" : "Connection lost. Reconnecting…"} · {plural(tail.seen, "record")}
+            {tail.seen > keptLive && `, showing the latest ${count(keptLive)}`}
+            {tail.dropped.records > 0 && <span class="is-warning"> · {plural(tail.dropped.records, "record")} ({bytes(tail.dropped.bytes)}) skipped because of the rate limit. Add a filter to reduce the rate.</span>}
         </span>
     </div>
 );
 
 const Nothing = ({ question, more }: { question: Question; more: boolean }): JSX.Element => (
-    <p>{more ? "No record matches so far." : question.filter !== "" ? "No record matches the filter." : question.from === "end" || question.from === "beginning" ? "There are no records here yet." : "There are no records from there on."}</p>
+    <p>{more ? "No matching records so far." : question.filter !== "" ? "No records match the filter." : question.from === "end" || question.from === "beginning" ? "No records yet." : "No records after this position."}</p>
 );
 
 function Reached({ pages, backwards }: { pages: Pages; backwards: boolean }): JSX.Element {
     const found = pages.records?.length ?? 0;
     return (
         <p class="reached muted figures" role="status">
-            {plural(found, "record")}{pages.scanned > found && ` of ${count(pages.scanned)} that were read (${bytes(pages.scannedBytes)})`}
-            {pages.stopped === "budget" && ". The node stopped to leave time for others"}.
-            {pages.more !== null && <> <button type="button" class="small" disabled={pages.busy} onClick={pages.next}>{pages.busy ? "Reading…" : backwards ? "Earlier ones" : "Later ones"}</button></>}
+            {plural(found, "record")}{pages.scanned > found && ` of ${count(pages.scanned)} scanned (${bytes(pages.scannedBytes)})`}
+            {pages.stopped === "budget" && ". The scan limit for one request was reached"}.
+            {pages.more !== null && <> <button type="button" class="small" disabled={pages.busy} onClick={pages.next}>{pages.busy ? "Loading…" : backwards ? "Load older" : "Load newer"}</button></>}
         </p>
     );
 }

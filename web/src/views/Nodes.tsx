@@ -13,7 +13,7 @@ import { Configs } from "./Configs";
 export const Nodes = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <One key={parts.value[1]} id={parts.value[1]} />);
 
 const stateOf = (node: Node): JSX.Element =>
-    !node.alive ? <Tag level="critical">away</Tag> : node.recovery ? <Tag level="warning">starting</Tag> : node.fenced ? <Tag level="warning">fenced</Tag> : <Tag level="ok">alive</Tag>;
+    !node.alive ? <Tag level="critical">offline</Tag> : node.recovery ? <Tag level="warning">starting</Tag> : node.fenced ? <Tag level="warning">fenced</Tag> : <Tag level="ok">online</Tag>;
 
 const percent = (value: number | null): string => (value === null ? none : `${value < 10 ? value.toFixed(1) : Math.round(value)} %`);
 
@@ -34,13 +34,13 @@ const columns: Column<Node>[] = [
     { id: "roles", head: "Roles", value: (node) => node.roles.join(), title: (node) => node.roles.join(", "), cell: (node) => node.roles.join(", ") },
     { id: "rack", head: "Rack", width: 5, from: "wide", value: (node) => node.rack, cell: (node) => node.rack ?? none },
     { id: "version", head: "Version", width: 5.2, from: "wide", value: (node) => node.version, cell: (node) => node.version ?? none },
-    { id: "leaders", head: "Leads", width: 5.5, from: "medium", number: true, value: (node) => node.leaders, cell: (node) => count(node.leaders) },
+    { id: "leaders", head: "Leaders", width: 6, from: "medium", number: true, value: (node) => node.leaders, cell: (node) => count(node.leaders) },
     { id: "replicas", head: "Replicas", width: 6.2, from: "medium", number: true, value: (node) => node.replicas, cell: (node) => count(node.replicas) },
     { id: "connections", head: "Connections", width: 7.8, from: "wide", number: true, value: (node) => node.connections, cell: (node) => count(node.connections) },
     { id: "cpu", head: "CPU", width: 5, number: true, value: (node) => node.cpuPercent, cell: (node) => percent(node.cpuPercent) },
     { id: "memory", head: "Memory", width: 6.4, number: true, value: (node) => node.memoryBytes, cell: (node) => bytes(node.memoryBytes) },
     { id: "disk", head: "Disks", width: 7, from: "medium", value: (node) => used(node)[0], title: (node) => share(...used(node)),
-        cell: (node) => (node.directories.some((one) => one.offline) ? <Tag level="critical">offline</Tag> : used(node)[1] > 0 && <Meter used={used(node)[0]} total={used(node)[1]} label={`Disks of node ${node.id}`} />) },
+        cell: (node) => (node.directories.some((one) => one.offline) ? <Tag level="critical">offline</Tag> : used(node)[1] > 0 && <Meter used={used(node)[0]} total={used(node)[1]} label={`Disk usage of node ${node.id}`} />) },
 ];
 
 function One({ id }: { id: string }): JSX.Element {
@@ -48,7 +48,7 @@ function One({ id }: { id: string }): JSX.Element {
     const configs = parts.value[2] === "configs";
     return (
         <Page title={`Node ${id}`} under={<a href="/nodes">Nodes</a>}>
-            {has("GET", "/configs") && <Tabs label="Parts of the node" now={configs ? "configs" : "now"} tabs={[{ id: "now", name: "Now", link: route("nodes", id) }, { id: "configs", name: "Configs", link: route("nodes", id, "configs") }]} />}
+            {has("GET", "/configs") && <Tabs label="Node sections" now={configs ? "configs" : "now"} tabs={[{ id: "now", name: "Status", link: route("nodes", id) }, { id: "configs", name: "Configs", link: route("nodes", id, "configs") }]} />}
             {configs ? <Configs type="broker" name={id} /> : <Show of={loaded}>{(node) => <Details node={node} />}</Show>}
         </Page>
     );
@@ -59,19 +59,19 @@ function Details({ node }: { node: Node }): JSX.Element {
     const history = useApi<History[]>(has("GET", "/history") ? `/history${query({ subject, minutes: 60 })}` : null, 10_000);
     return (
         <>
-            {node.recovery && <p class="why">It is starting: {node.recovery.phase}, {count(node.recovery.openedLogs)} of {plural(node.recovery.logs, "log")} opened.</p>}
+            {node.recovery && <p class="why">Starting: {node.recovery.phase}, {count(node.recovery.openedLogs)} of {plural(node.recovery.logs, "log")} opened.</p>}
             <Facts facts={[
-                { name: "State", value: node.alive ? (node.fenced ? "fenced" : "alive") : "away", level: node.alive ? (node.fenced ? "warning" : undefined) : "critical" },
-                { name: "Up for", value: node.startedMs === null || !node.alive ? none : duration(Date.now() - node.startedMs) },
+                { name: "State", value: node.alive ? (node.fenced ? "fenced" : "online") : "offline", level: node.alive ? (node.fenced ? "warning" : undefined) : "critical" },
+                { name: "Uptime", value: node.startedMs === null || !node.alive ? none : duration(Date.now() - node.startedMs) },
                 { name: "CPU", value: percent(node.cpuPercent) },
                 { name: "Memory", value: bytes(node.memoryBytes) },
                 { name: "Connections", value: count(node.connections) },
-                { name: "Leads", value: count(node.leaders) },
+                { name: "Leaders", value: count(node.leaders) },
                 { name: "Replicas", value: count(node.replicas) },
             ]} />
             {has("GET", "/history") && <Chart title="Throughput" history={history.data} unit="bytes/s" lines={[{ subject, metric: "bytesIn", name: "in" }, { subject, metric: "bytesOut", name: "out" }]} />}
             <Section title="Log directories">
-                <Table label="Log directories" rows={node.directories} columns={directories} rowKey={(one) => one.path} empty={<p>It has none, or does not answer.</p>} />
+                <Table label="Log directories" rows={node.directories} columns={directories} rowKey={(one) => one.path} empty={<p>The node has no log directories or is not responding.</p>} />
             </Section>
             <dl class="pairs">
                 <dt>Roles</dt><dd>{node.roles.join(", ")}</dd>
@@ -81,12 +81,12 @@ function Details({ node }: { node: Node }): JSX.Element {
                 {node.listeners.map((listener) => [<dt key={listener.name}>Listener {listener.name}</dt>, <dd key={listener.address}>{listener.address}</dd>])}
             </dl>
             {node.quotas && node.quotas.length > 0 && (
-                <Section title="Quotas" aside="what clients use of theirs at this node">
+                <Section title="Quotas" aside="usage on this node">
                     <Table label="Quotas in use" rows={node.quotas} columns={quotas} rowKey={(one) => `${one.quota} ${one.user} ${one.clientId}`} sort="-share" param="quotas" />
                 </Section>
             )}
             {node.actors && node.actors.length > 0 && (
-                <Section title="Actors" aside="how many, and what waits in their mailboxes">
+                <Section title="Actors" aside="counts and mailbox sizes">
                     <Table label="Actors" rows={node.actors} columns={actors} rowKey={(one) => one.path} sort="path" param="actors" />
                 </Section>
             )}
@@ -101,26 +101,26 @@ const directories: Column<Directory>[] = [
     { id: "state", head: "State", width: 7, cell: (one) => (one.offline ? <Tag level="critical">offline</Tag> : one.cordoned ? <Tag level="warning">cordoned</Tag> : <Tag level="ok">online</Tag>) },
     { id: "replicas", head: "Replicas", width: 6.2, from: "medium", number: true, cell: (one) => count(one.replicas) },
     { id: "used", head: "Used", width: 12, number: true, cell: (one) => share(one.usedBytes, one.totalBytes) },
-    { id: "share", head: "Share", width: 7, from: "medium", cell: (one) => <Meter used={one.usedBytes} total={one.totalBytes} label={`Disk of ${one.path}`} /> },
-    { id: "full", head: "Full in", width: 7, from: "wide", number: true, title: (one) => time(one.fullAt), cell: (one) => (one.fullAt === null ? "not soon" : duration(Math.max(0, one.fullAt - Date.now()))) },
+    { id: "share", head: "Usage", width: 7, from: "medium", cell: (one) => <Meter used={one.usedBytes} total={one.totalBytes} label={`Disk usage of ${one.path}`} /> },
+    { id: "full", head: "Full in", width: 7, from: "wide", number: true, title: (one) => time(one.fullAt), cell: (one) => (one.fullAt === null ? none : duration(Math.max(0, one.fullAt - Date.now()))) },
 ];
 
 type Quota = NonNullable<Node["quotas"]>[number];
 
-const names: Record<string, string> = { producer_byte_rate: "producing", consumer_byte_rate: "fetching", request_percentage: "time of requests" };
+const names: Record<string, string> = { producer_byte_rate: "producing", consumer_byte_rate: "fetching", request_percentage: "request time" };
 const amount = (one: Quota, value: number): string => (one.quota === "request_percentage" ? percent(value) : `${bytes(value)}/s`);
 
 const quotas: Column<Quota>[] = [
     { id: "user", head: "User", value: (one) => one.user, cell: (one) => one.user || <span class="muted">all</span> },
     { id: "client", head: "Client", from: "medium", value: (one) => one.clientId, cell: (one) => one.clientId || <span class="muted">all</span> },
-    { id: "quota", head: "For", width: 9, value: (one) => one.quota, cell: (one) => names[one.quota] ?? one.quota },
+    { id: "quota", head: "Type", width: 9, value: (one) => one.quota, cell: (one) => names[one.quota] ?? one.quota },
     { id: "used", head: "Used", width: 7.5, number: true, value: (one) => one.used, cell: (one) => amount(one, one.used) },
     { id: "limit", head: "Quota", width: 7.5, from: "medium", number: true, value: (one) => one.limit, cell: (one) => amount(one, one.limit) },
-    { id: "share", head: "Share", width: 7, value: (one) => one.used / one.limit, cell: (one) => <Meter used={one.used} total={one.limit} label={`Quota of ${one.user || one.clientId}`} /> },
+    { id: "share", head: "Usage", width: 7, value: (one) => one.used / one.limit, cell: (one) => <Meter used={one.used} total={one.limit} label={`Quota usage of ${one.user || one.clientId}`} /> },
 ];
 
 const actors: Column<NonNullable<Node["actors"]>[number]>[] = [
     { id: "path", head: "Path", value: (one) => one.path, title: (one) => one.path, cell: (one) => <code>{one.path}</code> },
     { id: "count", head: "Actors", width: 7, number: true, value: (one) => one.count, cell: (one) => count(one.count) },
-    { id: "mailbox", head: "Waiting", width: 7, number: true, value: (one) => one.mailbox, cell: (one) => count(one.mailbox) },
+    { id: "mailbox", head: "Queued", width: 7, number: true, value: (one) => one.mailbox, cell: (one) => count(one.mailbox) },
 ];

@@ -4,7 +4,7 @@ import { has, query } from "../api/client";
 import { useApi, useEvents } from "../api/hooks";
 import type { History, Overview as Answer, Rates } from "../api/types";
 import { Chart } from "../ui/Chart";
-import { ago, count, duration, share, time } from "../ui/format";
+import { ago, count, duration, none, share, time } from "../ui/format";
 import { Facts, Meter, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { route } from "../router";
@@ -35,7 +35,7 @@ function Cluster({ now, history, rates }: { now: Answer; history: History[] | nu
                         {now.problems.map((problem) => (
                             <li key={problem.what} class={problem.level}>
                                 <strong>{problem.what}</strong>
-                                <div class="muted">{problem.advice}{problem.link && <> <a href={problem.link}>Look at it</a></>}</div>
+                                <div class="muted">{problem.advice}{problem.link && <> <a href={problem.link}>View details</a></>}</div>
                             </li>
                         ))}
                     </ul>
@@ -60,7 +60,7 @@ function Cluster({ now, history, rates }: { now: Answer; history: History[] | nu
                     <Table label="Nodes" rows={now.nodes} columns={nodes(now)} rowKey={(node) => String(node.id)} />
                 </Section>
                 <Section title="Disks">
-                    <Table label="Disks" rows={now.disks} columns={disks} rowKey={(disk) => `${disk.node} ${disk.path}`} empty="No node says what its disks have." />
+                    <Table label="Disks" rows={now.disks} columns={disks} rowKey={(disk) => `${disk.node} ${disk.path}`} empty="No disk usage has been reported." />
                 </Section>
             </div>
         </>
@@ -72,12 +72,12 @@ type DiskRow = Answer["disks"][number];
 
 const nodes = (now: Answer): Column<NodeRow>[] => [
     { id: "id", head: "Node", width: 4, cell: (node) => (has("GET", "/nodes") ? <a href={route("nodes", node.id)}>{node.id}</a> : node.id) },
-    { id: "alive", head: "State", width: 5.3, cell: (node) => <Tag level={node.alive ? "ok" : "critical"}>{node.alive ? "alive" : "away"}</Tag> },
+    { id: "alive", head: "State", width: 5.8, cell: (node) => <Tag level={node.alive ? "ok" : "critical"}>{node.alive ? "online" : "offline"}</Tag> },
     { id: "roles", head: "Roles", cell: (node) => node.roles.join(", "), title: (node) => node.roles.join(", ") },
     { id: "address", head: "Address", from: "medium", cell: (node) => node.address, title: (node) => node.address },
     { id: "quorum", head: "Quorum", width: 7, number: true, cell: (node) => {
         const voter = now.quorum?.voters.find((one) => one.id === node.id);
-        return voter ? <span title={`Caught up ${ago(voter.lastCaughtUpMs)}`}>{voter.lag === 0 ? "in step" : `${count(voter.lag)} behind`}</span> : "";
+        return voter ? <span title={`Caught up ${ago(voter.lastCaughtUpMs)}`}>{voter.lag === 0 ? "in sync" : `${count(voter.lag)} behind`}</span> : "";
     } },
 ];
 
@@ -85,7 +85,7 @@ const disks: Column<DiskRow>[] = [
     { id: "node", head: "Node", width: 4, cell: (disk) => disk.node },
     { id: "path", head: "Path", cell: (disk) => <span class="path"><bdi>{disk.path}</bdi></span>, title: (disk) => disk.path },
     { id: "used", head: "Used", width: 10, number: true, cell: (disk) => (disk.offline ? <Tag level="critical">offline</Tag> : share(disk.usedBytes, disk.totalBytes)) },
-    { id: "meter", head: "Share", width: 6, from: "medium", cell: (disk) => <Meter used={disk.usedBytes} total={disk.totalBytes} label={`Disk of node ${disk.node}`} /> },
-    { id: "full", head: "Full in", width: 6, from: "medium", number: true, title: (disk) => (disk.fullAt === null ? "It does not fill at the rate of the last hours." : time(disk.fullAt)),
-        cell: (disk) => (disk.fullAt === null ? "not soon" : duration(Math.max(0, disk.fullAt - Date.now()))) },
+    { id: "meter", head: "Usage", width: 6, from: "medium", cell: (disk) => <Meter used={disk.usedBytes} total={disk.totalBytes} label={`Disk usage of node ${disk.node}`} /> },
+    { id: "full", head: "Full in", width: 6, from: "medium", number: true, title: (disk) => (disk.fullAt === null ? "Not expected to fill up at the recent growth rate." : time(disk.fullAt)),
+        cell: (disk) => (disk.fullAt === null ? none : duration(Math.max(0, disk.fullAt - Date.now()))) },
 ];

@@ -26,19 +26,19 @@ export function Produce({ topic, partitions, onClose }: { topic: string; partiti
     return (
         <ActionDialog title={`Produce to ${topic}`} act="Produce" wide work={work} done={null} onClose={onClose}>
             <div class="row">
-                <Field label="Key" hint="Empty: none"><input value={key} autofocus autocomplete="off" spellcheck={false} onInput={(event) => setKey(event.currentTarget.value)} /></Field>
+                <Field label="Key" hint="Leave empty for a null key"><input value={key} autofocus autocomplete="off" spellcheck={false} onInput={(event) => setKey(event.currentTarget.value)} /></Field>
                 <Field label="Partition">
                     <select value={partition} onChange={(event) => setPartition(event.currentTarget.value)}>
-                        <option value="">by the key</option>
+                        <option value="">automatic</option>
                         {Array.from({ length: partitions }, (_, one) => <option key={one} value={one}>{one}</option>)}
                     </select>
                 </Field>
-                <Field label="Written as">
+                <Field label="Encoding">
                     <select value={encoding} onChange={(event) => setEncoding(event.currentTarget.value as Encoding)}><option value="text">text</option><option value="hex">hex</option><option value="base64">Base64</option></select>
                 </Field>
             </div>
             <Field label="Value"><textarea rows={8} value={value} disabled={isNull} spellcheck={false} onInput={(event) => setValue(event.currentTarget.value)} /></Field>
-            <label class="check"><input type="checkbox" checked={isNull} onChange={(event) => setNull(event.currentTarget.checked)} />No value: on a compacted topic this deletes the key</label>
+            <label class="check"><input type="checkbox" checked={isNull} onChange={(event) => setNull(event.currentTarget.checked)} />Null value (a tombstone, which deletes the key on a compacted topic)</label>
             <fieldset>
                 <legend>Headers</legend>
                 {headers.map((header, index) => (

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { has, request } from "../api/client";
+import { changePartitions, has, request } from "../api/client";
 import { useAction, useApi } from "../api/hooks";
 import type { Node, Plan, Reassignment, TopicRow } from "../api/types";
 import { route } from "../router";
@@ -20,19 +20,19 @@ export function Reassign(): JSX.Element {
     ];
     return (
         <Page title="Reassign" actions={has("POST", "/elections") && <button type="button" onClick={() => setDialog("elect")}>Elect preferred leaders</button>}>
-            <Section title="Moving now">
-                <Show of={loaded}>{(moving) => <Table label="Replicas on their way" rows={moving} columns={columns} rowKey={(one) => `${one.topic} ${one.partition}`} empty={<p>No replica is on its way to another node.</p>} />}</Show>
+            <Section title="In progress">
+                <Show of={loaded}>{(moving) => <Table label="Ongoing reassignments" rows={moving} columns={columns} rowKey={(one) => `${one.topic} ${one.partition}`} empty={<p>No reassignments in progress.</p>} />}</Show>
             </Section>
             {has("POST", "/reassignments/plan") && <Planning started={loaded.reload} />}
             {dialog === "elect" && (
-                <ActionDialog title="Elect preferred leaders" act="Elect" onClose={() => setDialog(null)} done="Each partition is led by its first replica again, where that one is in sync" work={() => request("POST", "/elections", { partitions: null })}>
-                    <p>Partitions whose first replica is in sync, but doesn't lead, are led by it again. Clients notice a short pause there.</p>
+                <ActionDialog title="Elect preferred leaders" act="Elect" onClose={() => setDialog(null)} done="Preferred leader election finished" work={() => changePartitions("POST", "/elections", { partitions: null })}>
+                    <p>Leadership moves to the first replica of each partition, if that replica is in sync. Clients of affected partitions pause briefly.</p>
                 </ActionDialog>
             )}
             {dialog !== null && dialog !== "elect" && (
-                <ActionDialog title="Cancel the move" act="Cancel the move" danger onClose={() => { setDialog(null); loaded.reload(); }} done="The move is cancelled"
-                    work={() => request("DELETE", "/reassignments", { partitions: [{ topic: dialog.topic, partition: dialog.partition }] })}>
-                    <p>Partition {dialog.partition} of {dialog.topic} stays where it was. What node {dialog.adding.join(", ")} has copied so far is thrown away.</p>
+                <ActionDialog title="Cancel reassignment" act="Cancel reassignment" danger onClose={() => { setDialog(null); loaded.reload(); }} done="Reassignment canceled"
+                    work={() => changePartitions("DELETE", "/reassignments", { partitions: [{ topic: dialog.topic, partition: dialog.partition }] })}>
+                    <p>Partition {dialog.partition} of {dialog.topic} keeps its original replicas. Data already copied to node {dialog.adding.join(", ")} is discarded.</p>
                 </ActionDialog>
             )}
         </Page>
@@ -45,7 +45,7 @@ const progress: Column<Reassignment>[] = [
     { id: "adding", head: "To", width: 6, cell: (one) => one.adding.join(", ") },
     { id: "removing", head: "From", width: 6, cell: (one) => one.removing.join(", ") },
     { id: "done", head: "Copied", width: 12, from: "medium", number: true, cell: (one) => share(one.doneBytes, one.totalBytes) },
-    { id: "share", head: "Share", width: 8, from: "medium", cell: (one) => one.totalBytes !== null && one.doneBytes !== null && <Meter used={one.doneBytes} total={one.totalBytes} label={`Copied of ${one.topic} ${one.partition}`} /> },
+    { id: "share", head: "Progress", width: 8, from: "medium", cell: (one) => one.totalBytes !== null && one.doneBytes !== null && <Meter used={one.doneBytes} total={one.totalBytes} label={`Progress of ${one.topic} ${one.partition}`} /> },
 ];
 
 /** Chooses topics and nodes, shows what would move, and only then moves it. */
@@ -63,9 +63,9 @@ function Planning({ started }: { started: () => void }): JSX.Element {
     const make = () => void run(async () => setPlan(await request<Plan>("POST", "/reassignments/plan", { topics: search === "" ? null : chosen.map((topic) => topic.name), brokers })));
     const limit = throttle === "" ? {} : { throttle: Number(throttle) * 1024 * 1024 };
     return (
-        <Section title="Plan a move" aside="spreads replicas evenly over the ticked nodes">
+        <Section title="Plan a reassignment" aside="spreads replicas evenly across the selected nodes">
             <div class="tools">
-                <Field label={search === "" ? "Topics" : `Topics: ${plural(chosen.length, "match", "match")}`}>
+                <Field label={search === "" ? "Topics" : `Topics: ${plural(chosen.length, "match", "matches")}`}>
                     <input type="search" value={search} placeholder="all topics" onInput={(event) => { setSearch(event.currentTarget.value); setPlan(null); }} />
                 </Field>
                 <fieldset>
@@ -74,28 +74,28 @@ function Planning({ started }: { started: () => void }): JSX.Element {
                         {nodes.filter((node) => node.roles.includes("broker")).map((node) => (
                             <label key={node.id} class="check">
                                 <input type="checkbox" checked={!without.includes(node.id)} onChange={(event) => { setWithout(event.currentTarget.checked ? without.filter((id) => id !== node.id) : [...without, node.id]); setPlan(null); }} />
-                                {node.id}{!node.alive && " (away)"}
+                                {node.id}{!node.alive && " (offline)"}
                             </label>
                         ))}
                     </div>
                 </fieldset>
-                <button type="button" disabled={busy || brokers.length === 0 || (search !== "" && chosen.length === 0)} onClick={make}>{busy ? "Planning…" : "Show what would move"}</button>
+                <button type="button" disabled={busy || brokers.length === 0 || (search !== "" && chosen.length === 0)} onClick={make}>{busy ? "Planning…" : "Preview plan"}</button>
             </div>
             {problem && <Failure problem={problem} />}
-            {plan && plan.moves.length === 0 && <p class="empty">Nothing has to move: the replicas are where the plan wants them.</p>}
+            {plan && plan.moves.length === 0 && <p class="empty">The replicas are already balanced.</p>}
             {plan && plan.moves.length > 0 && (
                 <>
-                    <Table label="What would move" rows={plan.moves} columns={moves} rowKey={(move) => `${move.topic} ${move.partition}`} sort="-bytes" param="moves" />
+                    <Table label="Planned moves" rows={plan.moves} columns={moves} rowKey={(move) => `${move.topic} ${move.partition}`} sort="-bytes" param="moves" />
                     <div class="tools">
-                        <Field label="At most, in MiB/s"><input type="number" min={1} value={throttle} placeholder="no limit" onInput={(event) => setThrottle(event.currentTarget.value)} /></Field>
+                        <Field label="Throttle (MiB/s)"><input type="number" min={1} value={throttle} placeholder="no limit" onInput={(event) => setThrottle(event.currentTarget.value)} /></Field>
                         {has("POST", "/reassignments") && <button type="button" class="primary" onClick={() => setStarts(true)}>Move {bytes(plan.bytes)}</button>}
                     </div>
                 </>
             )}
             {starts && plan && (
-                <ActionDialog title="Move replicas" act="Move" onClose={() => setStarts(false)} done="The replicas are on their way"
-                    work={async () => { await request("POST", "/reassignments", { moves: plan.moves, ...limit }); setPlan(null); started(); }}>
-                    <p>{plural(plan.moves.length, "partition")} change their nodes, and {bytes(plan.bytes)} are copied{throttle !== "" && ` at up to ${throttle} MiB/s`}. Clients go on meanwhile, and you can cancel.</p>
+                <ActionDialog title="Move replicas" act="Move" onClose={() => setStarts(false)} done="Reassignment started"
+                    work={async () => { await changePartitions("POST", "/reassignments", { moves: plan.moves, ...limit }); setPlan(null); started(); }}>
+                    <p>This reassigns {plural(plan.moves.length, "partition")} and copies {bytes(plan.bytes)}{throttle !== "" && ` at up to ${throttle} MiB/s`}. The partitions stay available, and you can cancel the reassignment.</p>
                 </ActionDialog>
             )}
         </Section>
@@ -105,7 +105,7 @@ function Planning({ started }: { started: () => void }): JSX.Element {
 const moves: Column<Move>[] = [
     { id: "topic", head: "Topic", value: (move) => move.topic, cell: (move) => move.topic, title: (move) => move.topic },
     { id: "partition", head: "Part.", width: 4.5, number: true, value: (move) => move.partition, cell: (move) => move.partition },
-    { id: "from", head: "Nodes now", width: 8, cell: (move) => move.from.join(", ") },
-    { id: "to", head: "Then", width: 8, cell: (move) => move.to.map((node, index) => <span key={node}>{index > 0 && ", "}{move.from.includes(node) ? node : <strong>{node}</strong>}</span>) },
-    { id: "bytes", head: "Copies", width: 7, from: "medium", number: true, value: (move) => move.bytes, cell: (move) => bytes(move.bytes) },
+    { id: "from", head: "Current", width: 8, cell: (move) => move.from.join(", ") },
+    { id: "to", head: "Proposed", width: 8, cell: (move) => move.to.map((node, index) => <span key={node}>{index > 0 && ", "}{move.from.includes(node) ? node : <strong>{node}</strong>}</span>) },
+    { id: "bytes", head: "To copy", width: 7, from: "medium", number: true, value: (move) => move.bytes, cell: (move) => bytes(move.bytes) },
 ];

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { request } from "../api/client";
+import { changePartitions, request } from "../api/client";
 import { asProblem } from "../api/hooks";
 import type { Group, Problem, ResetRow } from "../api/types";
 import { route } from "../router";
@@ -9,7 +9,7 @@ import { ActionDialog, Failure, Field, Skeleton } from "../ui/parts";
 import { Table } from "../ui/Table";
 
 type Kind = "earliest" | "latest" | "offset" | "time" | "by";
-const kinds: [Kind, string][] = [["earliest", "the beginning"], ["latest", "the end"], ["time", "a time"], ["offset", "an offset"], ["by", "so many records on (or back)"]];
+const kinds: [Kind, string][] = [["earliest", "earliest"], ["latest", "latest"], ["time", "timestamp"], ["offset", "specific offset"], ["by", "relative offset (+/-)"]];
 
 /** Moves a group to other offsets, and shows before what moves and how far. */
 export function ResetOffsets({ group, onClose }: { group: Group; onClose: () => void }): JSX.Element {
@@ -38,23 +38,23 @@ export function ResetOffsets({ group, onClose }: { group: Group; onClose: () => 
 
     const moved = (rows ?? []).filter((row) => row.error === null && row.moves !== 0);
     return (
-        <ActionDialog title={`Reset offsets of ${group.group}`} act="Reset" wide ready={moved.length > 0} onClose={onClose} done={`${group.group} goes on elsewhere in ${plural(moved.length, "partition")}`}
-            work={() => request("POST", path, { ...body, dryRun: false })}>
-            {group.members > 0 && <p class="is-warning">It has {plural(group.members, "member")}. They must stop first: a running member would commit over it.</p>}
+        <ActionDialog title={`Reset offsets for ${group.group}`} act="Reset" wide ready={moved.length > 0} onClose={onClose} done={`Reset the offsets of ${group.group} in ${plural(moved.length, "partition")}`}
+            work={() => changePartitions("POST", path, { ...body, dryRun: false })}>
+            {group.members > 0 && <p class="is-warning">The group has {plural(group.members, "active member")}. Stop all consumers first, or they would overwrite the new offsets.</p>}
             <div class="row">
-                <Field label="Topic"><select value={topic} onChange={(event) => setTopic(event.currentTarget.value)}><option value="">all that it reads</option>{topics.map((one) => <option key={one}>{one}</option>)}</select></Field>
-                <Field label="Go to"><select value={kind} onChange={(event) => setKind(event.currentTarget.value as Kind)}>{kinds.map(([value, name]) => <option key={value} value={value}>{name}</option>)}</select></Field>
+                <Field label="Topic"><select value={topic} onChange={(event) => setTopic(event.currentTarget.value)}><option value="">all committed partitions</option>{topics.map((one) => <option key={one}>{one}</option>)}</select></Field>
+                <Field label="Reset to"><select value={kind} onChange={(event) => setKind(event.currentTarget.value as Kind)}>{kinds.map(([value, name]) => <option key={value} value={value}>{name}</option>)}</select></Field>
                 {kind === "time" && <Field label="Time"><input type="datetime-local" step={1} value={at} onInput={(event) => setAt(event.currentTarget.value)} /></Field>}
-                {(kind === "offset" || kind === "by") && <Field label={kind === "by" ? "Records" : "Offset"}><input type="number" value={number} onInput={(event) => setNumber(event.currentTarget.valueAsNumber || 0)} /></Field>}
+                {(kind === "offset" || kind === "by") && <Field label={kind === "by" ? "Shift by" : "Offset"}><input type="number" value={number} onInput={(event) => setNumber(event.currentTarget.valueAsNumber || 0)} /></Field>}
             </div>
             {problem ? <Failure problem={problem} /> : rows === null ? <Skeleton rows={4} /> : (
-                <div class="preview" tabIndex={0} role="region" aria-label="What moves">
-                    <Table label="What moves" rows={rows} rowKey={(row) => `${row.topic} ${row.partition}`} empty="Nothing to move." columns={[
+                <div class="preview" tabIndex={0} role="region" aria-label="Offset preview">
+                    <Table label="Offset preview" rows={rows} rowKey={(row) => `${row.topic} ${row.partition}`} empty="No offsets to reset." columns={[
                         { id: "topic", head: "Topic", cell: (row) => row.topic, title: (row) => row.topic },
                         { id: "partition", head: "Part.", width: 4, number: true, cell: (row) => row.partition },
                         { id: "from", head: "From", width: 7, from: "medium", number: true, cell: (row) => count(row.from) },
                         { id: "to", head: "To", width: 7, number: true, cell: (row) => count(row.to) },
-                        { id: "moves", head: "Moves", width: 7, number: true, title: (row) => row.error ?? "", cell: (row) => (row.error ? <span class="is-critical">{row.error}</span> : row.moves > 0 ? `+${count(row.moves)}` : count(row.moves)) },
+                        { id: "moves", head: "Change", width: 7, number: true, title: (row) => row.error ?? "", cell: (row) => (row.error ? <span class="is-critical">{row.error}</span> : row.moves > 0 ? `+${count(row.moves)}` : count(row.moves)) },
                     ]} />
                 </div>
             )}

@@ -17,7 +17,7 @@ export function Security(): JSX.Element {
     const now = parts.value[1] ?? tabs[0]?.id ?? "";
     return (
         <Page title="Security">
-            <Tabs label="Parts of security" now={now} tabs={tabs} />
+            <Tabs label="Security sections" now={now} tabs={tabs} />
             {now === "users" ? <Users /> : now === "quotas" ? <Quotas /> : now === "tokens" ? <Tokens /> : <Acls />}
         </Page>
     );
@@ -35,7 +35,7 @@ function Users(): JSX.Element {
     const mayPut = has("PUT", "/users/{name}");
     const columns: Column<User>[] = [
         { id: "name", head: "User", value: (user) => user.name, cell: (user) => user.name, title: (user) => user.name },
-        { id: "mechanisms", head: "Logs in with", cell: (user) => user.mechanisms.map((one) => `${one.mechanism} (${count(one.iterations)} rounds)`).join(", "), title: (user) => user.mechanisms.map((one) => one.mechanism).join(", ") },
+        { id: "mechanisms", head: "Mechanisms", cell: (user) => user.mechanisms.map((one) => `${one.mechanism} (${count(one.iterations)} iterations)`).join(", "), title: (user) => user.mechanisms.map((one) => one.mechanism).join(", ") },
         ...(mayPut ? [{ id: "password", head: "", width: 9.2, from: "medium" as const, cell: (user: User) => <button type="button" class="small" onClick={() => setDialog({ act: "put", user: user.name })}>New password</button> }] : []),
         ...(has("DELETE", "/users/{name}") ? [{ id: "delete", head: "", width: 6, cell: (user: User) => <button type="button" class="small" onClick={() => setDialog({ act: "delete", user: user.name })}>Delete</button> }] : []),
     ];
@@ -46,9 +46,9 @@ function Users(): JSX.Element {
                 {mayPut && <button type="button" class="primary" onClick={() => setDialog({ act: "put", user: "" })}>Add a user</button>}
             </div>
             <Show of={loaded}>{(users) => <Table label="Users" rows={users.filter((user) => matcher(search)(user.name))} columns={columns} rowKey={(user) => user.name} sort="name"
-                empty={users.length > 0 ? <p>No user matches.</p> : <><p><strong>There are no users yet.</strong></p><p>A listener with SCRAM lets those log in that stand here.</p></>} />}</Show>
+                empty={users.length > 0 ? <p>No matching users.</p> : <><p><strong>There are no users yet.</strong></p><p>Users added here can authenticate on listeners that enable SCRAM.</p></>} />}</Show>
             {dialog?.act === "put" && <PutUser known={dialog.user} onClose={close} />}
-            {dialog?.act === "delete" && <DeleteDialog kind="user" name={dialog.user} then="/security/users" onClose={close} loses="The user can't log in any more. Connections that are open stay so." work={() => request("DELETE", route("users", dialog.user))} />}
+            {dialog?.act === "delete" && <DeleteDialog kind="user" name={dialog.user} then="/security/users" onClose={close} loses="The user will no longer be able to authenticate. Existing connections stay open." work={() => request("DELETE", route("users", dialog.user))} />}
         </>
     );
 }
@@ -59,7 +59,7 @@ function PutUser({ known, onClose }: { known: string; onClose: () => void }): JS
     const [password, setPassword] = useState("");
     const [mechanism, setMechanism] = useState("SCRAM-SHA-512");
     return (
-        <ActionDialog title={known === "" ? "Add a user" : `New password for ${known}`} act="Save" ready={name !== "" && password !== ""} onClose={onClose} done={`${name} can log in`} work={() => request("PUT", route("users", name), { password, mechanism })}>
+        <ActionDialog title={known === "" ? "Add a user" : `New password for ${known}`} act="Save" ready={name !== "" && password !== ""} onClose={onClose} done={`Saved the password for ${name}`} work={() => request("PUT", route("users", name), { password, mechanism })}>
             {known === "" && <Field label="User"><input value={name} autofocus autocomplete="off" onInput={(event) => setName(event.currentTarget.value)} /></Field>}
             <Field label="Password"><input type="password" value={password} autofocus={known !== ""} autocomplete="new-password" onInput={(event) => setPassword(event.currentTarget.value)} /></Field>
             <Field label="Mechanism"><select value={mechanism} onChange={(event) => setMechanism(event.currentTarget.value)}><option>SCRAM-SHA-512</option><option>SCRAM-SHA-256</option></select></Field>
@@ -69,15 +69,15 @@ function PutUser({ known, onClose }: { known: string; onClose: () => void }): JS
 
 /** `user alice, client reports` */
 function entity({ entity: of }: Quota): string {
-    const named = (kind: string, value: string | null | undefined) => (value === undefined ? [] : [value === null ? `every ${kind}` : `${kind} ${value}`]);
-    return [...named("user", of.user), ...named("client", of.clientId), ...named("address", of.ip)].join(", ");
+    const named = (kind: string, value: string | null | undefined) => (value === undefined ? [] : [value === null ? `default ${kind}` : `${kind} ${value}`]);
+    return [...named("user", of.user), ...named("client", of.clientId), ...named("IP", of.ip)].join(", ");
 }
 
 const limits: Record<string, [string, (value: number) => string]> = {
-    producer_byte_rate: ["Writes", (value) => `${bytes(value)}/s`],
-    consumer_byte_rate: ["Reads", (value) => `${bytes(value)}/s`],
+    producer_byte_rate: ["Produce rate", (value) => `${bytes(value)}/s`],
+    consumer_byte_rate: ["Fetch rate", (value) => `${bytes(value)}/s`],
     request_percentage: ["Request time", (value) => `${value} %`],
-    controller_mutation_rate: ["Changes", (value) => `${value}/s`],
+    controller_mutation_rate: ["Mutations", (value) => `${value}/s`],
     connection_creation_rate: ["Connections", (value) => `${value}/s`],
 };
 
@@ -89,7 +89,7 @@ function Quotas(): JSX.Element {
     const all = loaded.data ?? [];
     const rows = all.filter((quota) => matcher(search)(entity(quota)));
     const columns: Column<Quota>[] = [
-        { id: "entity", head: "For", value: entity, cell: entity, title: entity },
+        { id: "entity", head: "Entity", value: entity, cell: entity, title: entity },
         ...Object.entries(limits).map(([name, [head, format]], index): Column<Quota> => ({
             id: name, head, width: 8.6, number: true, ...(index > 1 ? { from: "wide" } : {}), value: (quota) => quota.values[name] ?? null, cell: (quota) => (quota.values[name] === undefined ? <span class="muted">no limit</span> : format(quota.values[name])),
         })),
@@ -101,12 +101,12 @@ function Quotas(): JSX.Element {
                 <Search label="Search quotas" of="quota" total={all.length} found={rows.length} />
                 {has("PUT", "/quotas") && <button type="button" class="primary" onClick={() => setAdds(true)}>Set a quota</button>}
             </div>
-            <Show of={loaded}>{() => <Table label="Quotas" rows={rows} columns={columns} rowKey={entity} sort="entity" empty={<p>{all.length > 0 ? "No quota matches." : "Nobody is limited."}</p>} />}</Show>
+            <Show of={loaded}>{() => <Table label="Quotas" rows={rows} columns={columns} rowKey={entity} sort="entity" empty={<p>{all.length > 0 ? "No matching quotas." : "No quotas are set."}</p>} />}</Show>
             {adds && <SetQuota onClose={() => { setAdds(false); loaded.reload(); }} />}
             {removed && (
-                <ActionDialog title="Remove the quota" act="Remove" danger onClose={() => { setRemoved(null); loaded.reload(); }} done="The quota is removed"
+                <ActionDialog title="Remove quota" act="Remove" danger onClose={() => { setRemoved(null); loaded.reload(); }} done="Quota removed"
                     work={() => request("PUT", "/quotas", { entity: removed.entity, set: {}, reset: Object.keys(removed.values) })}>
-                    <p>What a wider quota says counts then for {entity(removed)}, or nothing.</p>
+                    <p>This removes the quota for {entity(removed)}. Any default quota applies instead.</p>
                 </ActionDialog>
             )}
         </>
@@ -119,19 +119,19 @@ function SetQuota({ onClose }: { onClose: () => void }): JSX.Element {
     const [limit, setLimit] = useState("producer_byte_rate");
     const [value, setValue] = useState("");
     return (
-        <ActionDialog title="Set a quota" act="Set" ready={value !== ""} onClose={onClose} done="The quota is set"
+        <ActionDialog title="Set a quota" act="Set" ready={value !== ""} onClose={onClose} done="Quota saved"
             work={() => request("PUT", "/quotas", { entity: { [kind]: name === "" ? null : name }, set: { [limit]: Number(value) }, reset: [] })}>
             <div class="row">
-                <Field label="For"><select value={kind} onChange={(event) => { const next = event.currentTarget.value as typeof kind; setKind(next); setLimit(next === "ip" ? "connection_creation_rate" : "producer_byte_rate"); }}>
-                    <option value="user">a user</option><option value="clientId">a client id</option><option value="ip">an address</option>
+                <Field label="Entity"><select value={kind} onChange={(event) => { const next = event.currentTarget.value as typeof kind; setKind(next); setLimit(next === "ip" ? "connection_creation_rate" : "producer_byte_rate"); }}>
+                    <option value="user">user</option><option value="clientId">client ID</option><option value="ip">IP address</option>
                 </select></Field>
-                <Field label="Name" hint="Empty: everyone without a quota"><input value={name} autocomplete="off" onInput={(event) => setName(event.currentTarget.value)} /></Field>
+                <Field label="Name" hint="Leave empty to set the default"><input value={name} autocomplete="off" onInput={(event) => setName(event.currentTarget.value)} /></Field>
             </div>
             <div class="row">
-                <Field label="Limits"><select value={limit} onChange={(event) => setLimit(event.currentTarget.value)}>
+                <Field label="Quota type"><select value={limit} onChange={(event) => setLimit(event.currentTarget.value)}>
                     {Object.entries(limits).filter(([one]) => (one === "connection_creation_rate") === (kind === "ip")).map(([one, [head]]) => <option key={one} value={one}>{head}</option>)}
                 </select></Field>
-                <Field label={limit.endsWith("byte_rate") ? "Bytes a second" : limit === "request_percentage" ? "Percent of a processor" : "A second"}>
+                <Field label={limit.endsWith("byte_rate") ? "Bytes per second" : limit === "request_percentage" ? "Percent of one CPU" : "Per second"}>
                     <input type="number" min={0} step="any" value={value} onInput={(event) => setValue(event.currentTarget.value)} />
                 </Field>
             </div>
@@ -142,12 +142,12 @@ function SetQuota({ onClose }: { onClose: () => void }): JSX.Element {
 const tokens: Column<Token>[] = [
     { id: "id", head: "Token", value: (token) => token.id, cell: (token) => <code>{token.id}</code>, title: (token) => token.id },
     { id: "owner", head: "Owner", value: (token) => token.owner, cell: (token) => token.owner, title: (token) => token.owner },
-    { id: "renewers", head: "Renewed by", from: "wide", cell: (token) => token.renewers.join(", ") || "the owner" },
+    { id: "renewers", head: "Renewers", from: "wide", cell: (token) => token.renewers.join(", ") || "the owner" },
     { id: "issued", head: "Issued", width: 11, from: "wide", number: true, value: (token) => token.issuedMs, cell: (token) => time(token.issuedMs) },
-    { id: "expires", head: "Ends in", width: 8, number: true, value: (token) => token.expiresMs, title: (token) => `${time(token.expiresMs)}, renewed at the latest ${time(token.maxMs)}`, cell: (token) => duration(Math.max(0, token.expiresMs - Date.now())) },
+    { id: "expires", head: "Expires in", width: 8, number: true, value: (token) => token.expiresMs, title: (token) => `${time(token.expiresMs)}, renewable until ${time(token.maxMs)}`, cell: (token) => duration(Math.max(0, token.expiresMs - Date.now())) },
 ];
 
 function Tokens(): JSX.Element {
     const loaded = useApi<Token[]>("/tokens", 30_000);
-    return <Show of={loaded}>{(all) => <Table label="Tokens" rows={all} columns={tokens} rowKey={(token) => token.id} sort="expires" empty={<><p><strong>There are no delegation tokens.</strong></p><p><code>actorbroker tokens</code> makes them.</p></>} />}</Show>;
+    return <Show of={loaded}>{(all) => <Table label="Tokens" rows={all} columns={tokens} rowKey={(token) => token.id} sort="expires" empty={<><p><strong>There are no delegation tokens.</strong></p><p>Create a token with <code>actorbroker tokens</code>.</p></>} />}</Show>;
 }

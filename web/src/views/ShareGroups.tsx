@@ -23,7 +23,7 @@ function List(): JSX.Element {
             <Search label="Search share groups" of="group" total={all.length} found={rows.length} />
             <Show of={loaded}>
                 {() => <Table label="Share groups" rows={rows} columns={groupColumns.filter((column) => column.id !== "type")} rowKey={(group) => group.group} sort="group"
-                    empty={all.length > 0 ? <p>No group matches.</p> : <><p><strong>There are no share groups yet.</strong></p><p>Their members take single records, as from a queue: <code>actorbroker share-consume --topic TOPIC</code></p></>} />}
+                    empty={all.length > 0 ? <p>No matching groups.</p> : <><p><strong>There are no share groups yet.</strong></p><p>Share groups consume a topic like a queue. Try <code>actorbroker share-consume --topic TOPIC</code></p></>} />}
             </Show>
         </Page>
     );
@@ -36,7 +36,7 @@ function One({ name }: { name: string }): JSX.Element {
     return (
         <Page title={name} under={<a href="/share-groups">Share groups</a>} actions={(
             <>
-                {letters && has("POST", "/share-groups/{group}/resend") && <button type="button" onClick={() => setDialog("resend")}>Send a dead letter again</button>}
+                {letters && has("POST", "/share-groups/{group}/resend") && <button type="button" onClick={() => setDialog("resend")}>Resend a dead letter</button>}
                 {has("DELETE", "/groups/{group}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
             </>
         )}>
@@ -45,21 +45,21 @@ function One({ name }: { name: string }): JSX.Element {
                     <>
                         <GroupHead group={group} />
                         <Section title="Partitions">
-                            <Table label="Partitions" rows={group.sharePartitions} columns={columns} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>It has read nothing yet.</p>} />
+                            <Table label="Partitions" rows={group.sharePartitions ?? []} columns={columns} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has not consumed any records yet.</p>} />
                         </Section>
-                        {group.deadLetters && <Section title="Dead letters"><p>{plural(group.deadLetters.records, "record")} could not be handled and stand in <a href={route("topics", group.deadLetters.topic, "messages")}>{group.deadLetters.topic}</a>.</p></Section>}
+                        {group.deadLetters && <Section title="Dead letters"><p>{plural(group.deadLetters.records, "record")} could not be processed. See <a href={route("topics", group.deadLetters.topic, "messages")}>{group.deadLetters.topic}</a>.</p></Section>}
                         <Members group={group} />
                         <Timeline group={group} />
                     </>
                 )}
             </Show>
             {dialog === "resend" && letters && <Resend group={name} topic={letters.topic} onClose={() => { setDialog(null); loaded.reload(); }} />}
-            {dialog === "delete" && <DeleteDialog kind="group" name={name} then="/share-groups" onClose={() => setDialog(null)} loses="It forgets which records were handled. Its members must have left." work={() => request("DELETE", route("groups", name))} />}
+            {dialog === "delete" && <DeleteDialog kind="group" name={name} then="/share-groups" onClose={() => setDialog(null)} loses="This deletes the group's delivery state. The group must have no active members." work={() => request("DELETE", route("groups", name))} />}
         </Page>
     );
 }
 
-type Part = ShareGroup["sharePartitions"][number];
+type Part = NonNullable<ShareGroup["sharePartitions"]>[number];
 
 /** `1×: 20, 2×: 3` */
 const deliveries = (one: Part): string => Object.entries(one.deliveries).map(([times, records]) => `${times}×: ${count(records)}`).join(", ") || none;
@@ -67,11 +67,11 @@ const deliveries = (one: Part): string => Object.entries(one.deliveries).map(([t
 const columns: Column<Part>[] = [
     { id: "topic", head: "Topic", value: (one) => one.topic, title: (one) => one.topic, cell: (one) => <a href={route("topics", one.topic)}>{one.topic}</a> },
     { id: "partition", head: "Part.", width: 4.5, number: true, value: (one) => one.partition, cell: (one) => one.partition },
-    { id: "start", head: "Done before", width: 8, from: "medium", number: true, value: (one) => one.startOffset, cell: (one) => count(one.startOffset) },
+    { id: "start", head: "Start offset", width: 8, from: "medium", number: true, value: (one) => one.startOffset, cell: (one) => count(one.startOffset) },
     { id: "available", head: "Available", width: 6.8, from: "medium", number: true, value: (one) => one.available, cell: (one) => count(one.available) },
-    { id: "acquired", head: "Taken", width: 5.5, from: "medium", number: true, value: (one) => one.acquired, cell: (one) => count(one.acquired), title: () => "Members have them now." },
-    { id: "archived", head: "Given up", width: 6.5, from: "wide", number: true, value: (one) => one.archived, cell: (one) => count(one.archived) },
-    { id: "deliveries", head: "Records by deliveries", width: 14, from: "wide", cell: deliveries, title: deliveries },
+    { id: "acquired", head: "Acquired", width: 6.8, from: "medium", number: true, value: (one) => one.acquired, cell: (one) => count(one.acquired), title: () => "Records that members are processing" },
+    { id: "archived", head: "Archived", width: 6.5, from: "wide", number: true, value: (one) => one.archived, cell: (one) => count(one.archived) },
+    { id: "deliveries", head: "Delivery counts", width: 14, from: "wide", cell: deliveries, title: deliveries },
     { id: "lag", head: "Lag", width: 6.5, number: true, value: (one) => one.lag, cell: (one) => count(one.lag) },
 ];
 
@@ -79,12 +79,12 @@ function Resend({ group, topic, onClose }: { group: string; topic: string; onClo
     const [partition, setPartition] = useState(0);
     const [offset, setOffset] = useState("");
     return (
-        <ActionDialog title="Send a dead letter again" act="Send" ready={offset !== ""} onClose={onClose} done={`The record ${offset} is on its way again`}
+        <ActionDialog title="Resend a dead letter" act="Resend" ready={offset !== ""} onClose={onClose} done={`Resent the record at offset ${offset}`}
             work={() => request("POST", `${route("share-groups", group)}/resend`, { topic, partition, offset: Number(offset) })}>
-            <p>The record goes back to the topic that it came from. Which ones there are: <a href={route("topics", topic, "messages")}>{topic}</a>.</p>
+            <p>The record is produced to its original topic. Browse the dead letters in <a href={route("topics", topic, "messages")}>{topic}</a>.</p>
             <div class="row">
-                <Field label="Partition of the dead letter"><input type="number" min={0} value={partition} onInput={(event) => setPartition(event.currentTarget.valueAsNumber || 0)} /></Field>
-                <Field label="Offset of the dead letter"><input type="number" min={0} value={offset} onInput={(event) => setOffset(event.currentTarget.value)} /></Field>
+                <Field label="Dead letter partition"><input type="number" min={0} value={partition} onInput={(event) => setPartition(event.currentTarget.valueAsNumber || 0)} /></Field>
+                <Field label="Dead letter offset"><input type="number" min={0} value={offset} onInput={(event) => setOffset(event.currentTarget.value)} /></Field>
             </div>
         </ActionDialog>
     );

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { has, query, request } from "../api/client";
+import { changePartitions, has, query, request } from "../api/client";
 import { useApi } from "../api/hooks";
 import type { History, Partition, Producer, Topic as Answer } from "../api/types";
 import { parts, route } from "../router";
@@ -36,8 +36,8 @@ export function Topic({ name }: { name: string }): JSX.Element {
         loaded.reload();
     };
     return (
-        <Page title={name} under={<><a href="/topics">Topics</a>{topic && <> · id <code>{topic.id}</code>{topic.internal && " · internal"}</>}</>} actions={actions}>
-            <Tabs label="Parts of the topic" tabs={tabs} now={now} />
+        <Page title={name} under={<><a href="/topics">Topics</a>{topic && <> · ID <code>{topic.id}</code>{topic.internal && " · internal"}</>}</>} actions={actions}>
+            <Tabs label="Topic sections" tabs={tabs} now={now} />
             {now === "messages" ? <Messages topic={name} partitions={topic?.partitions.length ?? null} />
                 : now === "configs" ? <Configs type="topic" name={name} />
                 : now === "producers" ? <Producers topic={name} />
@@ -46,7 +46,7 @@ export function Topic({ name }: { name: string }): JSX.Element {
             {topic && dialog === "records" && <DeleteRecords topic={topic} onClose={close} />}
             {dialog === "delete" && (
                 <DeleteDialog kind="topic" name={name} then="/topics" onClose={() => setDialog(null)} work={() => request("DELETE", route("topics", name))}
-                    loses={`All its records are lost, ${topic ? bytes(size(topic)) : ""} on the disks, and the groups that read it have nothing to go on with.`} />
+                    loses={`This permanently deletes the topic and all its records${topic ? ` (${bytes(size(topic))})` : ""}.`} />
             )}
         </Page>
     );
@@ -63,11 +63,11 @@ function Partitions({ topic }: { topic: Answer }): JSX.Element {
     return (
         <>
             <Facts facts={[
-                { name: "Records at most", value: count(topic.partitions.reduce((sum, partition) => sum + (records(partition) ?? 0), 0)) },
-                { name: "Size of one copy", value: bytes(size(topic)) },
-                { name: "Copies", value: topic.partitions[0]?.replicas.length ?? none },
-                { name: "Partitions behind", value: count(lacking), level: lacking > 0 ? "warning" : undefined },
-                { name: "Partitions offline", value: count(headless), level: headless > 0 ? "critical" : undefined },
+                { name: "Records (estimate)", value: count(topic.partitions.reduce((sum, partition) => sum + (records(partition) ?? 0), 0)) },
+                { name: "Size per replica", value: bytes(size(topic)) },
+                { name: "Replication factor", value: topic.partitions[0]?.replicas.length ?? none },
+                { name: "Under-replicated", value: count(lacking), level: lacking > 0 ? "warning" : undefined },
+                { name: "Offline partitions", value: count(headless), level: headless > 0 ? "critical" : undefined },
             ]} />
             {has("GET", "/history") && (
                 <div class="columns">
@@ -85,11 +85,11 @@ const partitions = (topic: string): Column<Partition>[] => [
         cell: (one) => (has("GET", "/topics/{topic}/messages") ? <a href={`${route("topics", topic, "messages")}?partition=${one.partition}`}>{one.partition}</a> : one.partition) },
     { id: "leader", head: "Leader", width: 6, number: true, value: (one) => one.leader, cell: (one) => one.leader ?? <Tag level="critical">none</Tag> },
     { id: "replicas", head: "Replicas", cell: (one) => one.replicas.map((node, index) => (
-        <span key={node} class={one.isr.includes(node) ? "" : "is-warning"} title={one.isr.includes(node) ? "in sync" : "not in sync"}>{index > 0 && ", "}{node}{one.isr.includes(node) ? "" : " (behind)"}</span>
+        <span key={node} class={one.isr.includes(node) ? "" : "is-warning"} title={one.isr.includes(node) ? "in sync" : "not in sync"}>{index > 0 && ", "}{node}{one.isr.includes(node) ? "" : " (out of sync)"}</span>
     )) },
     { id: "start", head: "Start", width: 8, from: "wide", number: true, value: (one) => one.startOffset, cell: (one) => count(one.startOffset) },
     { id: "end", head: "End", width: 8, number: true, value: (one) => one.endOffset, cell: (one) => count(one.endOffset),
-        title: (one) => (one.stableOffset !== null && one.endOffset !== null && one.stableOffset < one.endOffset ? `Readers of committed records see up to ${count(one.stableOffset)}: a transaction is open.` : "") },
+        title: (one) => (one.stableOffset !== null && one.endOffset !== null && one.stableOffset < one.endOffset ? `An open transaction blocks read_committed consumers at offset ${count(one.stableOffset)}.` : "") },
     { id: "stable", head: "Stable", width: 8, from: "wide", number: true, value: (one) => one.stableOffset, cell: (one) => count(one.stableOffset) },
     { id: "size", head: "Size", width: 6.5, from: "medium", number: true, value: (one) => one.sizeBytes, cell: (one) => bytes(one.sizeBytes) },
     { id: "segments", head: "Segments", width: 6.5, from: "wide", number: true, value: (one) => one.segments, cell: (one) => count(one.segments), title: (one) => one.directory ?? "" },
@@ -101,22 +101,22 @@ function Producers({ topic }: { topic: string }): JSX.Element {
     return (
         <Show of={loaded}>
             {(producers) => <Table label="Producers" rows={producers} columns={producerColumns} rowKey={(one) => `${one.partition} ${one.producerId}`} sort="partition" param="order"
-                empty={<p>No producer with an id has written lately: only idempotent and transactional ones leave a state.</p>} />}
+                empty={<p>No active producers. Only idempotent and transactional producers are listed.</p>} />}
         </Show>
     );
 }
 
 const producerColumns: Column<Producer>[] = [
     { id: "partition", head: "Partition", width: 7, number: true, value: (one) => one.partition, cell: (one) => one.partition },
-    { id: "producer", head: "Producer id", number: true, value: (one) => one.producerId, cell: (one) => one.producerId },
+    { id: "producer", head: "Producer ID", number: true, value: (one) => one.producerId, cell: (one) => one.producerId },
     { id: "epoch", head: "Epoch", width: 6, from: "medium", number: true, value: (one) => one.epoch, cell: (one) => one.epoch },
     { id: "sequence", head: "Last sequence", width: 9, from: "medium", number: true, value: (one) => one.lastSequence, cell: (one) => count(one.lastSequence) },
     { id: "last", head: "Last record", width: 11, number: true, value: (one) => one.lastTimestampMs, cell: (one) => ago(one.lastTimestampMs), title: (one) => time(one.lastTimestampMs) },
-    { id: "transaction", head: "Transaction since offset", width: 13, from: "wide", number: true, value: (one) => one.transactionStartOffset, cell: (one) => count(one.transactionStartOffset) },
+    { id: "transaction", head: "Transaction start offset", width: 13, from: "wide", number: true, value: (one) => one.transactionStartOffset, cell: (one) => count(one.transactionStartOffset) },
 ];
 
 const Readers = ({ topic }: { topic: Answer }): JSX.Element => (
-    <Table label="Groups that read it" rows={topic.groups} rowKey={(one) => one.group} sort="group" param="order" empty={<p>No group has committed an offset of this topic.</p>} columns={[
+    <Table label="Consumer groups" rows={topic.groups} rowKey={(one) => one.group} sort="group" param="order" empty={<p>No groups consume this topic.</p>} columns={[
         { id: "group", head: "Group", value: (one) => one.group, title: (one) => one.group, cell: (one) => (has("GET", "/groups") ? <a href={route("groups", one.group)}>{one.group}</a> : one.group) },
         { id: "type", head: "Type", width: 8, from: "medium", value: (one) => one.type, cell: (one) => one.type },
         { id: "state", head: "State", width: 9, value: (one) => one.state, cell: (one) => <Tag level={one.state.toLowerCase() === "stable" ? "ok" : undefined}>{one.state.toLowerCase()}</Tag> },
@@ -128,12 +128,12 @@ function AddPartitions({ topic, onClose }: { topic: Answer; onClose: () => void 
     const before = topic.partitions.length;
     const [total, setTotal] = useState(before + 1);
     return (
-        <ActionDialog title={`Add partitions to ${topic.name}`} act="Add" ready={total > before} onClose={onClose} done={`${topic.name} has ${plural(total, "partition")}`}
+        <ActionDialog title={`Add partitions to ${topic.name}`} act="Add" ready={total > before} onClose={onClose} done={`${topic.name} now has ${plural(total, "partition")}`}
             work={() => request("POST", `${route("topics", topic.name)}/partitions`, { count: total })}>
-            <Field label="Partitions in all" hint={`It has ${before}. Their number can't go down again.`}>
+            <Field label="Total partitions" hint={`Currently ${before}. The partition count cannot be reduced later.`}>
                 <input type="number" min={before + 1} max={100000} value={total} onInput={(event) => setTotal(event.currentTarget.valueAsNumber)} />
             </Field>
-            <p>Records with a key that come from now on may go to another partition than earlier ones with the same key.</p>
+            <p>New records may go to a different partition than existing records with the same key.</p>
         </ActionDialog>
     );
 }
@@ -145,8 +145,8 @@ function DeleteRecords({ topic, onClose }: { topic: Answer; onClose: () => void 
     const goes = of.reduce((sum, one) => sum + Math.max(0, Math.min(before === "" ? Infinity : Number(before), one.endOffset ?? 0) - (one.startOffset ?? 0)), 0);
     const offsets = Object.fromEntries(of.map((one) => [one.partition, before === "" ? -1 : Number(before)]));
     return (
-        <ActionDialog title={`Delete records of ${topic.name}`} act="Delete records" danger ready={goes > 0} onClose={onClose} done={`Records of ${topic.name} are deleted`}
-            work={() => request("POST", `${route("topics", topic.name)}/delete-records`, { beforeOffsets: offsets })}>
+        <ActionDialog title={`Delete records from ${topic.name}`} act="Delete records" danger ready={goes > 0} onClose={onClose} done={`Deleted records from ${topic.name}`}
+            work={() => changePartitions("POST", `${route("topics", topic.name)}/delete-records`, { beforeOffsets: offsets })}>
             <div class="row">
                 <Field label="Partition">
                     <select value={partition} onChange={(event) => setPartition(event.currentTarget.value)}>
@@ -154,9 +154,9 @@ function DeleteRecords({ topic, onClose }: { topic: Answer; onClose: () => void 
                         {topic.partitions.map((one) => <option key={one.partition} value={one.partition}>{one.partition}</option>)}
                     </select>
                 </Field>
-                <Field label="Before offset" hint="Empty: up to the end"><input type="number" min={0} value={before} onInput={(event) => setBefore(event.currentTarget.value)} /></Field>
+                <Field label="Before offset" hint="Leave empty to delete all records"><input type="number" min={0} value={before} onInput={(event) => setBefore(event.currentTarget.value)} /></Field>
             </div>
-            <Section title="What goes"><p>{plural(goes, "offset")} of {plural(of.length, "partition")}. They can't be brought back.</p></Section>
+            <Section title="Summary"><p>This deletes up to {plural(goes, "record")} from {plural(of.length, "partition")}. It cannot be undone.</p></Section>
         </ActionDialog>
     );
 }

@@ -8,6 +8,7 @@ import { bytes, count, duration, none, plural, rate } from "../ui/format";
 import { ActionDialog, Field, Page, Show, Tag } from "../ui/parts";
 import { type Column, matcher, Search, Table } from "../ui/Table";
 import { Topic } from "./Topic";
+import { type Setting, TopicSettings, toConfigs } from "./TopicSettings";
 
 /** All topics, or one. */
 export const Topics = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <Topic key={parts.value[1]} name={parts.value[1]} />);
@@ -29,16 +30,16 @@ function List(): JSX.Element {
         <Page title="Topics" actions={create}>
             <div class="tools">
                 <Search label="Search topics" of="topic" total={all.length} found={rows.length} />
-                <label class="check"><input type="checkbox" checked={only !== ""} onChange={(event) => setOnly(event.currentTarget.checked ? "problems" : "")} />Only with problems</label>
+                <label class="check"><input type="checkbox" checked={only !== ""} onChange={(event) => setOnly(event.currentTarget.checked ? "problems" : "")} />Unhealthy only</label>
                 <label class="check"><input type="checkbox" checked={internal !== ""} onChange={(event) => setInternal(event.currentTarget.checked ? "yes" : "")} />Show internal topics</label>
             </div>
             <Show of={loaded}>
                 {() => (
                     <Table label="Topics" rows={rows} columns={columns} rowKey={(topic) => topic.name} sort="name"
-                        empty={all.length > 0 ? <p>No topic matches.</p> : <><p><strong>There are no topics yet.</strong></p><p>A producer creates one with its first record, and you can create one here.</p>{create}</>} />
+                        empty={all.length > 0 ? <p>No matching topics.</p> : <><p><strong>There are no topics yet.</strong></p><p>Create a topic here, or produce a record if automatic topic creation is enabled.</p>{create}</>} />
                 )}
             </Show>
-            {creates && <Create onClose={() => setCreates(false)} />}
+            {creates && <Create example={loaded.data?.[0]?.name} onClose={() => setCreates(false)} />}
         </Page>
     );
 }
@@ -58,50 +59,53 @@ function useSoon({ data, reload }: Loaded<TopicRow[]>): void {
 }
 
 const retention = (topic: TopicRow): string =>
-    topic.cleanupPolicy === "compact" ? "compacted" : `${topic.retentionMs === null ? "for ever" : duration(topic.retentionMs)}${topic.cleanupPolicy.includes("compact") ? ", compacted" : ""}`;
+    topic.cleanupPolicy === "compact" ? "compacted" : `${topic.retentionMs === null ? "forever" : duration(topic.retentionMs)}${topic.cleanupPolicy.includes("compact") ? ", compacted" : ""}`;
 
 const columns: Column<TopicRow>[] = [
     { id: "name", head: "Name", value: (topic) => topic.name, title: (topic) => topic.name, cell: (topic) => <a href={route("topics", topic.name)}>{topic.name}</a> },
-    { id: "problems", head: "Problems", width: 15, from: "medium", value: (topic) => topic.problems.length || null, title: (topic) => topic.problems.join("\n"),
+    { id: "problems", head: "Issues", width: 15, from: "medium", value: (topic) => topic.problems.length || null, title: (topic) => topic.problems.join("\n"),
         cell: (topic) => topic.problems[0] !== undefined && <Tag level="warning">{topic.problems[0]}{topic.problems.length > 1 && ` +${topic.problems.length - 1}`}</Tag> },
     { id: "partitions", head: "Partitions", width: 7, from: "medium", number: true, value: (topic) => topic.partitions, cell: (topic) => count(topic.partitions) },
     { id: "replicas", head: "Replicas", width: 6.5, from: "wide", number: true, value: (topic) => topic.replicationFactor, cell: (topic) => topic.replicationFactor },
     { id: "size", head: "Size", width: 6.3, number: true, value: (topic) => topic.sizeBytes, cell: (topic) => bytes(topic.sizeBytes) },
     { id: "records", head: "Records/s", width: 6.6, number: true, value: (topic) => topic.recordsInPerSecond, cell: (topic) => rate(topic.recordsInPerSecond) },
     { id: "bytes", head: "Bytes/s", width: 6.4, from: "wide", number: true, value: (topic) => topic.bytesInPerSecond, cell: (topic) => bytes(topic.bytesInPerSecond) },
-    { id: "retention", head: "Kept", width: 8.5, from: "wide", number: true, value: (topic) => topic.retentionMs ?? Number.MAX_SAFE_INTEGER, cell: retention, title: (topic) => (topic.retentionBytes === null ? "" : `at most ${bytes(topic.retentionBytes)} in each partition`) },
-    { id: "lag", head: "Worst lag", width: 7, from: "medium", number: true, value: (topic) => topic.worstLag?.lag ?? null, title: (topic) => (topic.worstLag ? `group ${topic.worstLag.group}` : "No group reads it."),
+    { id: "retention", head: "Retention", width: 8.5, from: "wide", number: true, value: (topic) => topic.retentionMs ?? Number.MAX_SAFE_INTEGER, cell: retention, title: (topic) => (topic.retentionBytes === null ? "" : `at most ${bytes(topic.retentionBytes)} per partition`) },
+    { id: "lag", head: "Max lag", width: 7, from: "medium", number: true, value: (topic) => topic.worstLag?.lag ?? null, title: (topic) => (topic.worstLag ? `group ${topic.worstLag.group}` : "No groups consume this topic."),
         cell: (topic) => (topic.worstLag ? <a href={route("groups", topic.worstLag.group)}>{count(topic.worstLag.lag)}</a> : none) },
 ];
 
-const kept: [string, string][] = [["", "as the broker's default says"], ["3600000", "1 hour"], ["86400000", "1 day"], ["604800000", "7 days"], ["2592000000", "30 days"], ["-1", "for ever"]];
+const kept: [string, string][] = [["", "broker default"], ["3600000", "1 hour"], ["86400000", "1 day"], ["604800000", "7 days"], ["2592000000", "30 days"], ["-1", "forever"]];
 
-function Create({ onClose }: { onClose: () => void }): JSX.Element {
+function Create({ example, onClose }: { example: string | undefined; onClose: () => void }): JSX.Element {
     const [name, setName] = useState("");
     const [partitions, setPartitions] = useState("");
     const [replicas, setReplicas] = useState("");
     const [retentionMs, setRetentionMs] = useState("");
     const [compacted, setCompacted] = useState(false);
+    const [settings, setSettings] = useState<Setting[]>([]);
     const work = async () => {
-        const configs: Record<string, string> = { ...(retentionMs === "" ? {} : { "retention.ms": retentionMs }), ...(compacted ? { "cleanup.policy": "compact" } : {}) };
+        const preset = compacted ? { name: "cleanup.policy", value: "compact" } : { name: "retention.ms", value: retentionMs };
+        const configs = toConfigs(preset.value === "" ? settings : [preset, ...settings]);
         await request("POST", "/topics", { name, configs, ...(partitions === "" ? {} : { partitions: Number(partitions) }), ...(replicas === "" ? {} : { replicationFactor: Number(replicas) }) });
         go(route("topics", name));
     };
     const copies = Number(partitions || 1) * Number(replicas || 1);
     return (
-        <ActionDialog title="Create a topic" act="Create" ready={name !== ""} work={work} done={`The topic ${name} is created`} onClose={onClose}>
+        <ActionDialog title="Create a topic" act="Create" ready={name !== ""} work={work} done={`Created topic ${name}`} onClose={onClose}>
             <Field label="Name" hint="Letters, digits, dots, dashes and underscores">
                 <input value={name} required autofocus maxLength={249} pattern="[a-zA-Z0-9._\-]+" autocomplete="off" spellcheck={false} onInput={(event) => setName(event.currentTarget.value)} />
             </Field>
             <div class="row">
                 <Field label="Partitions"><input type="number" min={1} max={100000} value={partitions} placeholder="default" onInput={(event) => setPartitions(event.currentTarget.value)} /></Field>
-                <Field label="Replicas of each"><input type="number" min={1} max={1000} value={replicas} placeholder="default" onInput={(event) => setReplicas(event.currentTarget.value)} /></Field>
+                <Field label="Replication factor"><input type="number" min={1} max={1000} value={replicas} placeholder="default" onInput={(event) => setReplicas(event.currentTarget.value)} /></Field>
             </div>
-            <Field label="Records are kept">
+            <Field label="Retention">
                 <select value={retentionMs} disabled={compacted} onChange={(event) => setRetentionMs(event.currentTarget.value)}>{kept.map(([value, text]) => <option key={value} value={value}>{text}</option>)}</select>
             </Field>
-            <label class="check"><input type="checkbox" checked={compacted} onChange={(event) => setCompacted(event.currentTarget.checked)} />Keep the last record of each key (compacted)</label>
-            {partitions !== "" && replicas !== "" && <p class="muted">The nodes will hold {plural(copies, "replica")} of it.</p>}
+            <label class="check"><input type="checkbox" checked={compacted} onChange={(event) => setCompacted(event.currentTarget.checked)} />Compact (retain the latest record for each key)</label>
+            <TopicSettings settings={settings} example={example} onChange={setSettings} />
+            {partitions !== "" && replicas !== "" && <p class="muted">The topic will have {plural(copies, "replica")} in total.</p>}
         </ActionDialog>
     );
 }

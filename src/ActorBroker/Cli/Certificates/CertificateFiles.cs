@@ -26,7 +26,9 @@ internal sealed class CertificateFiles(string directory, string password, bool o
         string[] files = [.. withAuthority ? [Authority + Pem, Authority + Key] : Array.Empty<string>(), .. names.SelectMany(static name => new[] { name + Pem, name + Pkcs12 })];
         if (!overwrites && files.Where(file => File.Exists(PathOf(file))).ToList() is { Count: > 0 } there)
         {
-            throw new CommandException($"{directory} has {string.Join(", ", there)} already; nothing was written. --overwrite replaces them{(withAuthority ? ", and then nobody believes what the old authority issued" : "")}.");
+            throw new CommandException(
+                $"{directory} already contains {string.Join(", ", there)}; nothing was written. Use --overwrite to replace the files"
+                + $"{(withAuthority ? "; certificates issued by the old CA will no longer be trusted" : "")}.");
         }
     }
 
@@ -39,15 +41,20 @@ internal sealed class CertificateFiles(string directory, string password, bool o
         }
         catch (CryptographicException problem)
         {
-            throw new CommandException($"{PathOf(Authority + Pem)} and {PathOf(Authority + Key)} do not fit together: {problem.Message}");
+            throw new CommandException($"{PathOf(Authority + Pem)} and {PathOf(Authority + Key)} do not match: {problem.Message}");
         }
     }
 
     /// <returns>A line about each file.</returns>
     public IEnumerable<IReadOnlyList<string>> WriteAuthority(X509Certificate2 authority)
     {
-        yield return Write(Authority + Pem, Encoding.ASCII.GetBytes(authority.ExportCertificatePem() + "\n"), isSecret: false, "the authority's certificate: the truststore of all", authority);
-        yield return Write(Authority + Key, KeyOf(authority), isSecret: true, "its private key: keep it where no node is", authority);
+        yield return Write(
+            Authority + Pem,
+            Encoding.ASCII.GetBytes(authority.ExportCertificatePem() + "\n"),
+            isSecret: false,
+            "CA certificate: the truststore for nodes and clients",
+            authority);
+        yield return Write(Authority + Key, KeyOf(authority), isSecret: true, "CA private key: do not store it on a node", authority);
     }
 
     /// <inheritdoc cref="WriteAuthority"/>
@@ -61,12 +68,13 @@ internal sealed class CertificateFiles(string directory, string password, bool o
         using var issuer = X509CertificateLoader.LoadCertificate(authority.RawData);
         X509Certificate2Collection both = [certificate, issuer];
         var store = both.ExportPkcs12(Pkcs12ExportPbeParameters.Pbes2Aes256Sha256, password);
-        yield return Write(subject.Name + Pkcs12, store, isSecret: true, "the same for Java", certificate);
+        yield return Write(subject.Name + Pkcs12, store, isSecret: true, "the same as a PKCS#12 keystore, for Java", certificate);
     }
 
     private static byte[] KeyOf(X509Certificate2 certificate)
     {
-        using var key = certificate.GetECDsaPrivateKey() ?? throw new CommandException("the authority's key is of another kind than those that this command makes.");
+        using var key = certificate.GetECDsaPrivateKey()
+            ?? throw new CommandException("the CA key is not an ECDSA key, the only type that this command supports.");
         return Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 

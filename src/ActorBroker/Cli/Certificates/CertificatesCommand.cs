@@ -12,24 +12,36 @@ internal sealed class CertificatesCommand(CommandContext context)
     /// <summary>More than that some clients do not believe.</summary>
     private const int DefaultDays = 825;
 
-    private readonly Option<string?> output = CommonOptions.Text("--out", "directory", "Where the files go. An authority that is there already issues the new certificates.");
-    private readonly Option<string?> authorityName = CommonOptions.Text("--ca-name", "name", $"Makes an authority with this name, also where there is one; \"{DefaultAuthority}\" where there is none.");
-    private readonly Option<string?> nodes = CommonOptions.Text("--nodes", "name,name", "A certificate for each of these nodes, good for servers and for clients. The name is the host name or the address.");
-    private readonly Option<string?> hosts = CommonOptions.Text("--hosts", "name,name", "Further names and addresses, good for all of these nodes; localhost,127.0.0.1,::1.");
-    private readonly Option<string?> clients = CommonOptions.Text("--clients", "name,name", "A certificate for each of these users, good for clients alone.");
-    private readonly Option<int?> days = CommonOptions.Number("--days", $"How long certificates of nodes and clients are valid; {DefaultDays}.");
-    private readonly Option<string?> password = CommonOptions.Text("--password", "password", "Of the PKCS#12 files; changeit, as Java's tools have it.");
-    private readonly Option<bool> overwrite = CommonOptions.Flag("--overwrite", "Replaces files that are there.");
+    private readonly Option<string?> output = CommonOptions.Text(
+        "--out", "directory", "The output directory. If it already contains a CA, that CA issues the new certificates.");
+    private readonly Option<string?> authorityName = CommonOptions.Text(
+        "--ca-name", "name", $"Create a CA with this name, even if one exists. Default for a new CA: \"{DefaultAuthority}\".");
+    private readonly Option<string?> nodes = CommonOptions.Text(
+        "--nodes", "name,name", "Issue a server and client certificate for each of these nodes, given by host name or IP address.");
+    private readonly Option<string?> hosts = CommonOptions.Text(
+        "--hosts", "name,name", "Additional host names and IP addresses for every node certificate. Default: localhost,127.0.0.1,::1.");
+    private readonly Option<string?> clients = CommonOptions.Text(
+        "--clients", "name,name", "Issue a client-only certificate for each of these users.");
+    private readonly Option<int?> days = CommonOptions.Number(
+        "--days", $"The validity of node and client certificates, in days. Default: {DefaultDays}.");
+    private readonly Option<string?> password = CommonOptions.Text(
+        "--password", "password", "The password for the PKCS#12 files. Default: changeit, as in Java's tools.");
+    private readonly Option<bool> overwrite = CommonOptions.Flag("--overwrite", "Replace existing files.");
 
     public static Command Build(CommandContext context)
     {
         var self = new CertificatesCommand(context);
-        var create = new Command("create", "Makes an authority, and certificates of nodes and clients, in PEM and PKCS#12. Private keys can be read by you alone.")
+        var create = new Command(
+            "create",
+            "Create a certificate authority (CA) and node and client certificates, as PEM and PKCS#12. Only you can read the private keys.")
         {
             self.output, self.authorityName, self.nodes, self.hosts, self.clients, self.days, self.password, self.overwrite,
         };
         create.SetAction(self.Create);
-        return new Command("certificates", "Certificates for trying TLS, and for clusters without an authority.") { create };
+        return new Command("certificates", "Create certificates for testing TLS, or for clusters without a certificate authority.")
+        {
+            create,
+        };
     }
 
     private int Create(ParseResult arguments)
@@ -41,7 +53,7 @@ internal sealed class CertificatesCommand(CommandContext context)
         var isNew = name is not null || !files.HasAuthority;
         if (!isNew && wanted.Count == 0)
         {
-            throw CommandException.Usage("there is an authority already: name nodes or clients that need a certificate (--nodes, --clients).");
+            throw CommandException.Usage("a CA already exists. Use --nodes or --clients to issue certificates.");
         }
 
         var (now, count) = (DateTimeOffset.UtcNow, arguments.GetValue(days) ?? DefaultDays);
@@ -64,7 +76,7 @@ internal sealed class CertificatesCommand(CommandContext context)
             rows.AddRange(files.Write(subject, certificate, authority));
         }
 
-        context.Table(["file", "what it is", "valid until"], rows);
+        context.Table(["file", "contents", "valid until"], rows);
         return ExitCode.Ok;
     }
 
@@ -80,12 +92,14 @@ internal sealed class CertificatesCommand(CommandContext context)
         {
             if (!name.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_') || name.StartsWith('.') || name == CertificateFiles.Authority)
             {
-                throw CommandException.Usage($"\"{name}\" names no file: letters, digits, dots, dashes and underscores do, but {CertificateFiles.Authority} does not. Other names of nodes go to --hosts.");
+                throw CommandException.Usage(
+                    $"\"{name}\" is not a valid file name: use letters, digits, dots, dashes and underscores; "
+                    + $"{CertificateFiles.Authority} is reserved. Use --hosts for other node names.");
             }
         }
 
         return all.GroupBy(static subject => subject.Name, StringComparer.OrdinalIgnoreCase).FirstOrDefault(static same => same.Count() > 1) is { } twice
-            ? throw CommandException.Usage($"\"{twice.Key}\" is there twice.")
+            ? throw CommandException.Usage($"\"{twice.Key}\" is listed twice.")
             : all;
     }
 

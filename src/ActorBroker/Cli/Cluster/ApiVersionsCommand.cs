@@ -14,7 +14,7 @@ internal sealed class ApiVersionsCommand(CommandContext context)
     public static Command Build(CommandContext context)
     {
         var self = new ApiVersionsCommand(context);
-        var command = new Command("api-versions", "Shows which versions of Kafka's requests the brokers take.") { self.access, self.json };
+        var command = new Command("api-versions", "Show the Kafka API versions that each broker supports.") { self.access, self.json };
         command.SetAction(self.RunAsync);
         return command;
     }

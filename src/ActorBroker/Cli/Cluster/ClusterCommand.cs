@@ -16,25 +16,30 @@ internal sealed class ClusterCommand(CommandContext context)
     private readonly ClusterAccess access = new("--config");
     private readonly Option<bool> json = CommonOptions.Json();
 
-    private readonly Option<bool> tree = CommonOptions.Flag("--tree", "Shows the actors that make up the cluster: on each node the controller, its journal, and the replicas.");
+    private readonly Option<bool> tree = CommonOptions.Flag(
+        "--tree", "Show the actors on each node: the controller, its journal and the replicas.");
 
     private readonly Option<int?> inSync = CommonOptions.Number(
-        "--in-sync", "Instead of showing the cluster: fails unless this node is there and in sync with every partition that it has.");
+        "--in-sync", "Check that this node is up and all of its replicas are in sync, and fail otherwise.");
 
-    private readonly Option<int?> waitMs = CommonOptions.Number("--wait-ms", "With --in-sync: milliseconds to wait for it; 0 unless given.");
+    private readonly Option<int?> waitMs = CommonOptions.Number(
+        "--wait-ms", "With --in-sync: the maximum time to wait, in milliseconds. Default: 0.");
 
-    private readonly Option<bool> clusterId = CommonOptions.Flag("--cluster-id", "Shows only the cluster's id.");
-    private readonly Option<bool> endpoints = CommonOptions.Flag("--list-endpoints", "Shows only where the brokers listen.");
-    private readonly Option<bool> unregister = CommonOptions.Flag("--unregister", "Forgets a broker that will not come back.");
-    private readonly Option<int?> id = CommonOptions.Number("--id", "With --unregister: the broker.");
+    private readonly Option<bool> clusterId = CommonOptions.Flag("--cluster-id", "Show only the cluster id.");
+    private readonly Option<bool> endpoints = CommonOptions.Flag("--list-endpoints", "Show only the broker endpoints.");
+    private readonly Option<bool> unregister = CommonOptions.Flag("--unregister", "Unregister a broker that has been permanently removed.");
+    private readonly Option<bool> unregisterController = CommonOptions.Flag(
+        "--unregister-controller", "Unregister a controller that has been permanently removed. The voters do not change.");
+    private readonly Option<int?> id = CommonOptions.Number("--id", "With --unregister or --unregister-controller: the node id.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
     {
         var self = new ClusterCommand(context);
-        var command = new Command("cluster", "Shows the nodes, the metadata quorum, and partitions with missing replicas.")
+        var command = new Command("cluster", "Show the nodes, the metadata quorum and under-replicated partitions.")
         {
-            self.tree, self.inSync, self.waitMs, self.clusterId, self.endpoints, self.unregister, self.id, self.yes, self.access, self.json,
+            self.tree, self.inSync, self.waitMs, self.clusterId, self.endpoints, self.unregister, self.unregisterController,
+            self.id, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -42,6 +47,11 @@ internal sealed class ClusterCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
+        if (arguments.GetValue(unregister) && arguments.GetValue(unregisterController))
+        {
+            throw CommandException.Usage("--unregister and --unregister-controller cannot be used together. Run them one at a time.");
+        }
+
         await using var admin = access.Admin(arguments);
         if (arguments.GetValue(inSync) is { } node)
         {
@@ -49,16 +59,31 @@ internal sealed class ClusterCommand(CommandContext context)
         }
 
         await (arguments.GetValue(unregister) ? UnregisterAsync(admin, arguments, cancellation)
+            : arguments.GetValue(unregisterController) ? UnregisterControllerAsync(admin, arguments, cancellation)
             : arguments.GetValue(clusterId) || arguments.GetValue(endpoints) ? ShowBrieflyAsync(admin, arguments, cancellation)
             : ShowAsync(admin, arguments, cancellation));
         return ExitCode.Ok;
     }
 
+    private async Task UnregisterControllerAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    {
+        var controller = arguments.GetValue(id) ?? throw CommandException.Usage("--id is required.");
+        await admin.UnregisterControllerAsync(controller, cancellation);
+        if (arguments.GetValue(json))
+        {
+            context.Json(new { UnregisteredController = controller });
+        }
+        else
+        {
+            context.Line($"Controller {controller} is no longer registered.");
+        }
+    }
+
     private async Task UnregisterAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
-        var broker = arguments.GetValue(id) ?? throw CommandException.Usage("--id is needed.");
+        var broker = arguments.GetValue(id) ?? throw CommandException.Usage("--id is required.");
         await WarnIfInUseAsync(admin, broker, cancellation);
-        await context.ConfirmAsync($"Forget broker {broker}?", arguments.GetValue(yes), cancellation);
+        await context.ConfirmAsync($"Unregister broker {broker}?", arguments.GetValue(yes), cancellation);
         await admin.UnregisterBrokerAsync(broker, cancellation);
         context.Line($"Broker {broker} is no longer registered.");
     }
@@ -152,7 +177,7 @@ internal sealed class ClusterCommand(CommandContext context)
         }
 
         var behind = (await PartitionsAsync(admin, cancellation)).Where(one => one.Replicas.Contains(node) && !one.Isr.Contains(node)).ToArray();
-        return behind.Length == 0 ? null : $"node {node} is not in sync with {behind.Length} partition(s), {behind[0].Name} among them.";
+        return behind.Length == 0 ? null : $"node {node} is not in sync with {behind.Length} partition(s), including {behind[0].Name}.";
     }
 
     private async Task ShowAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
@@ -187,7 +212,7 @@ internal sealed class ClusterCommand(CommandContext context)
         context.Line($"Cluster: {cluster.ClusterId}  Controller: {leader}  Epoch: {quorum.LeaderEpoch}  Committed: {quorum.HighWatermark}");
         if (NoController(quorum) is { } problem)
         {
-            context.Line($"Quorum: {problem} Nothing can be changed, and brokers and partitions are shown as they were last known.");
+            context.Line($"Quorum: {problem} Metadata cannot be changed, and brokers and partitions are shown in their last known state.");
         }
         else if (Silent(quorum) is { Count: > 0 } silent)
         {
@@ -213,7 +238,7 @@ internal sealed class ClusterCommand(CommandContext context)
     /// <summary>Why there is no controller; null when there is one.</summary>
     private static string? NoController(QuorumDescription quorum) =>
         quorum.LeaderId >= 0 ? null
-        : HasMajority(quorum) ? "there is no controller at the moment; the controllers agree on one."
+        : HasMajority(quorum) ? "there is no controller at the moment; an election is in progress."
         : $"no majority: {Metadata.Quorum.AwaitedPromises.Sentence(Silent(quorum))}.";
 
     private static bool HasMajority(QuorumDescription quorum) => quorum.LeaderId >= 0 || Silent(quorum) is not { Count: > 0 } silent || 2 * silent.Count < quorum.Voters.Count;

@@ -10,21 +10,29 @@ internal sealed class FeaturesCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows the features with their levels; what happens without an action.");
-    private readonly Option<bool> upgrade = CommonOptions.Flag("--upgrade", "Raises levels.");
-    private readonly Option<bool> downgrade = CommonOptions.Flag("--downgrade", "Lowers levels.");
-    private readonly Option<bool> disable = CommonOptions.Flag("--disable", "Switches features off: level 0.");
-    private readonly Option<bool> mapping = CommonOptions.Flag("--version-mapping", "Shows the levels that come with a release of Kafka. Asks no cluster.");
-    private readonly Option<string[]> features = CommonOptions.Texts("--feature", "name=level", "A feature and its next level; with --disable its name.");
-    private readonly Option<string?> release = CommonOptions.Text("--release-version", "release", $"All levels of a release of Kafka; with --version-mapping {KafkaReleases.Latest} unless given.");
-    private readonly Option<bool> isUnsafe = CommonOptions.Flag("--unsafe", "With --downgrade and --disable: also when something is lost by it.");
-    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Only says whether it could be done.");
+    private readonly Option<bool> describe = CommonOptions.Flag(
+        "--describe", "Show the features and their levels. This is the default action.");
+    private readonly Option<bool> upgrade = CommonOptions.Flag("--upgrade", "Raise feature levels.");
+    private readonly Option<bool> downgrade = CommonOptions.Flag("--downgrade", "Lower feature levels.");
+    private readonly Option<bool> disable = CommonOptions.Flag("--disable", "Disable features by setting their level to 0.");
+    private readonly Option<bool> mapping = CommonOptions.Flag(
+        "--version-mapping", "Show the feature levels of a Kafka release, without connecting to a cluster.");
+    private readonly Option<string[]> features = CommonOptions.Texts(
+        "--feature", "name=level", "A feature and its new level. With --disable: only the feature name.");
+    private readonly Option<string?> release = CommonOptions.Text(
+        "--release-version",
+        "release",
+        $"Use all feature levels of this Kafka release. Default with --version-mapping: {KafkaReleases.Latest}.");
+    private readonly Option<bool> isUnsafe = CommonOptions.Flag(
+        "--unsafe", "With --downgrade and --disable: proceed even if metadata may be lost.");
+    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Validate the change without applying it.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
     {
         var self = new FeaturesCommand(context);
-        var command = new Command("features", "Shows and changes the levels of features, which decide what a cluster of several versions may do.")
+        var command = new Command(
+            "features", "Show and change feature levels, which control the features that a mixed-version cluster can use.")
         {
             self.describe, self.upgrade, self.downgrade, self.disable, self.mapping, self.features, self.release, self.isUnsafe, self.dryRun, self.yes, self.access, self.json,
         };
@@ -52,7 +60,10 @@ internal sealed class FeaturesCommand(CommandContext context)
         var kind = action == upgrade ? FeatureUpdateKind.Upgrade : arguments.GetValue(isUnsafe) ? FeatureUpdateKind.UnsafeDowngrade : FeatureUpdateKind.SafeDowngrade;
         var updates = Updates(arguments, action, kind);
         var isDryRun = arguments.GetValue(dryRun);
-        await context.ConfirmAsync($"Lower {string.Join(", ", updates.Select(static one => one.Feature))} and lose what needs more?", arguments.GetValue(yes) || isDryRun || kind != FeatureUpdateKind.UnsafeDowngrade, cancellation);
+        await context.ConfirmAsync(
+            $"Downgrade {string.Join(", ", updates.Select(static one => one.Feature))} and lose any metadata that requires a higher level?",
+            arguments.GetValue(yes) || isDryRun || kind != FeatureUpdateKind.UnsafeDowngrade,
+            cancellation);
         await admin.Features.UpdateAsync(updates, isDryRun, cancellation);
         foreach (var update in updates)
         {
@@ -73,7 +84,7 @@ internal sealed class FeaturesCommand(CommandContext context)
 
         if (arguments.GetValue(release) is not null == named.Length > 0)
         {
-            throw CommandException.Usage("either --feature or --release-version is needed.");
+            throw CommandException.Usage("either --feature or --release-version is required.");
         }
 
         return arguments.GetValue(release) is { } wanted

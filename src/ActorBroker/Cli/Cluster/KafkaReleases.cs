@@ -6,9 +6,9 @@ internal static class KafkaReleases
     public const string Metadata = "metadata.version";
 
     /// <summary>The newest release whose features are known here.</summary>
-    public const string Latest = "4.3";
+    public const string Latest = "4.4";
 
-    /// <summary>Of the first level of metadata.version that Kafka 4.3 still knows.</summary>
+    /// <summary>Of the first level of metadata.version that Kafka 4.4 still knows.</summary>
     private const int FirstMetadataLevel = 7;
 
     /// <summary>Level after level.</summary>
@@ -16,6 +16,7 @@ internal static class KafkaReleases
     [
         "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0", "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0",
         "4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0",
+        "4.4-IV0", "4.4-IV1", "4.4-IV2",
     ];
 
     private static readonly string[] Others = ["kraft.version", "transaction.version", "group.version", "eligible.leader.replicas.version", "share.version", "streams.version"];
@@ -24,7 +25,8 @@ internal static class KafkaReleases
     private static readonly (string Release, short[] Levels)[] Releases =
     [
         ("3.3", [0, 0, 0, 0, 0, 0]), ("3.4", [0, 0, 0, 0, 0, 0]), ("3.5", [0, 0, 0, 0, 0, 0]), ("3.6", [0, 0, 0, 0, 0, 0]), ("3.7", [0, 0, 0, 0, 0, 0]), ("3.8", [0, 0, 0, 0, 0, 0]),
-        ("3.9", [1, 0, 0, 0, 0, 0]), ("4.0", [1, 2, 1, 0, 0, 0]), ("4.1", [1, 2, 1, 1, 0, 0]), ("4.2", [1, 2, 1, 1, 1, 1]), (Latest, [1, 2, 1, 1, 1, 1]),
+        ("3.9", [1, 0, 0, 0, 0, 0]), ("4.0", [1, 2, 1, 0, 0, 0]), ("4.1", [1, 2, 1, 1, 0, 0]), ("4.2", [1, 2, 1, 1, 1, 1]),
+        ("4.3", [1, 2, 1, 1, 1, 1]), (Latest, [1, 2, 1, 1, 2, 1]),
     ];
 
     /// <summary>The levels of a release, by feature.</summary>
@@ -33,7 +35,8 @@ internal static class KafkaReleases
     {
         var found = Array.Find(Releases, known => known.Release == release);
         return found.Release is null
-            ? throw CommandException.Usage($"the features of release {release} are not known; known are {string.Join(", ", Releases.Select(static known => known.Release))}.")
+            ? throw CommandException.Usage(
+                $"unknown release {release}; expected one of {string.Join(", ", Releases.Select(static known => known.Release))}.")
             : [(Metadata, LastMetadataLevel(release)), .. Others.Zip(found.Levels)];
     }
 

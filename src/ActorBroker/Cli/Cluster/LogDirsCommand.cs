@@ -10,15 +10,20 @@ namespace ActorBroker.Cli.Cluster;
 internal sealed class LogDirsCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
-    private readonly Option<bool> json = CommonOptions.Flag("--json", "Prints the JSON that kafka-log-dirs prints, with the sizes of all replicas.");
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "The only action; need not be said.");
+    private readonly Option<bool> json = CommonOptions.Flag(
+        "--json", "Print JSON in the format of kafka-log-dirs, including the size of every replica.");
+    private readonly Option<bool> describe = CommonOptions.Flag(
+        "--describe", "Describe the log directories. This is the default and only action.");
     private readonly Option<string?> brokers = CommonOptions.Text("--broker-list", "id,id", "Only these brokers.");
     private readonly Option<string?> topics = CommonOptions.Text("--topic-list", "topic,topic", "Only replicas of these topics.");
 
     public static Command Build(CommandContext context)
     {
         var self = new LogDirsCommand(context);
-        var command = new Command("log-dirs", "Shows the log directories of brokers: what is in them, and how much room they have.") { self.describe, self.brokers, self.topics, self.access, self.json };
+        var command = new Command("log-dirs", "Show the contents and free space of the brokers' log directories.")
+        {
+            self.describe, self.brokers, self.topics, self.access, self.json,
+        };
         command.SetAction(self.RunAsync);
         return command;
     }

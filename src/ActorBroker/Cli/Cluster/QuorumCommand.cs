@@ -11,19 +11,30 @@ internal sealed class QuorumCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<int?> add = CommonOptions.Number("--add", "Gives this controller node a vote. All nodes must have it in actorbroker.cluster.voters already.");
-    private readonly Option<int?> remove = CommonOptions.Number("--remove", "Takes this controller node's vote away. Take it from actorbroker.cluster.voters on all nodes afterwards.");
+    private readonly Option<int?> add = CommonOptions.Number(
+        "--add", "Add this controller as a voter. It must already be listed in actorbroker.cluster.voters on every node.");
+    private readonly Option<int?> remove = CommonOptions.Number(
+        "--remove", "Remove this controller from the voters. Afterwards, remove it from actorbroker.cluster.voters on every node.");
 
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows the quorum; what happens without --add and --remove.");
-    private readonly Option<bool> status = CommonOptions.Flag("--status", "Shows it as a whole.");
-    private readonly Option<bool> replication = CommonOptions.Flag("--replication", "Shows it node by node, with what each lacks.");
+    private readonly Option<bool> removeController = CommonOptions.Flag(
+        "--remove-controller", "Kafka's form of --remove, with --controller-id.");
+    private readonly Option<int?> controllerId = new("--controller-id", "-i") { Description = "With --remove-controller: the node id." };
+    private readonly Option<string?> directoryId = new("--controller-directory-id", "-d")
+    {
+        Description = "Remove the voter only if it has this directory id.",
+    };
+    private readonly Option<bool> unregister = CommonOptions.Flag("--unregister", "Also unregister the removed controller.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show the quorum. This is the default action.");
+    private readonly Option<bool> status = CommonOptions.Flag("--status", "Show a summary of the quorum status.");
+    private readonly Option<bool> replication = CommonOptions.Flag("--replication", "Show the replication status and lag of each node.");
 
     public static Command Build(CommandContext context)
     {
         var self = new QuorumCommand(context);
-        var command = new Command("quorum", "Shows which nodes keep the metadata journal, and gives and takes votes.")
+        var command = new Command("quorum", "Show the metadata quorum, and add or remove voters.")
         {
-            self.add, self.remove, self.describe, self.status, self.replication, self.access, self.json,
+            self.add, self.remove, self.removeController, self.controllerId, self.directoryId, self.unregister,
+            self.describe, self.status, self.replication, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -31,22 +42,29 @@ internal sealed class QuorumCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var (added, removed) = (arguments.GetValue(add), arguments.GetValue(remove));
+        var (added, removed) = (arguments.GetValue(add), ControllerToRemove(arguments));
         if (added is not null && removed is not null)
         {
-            throw CommandException.Usage("--add and --remove are two steps: do one, then the other.");
+            throw CommandException.Usage("--add and --remove cannot be used together. Run them one at a time.");
         }
 
         await using var admin = access.Admin(arguments);
         var quorum = await admin.DescribeQuorumAsync(cancellation);
         if (added is { } newcomer)
         {
-            await admin.AddVoterAsync(Find(quorum.Observers, newcomer, quorum.Voters.Any(one => one.NodeId == newcomer) ? "votes already." : "keeps no copy of the journal: start it as a controller, with itself among actorbroker.cluster.voters on all nodes."), cancellation);
+            await admin.AddVoterAsync(
+                Find(
+                    quorum.Observers, newcomer,
+                    quorum.Voters.Any(one => one.NodeId == newcomer)
+                        ? "is already a voter."
+                        : "does not replicate the metadata journal. Add it to actorbroker.cluster.voters on every node and start "
+                            + "it as a controller."),
+                cancellation);
         }
 
         if (removed is { } leaver)
         {
-            await admin.RemoveVoterAsync(Find(quorum.Voters, leaver, "has no vote."), cancellation);
+            await RemoveAsync(admin, Find(quorum.Voters, leaver, "is not a voter."), arguments, cancellation);
         }
 
         var now = added is null && removed is null ? quorum : await admin.DescribeQuorumAsync(cancellation);
@@ -66,6 +84,46 @@ internal sealed class QuorumCommand(CommandContext context)
         return ExitCode.Ok;
     }
 
+    private int? ControllerToRemove(ParseResult arguments)
+    {
+        var id = arguments.GetValue(controllerId);
+        if (arguments.GetValue(removeController) != id.HasValue || (id.HasValue && arguments.GetValue(remove).HasValue))
+        {
+            throw CommandException.Usage("use either --remove ID or --remove-controller --controller-id ID.");
+        }
+
+        id ??= arguments.GetValue(remove);
+        return id is null && (arguments.GetValue(unregister) || arguments.GetValue(directoryId) is not null)
+            ? throw CommandException.Usage("--unregister and --controller-directory-id require --remove ID.")
+            : id;
+    }
+
+    private async Task RemoveAsync(KafkaAdmin admin, QuorumReplica voter, ParseResult arguments, CancellationToken cancellation)
+    {
+        var directory = new TopicId(voter.DirectoryId).ToString();
+        if (arguments.GetValue(directoryId) is { } expected && expected != directory)
+        {
+            throw new CommandException($"voter {voter.NodeId} has the directory id {directory}, not {expected}. Nothing was changed.");
+        }
+
+        await admin.RemoveVoterAsync(voter, cancellation);
+        if (!arguments.GetValue(unregister))
+        {
+            return;
+        }
+
+        try
+        {
+            await admin.UnregisterControllerAsync(voter.NodeId, cancellation);
+        }
+        catch (KafkaException error)
+        {
+            throw new CommandException(
+                $"removed voter {voter.NodeId}, but failed to unregister it: {error.Message} "
+                + $"Then run 'actorbroker cluster --unregister-controller --id {voter.NodeId}'.");
+        }
+    }
+
     private static QuorumReplica Find(IEnumerable<QuorumReplica> replicas, int node, string otherwise) =>
         replicas.FirstOrDefault(one => one.NodeId == node && one.DirectoryId != Guid.Empty) ?? throw new CommandException($"node {node} {otherwise}");
 
@@ -78,7 +136,7 @@ internal sealed class QuorumCommand(CommandContext context)
         }
 
         context.Table(
-            ["#NODE", "STANDING", "DIRECTORY", "#JOURNAL"],
+            ["#NODE", "ROLE", "DIRECTORY", "#JOURNAL"],
             quorum.Voters.Select(one => Row(one, one.NodeId == quorum.LeaderId ? "controller" : "voter")).Concat(quorum.Observers.Select(one => Row(one, "observer"))));
     }
 

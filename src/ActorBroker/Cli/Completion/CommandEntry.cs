@@ -25,7 +25,12 @@ internal sealed record OptionEntry(string[] Names, string Description, ValueKind
 internal sealed record CommandEntry(string Name, string Description, OptionEntry[] Options)
 {
     public static CommandEntry[] Read(RootCommand root) => [.. root.Subcommands.Select(static command =>
-        new CommandEntry(command.Name, command.Description ?? "", [.. command.Options.Select(static option => Read(option)), new OptionEntry(["--help"], "Shows the options.", ValueKind.Nothing, "", [])]))];
+        new CommandEntry(
+            command.Name,
+            command.Description ?? "",
+            [.. command.Options.Select(static option => Read(option)), new OptionEntry(["--help"], "Show "
+                + "the "
+                + "options.", ValueKind.Nothing, "", [])]))];
 
     private static OptionEntry Read(Option option)
     {

@@ -10,8 +10,10 @@ internal static class CommandPage
         var page = new StringBuilder("""
             # Commands
 
-            All commands of `actorbroker` with their options, made from the declaration that parses them: `actorbroker completion markdown` prints this page. Names are those of Kafka's tools where there is one. An action may be
-            given as a word as well: `actorbroker topics list`. Exit codes are 0 when it is done, 1 when it failed, and 2 when the command line cannot be used. [operations.md](../operations/running.md) shows what they are for.
+            This page lists the `actorbroker` commands and their options. `actorbroker completion markdown` generates it.
+            Option names match those of the corresponding Kafka tools. An action can also be written without hyphens, as in
+            `actorbroker topics list`. The exit code is 0 on success, 1 on failure and 2 for a usage error. For examples, see the
+            [operations guide](../operations/running.md).
 
             """);
         foreach (var command in commands)

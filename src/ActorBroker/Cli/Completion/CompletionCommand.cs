@@ -7,8 +7,13 @@ internal static class CompletionCommand
 {
     public static Command Build(CommandContext context, Func<CommandContext, RootCommand> all)
     {
-        var shell = new Argument<string>("shell") { Description = "bash, zsh or fish; or markdown, for a page with all commands." };
-        var command = new Command("completion", "Prints a script that lets a shell complete commands, options, and names of topics and groups: source <(actorbroker completion bash).") { shell };
+        var shell = new Argument<string>("shell") { Description = "bash, zsh or fish; or markdown to print the command reference." };
+        var command = new Command(
+            "completion",
+            "Print a shell completion script for commands, options, topics and groups: source <(actorbroker completion bash).")
+        {
+            shell,
+        };
         command.SetAction(arguments =>
         {
             var commands = CommandEntry.Read(all(context));

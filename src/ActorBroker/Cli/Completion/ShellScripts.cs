@@ -20,7 +20,7 @@ internal static class ShellScripts
               "${COMP_WORDS[0]}" "$1" --list "${access[@]}" 2>/dev/null
             }
 
-            # bash takes host:port for three words.
+            # bash splits host:port into three words.
             _actorbroker_value() {
               local i=$(( $1 + 1 )) value=${COMP_WORDS[$1 + 1]}
               while [[ ${COMP_WORDS[i + 1]:-} == : ]]; do value+=:${COMP_WORDS[i + 2]:-}; i=$(( i + 2 )); done

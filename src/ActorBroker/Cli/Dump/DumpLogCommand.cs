@@ -10,24 +10,35 @@ internal sealed class DumpLogCommand(CommandContext context)
     private static readonly string[] TextFiles = ["meta.properties", "partition.metadata", "quorum-state", "broker-epoch", ".kafka_cleanshutdown", ".actorbroker_boot"];
 
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<string?> files = CommonOptions.Text("--files", "file,file", "The files, by their ending: .log .index .timeindex .txnindex .snapshot .checkpoint");
-    private readonly Option<bool> printData = CommonOptions.Flag("--print-data-log", "Prints keys and values; without it only what describes them.");
-    private readonly Option<bool> deepIteration = CommonOptions.Flag("--deep-iteration", "Prints each record, not only each batch.");
-    private readonly Option<bool> skipMetadata = CommonOptions.Flag("--skip-record-metadata", "With --print-data-log: prints keys and values only.");
-    private readonly Option<bool> offsets = CommonOptions.Flag("--offsets-decoder", "Prints keys and values as what __consumer_offsets holds. Those of internal topics are known by their directories.");
-    private readonly Option<bool> transactions = CommonOptions.Flag("--transaction-log-decoder", "The same for __transaction_state.");
-    private readonly Option<bool> shareStates = CommonOptions.Flag("--share-group-state-decoder", "The same for __share_group_state.");
-    private readonly Option<bool> metadata = CommonOptions.Flag("--cluster-metadata-decoder", "The same for __cluster_metadata.");
-    private readonly Option<bool> remoteSegments = CommonOptions.Flag("--remote-log-metadata-decoder", "The same for __remote_log_metadata.");
-    private readonly Option<bool> sanityCheck = CommonOptions.Flag("--index-sanity-check", "Only checks that the entries of offset indexes grow.");
-    private readonly Option<bool> verifyIndex = CommonOptions.Flag("--verify-index-only", "Only checks offset indexes, and that they lead to batches of the log beside them.");
-    private readonly Option<int?> maxMessageSize = CommonOptions.Number("--max-message-size", "Largest batch that is read, in bytes; 5242880.");
-    private readonly Option<long?> maxBytes = CommonOptions.LongNumber("--max-bytes", "bytes", "How much of a .log file is read.");
+    private readonly Option<string?> files = CommonOptions.Text(
+        "--files", "file,file", "The files to dump. Supported extensions: .log .index .timeindex .txnindex .snapshot .checkpoint");
+    private readonly Option<bool> printData = CommonOptions.Flag("--print-data-log", "Print record keys and values as well as metadata.");
+    private readonly Option<bool> deepIteration = CommonOptions.Flag("--deep-iteration", "Print each record, not only each batch.");
+    private readonly Option<bool> skipMetadata = CommonOptions.Flag(
+        "--skip-record-metadata", "With --print-data-log: print keys and values only.");
+    private readonly Option<bool> offsets = CommonOptions.Flag(
+        "--offsets-decoder",
+        "Decode records as __consumer_offsets data. By default, internal topics are detected from the directory name.");
+    private readonly Option<bool> transactions = CommonOptions.Flag(
+        "--transaction-log-decoder", "Decode records as __transaction_state data.");
+    private readonly Option<bool> shareStates = CommonOptions.Flag(
+        "--share-group-state-decoder", "Decode records as __share_group_state data.");
+    private readonly Option<bool> metadata = CommonOptions.Flag("--cluster-metadata-decoder", "Decode records as __cluster_metadata data.");
+    private readonly Option<bool> remoteSegments = CommonOptions.Flag(
+        "--remote-log-metadata-decoder", "Decode records as __remote_log_metadata data.");
+    private readonly Option<bool> sanityCheck = CommonOptions.Flag(
+        "--index-sanity-check", "Only check that offset index entries are in increasing order.");
+    private readonly Option<bool> verifyIndex = CommonOptions.Flag(
+        "--verify-index-only", "Only verify offset indexes against the batches in the matching .log file.");
+    private readonly Option<int?> maxMessageSize = CommonOptions.Number(
+        "--max-message-size", "The maximum batch size to read, in bytes. Default: 5242880.");
+    private readonly Option<long?> maxBytes = CommonOptions.LongNumber(
+        "--max-bytes", "bytes", "The maximum number of bytes to read from each .log file.");
 
     public static Command Build(CommandContext context)
     {
         var self = new DumpLogCommand(context);
-        var command = new Command("dump-log", "Prints the files of a log directory.")
+        var command = new Command("dump-log", "Print the contents of log segments, indexes and snapshots.")
         {
             self.files, self.printData, self.deepIteration, self.skipMetadata, self.offsets, self.transactions, self.shareStates, self.metadata, self.remoteSegments, self.sanityCheck, self.verifyIndex, self.maxMessageSize, self.maxBytes, self.json,
         };
@@ -70,7 +81,11 @@ internal sealed class DumpLogCommand(CommandContext context)
             (offsets, RecordKind.Groups), (transactions, RecordKind.Transactions), (shareStates, RecordKind.ShareStates), (metadata, RecordKind.Metadata), (remoteSegments, RecordKind.RemoteSegments),
         ];
         var given = Array.FindAll(decoders, decoder => arguments.GetValue(decoder.Option));
-        return given.Length > 1 ? throw CommandException.Usage($"{string.Join(" and ", given.Select(static one => one.Option.Name))} exclude each other.") : given.Length == 1 ? given[0].Kind : null;
+        return given.Length > 1
+            ? throw CommandException.Usage(
+                $"{string.Join(" and ", given.Select(static one => one.Option.Name))} cannot be "
+                + "used together.") : given.Length == 1 ? given[0].Kind
+            : null;
     }
 
     private bool DumpFile(string name, DumpSettings settings)
@@ -92,7 +107,9 @@ internal sealed class DumpLogCommand(CommandContext context)
             ".snapshot" => new ProducerSnapshotDump(context, name, settings).Run(),
             ".checkpoint" => new LogDump(context, name, settings with { Kind = RecordKind.Metadata, PrintsData = true, PrintsRecords = true }).Run(),
             _ when TextFiles.Contains(Path.GetFileName(name)) || name.EndsWith("-checkpoint", StringComparison.Ordinal) => Copy(name),
-            _ => throw CommandException.Usage($"{name}: only files of log directories can be shown: those that end in .log .index .timeindex .txnindex .snapshot .checkpoint, and their text files."),
+            _ => throw CommandException.Usage(
+                $"{name}: unsupported file type. Expected .log .index .timeindex .txnindex .snapshot .checkpoint, or a text file "
+                + "from a log directory."),
         };
     }
 

@@ -26,12 +26,12 @@ internal sealed class IndexCheck(CommandContext context, string name, bool compa
 
             if (offset <= lastOffset || position <= lastPosition)
             {
-                return Wrong($"entry {at / EntrySize} (offset {baseOffset + offset}, position {position}) does not follow the one before it");
+                return Wrong($"entry {at / EntrySize} (offset {baseOffset + offset}, position {position}) is out of order");
             }
 
             if (log is not null && !LeadsToBatch(log, position, baseOffset + offset))
             {
-                return Wrong($"no batch with offset {baseOffset + offset} or one before it begins at position {position} of the log");
+                return Wrong($"no batch with offset {baseOffset + offset} or lower starts at position {position} of the log");
             }
 
             (lastOffset, lastPosition) = (offset, position);

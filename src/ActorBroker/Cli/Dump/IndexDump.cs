@@ -11,7 +11,7 @@ internal sealed class IndexDump(CommandContext context, string name, DumpSetting
     {
         if (!long.TryParse(Path.GetFileNameWithoutExtension(name), NumberStyles.None, CultureInfo.InvariantCulture, out var baseOffset))
         {
-            throw new CommandException($"{name}: the name of an index file is the first offset of its segment.");
+            throw new CommandException($"{name}: an index file must be named after the base offset of its segment.");
         }
 
         var bytes = File.ReadAllBytes(name);
@@ -34,7 +34,8 @@ internal sealed class IndexDump(CommandContext context, string name, DumpSetting
             return true;
         }
 
-        context.Error.WriteLine($"actorbroker: {name}: {bytes.Length} bytes are no whole number of entries of {entrySize} bytes.");
+        context.Error.WriteLine(
+            $"actorbroker: {name}: the file size of {bytes.Length} bytes is not a multiple of the entry size of {entrySize} bytes.");
         return false;
     }
 

@@ -106,7 +106,7 @@ internal sealed class LogDump(CommandContext context, string name, DumpSettings 
 
         if (!MessageView.TryRead(entry.Bytes, out var message))
         {
-            return Broken(position, "the message does not fit its lengths");
+            return Broken(position, "the message size does not match its length fields");
         }
 
         PrintMessage(message, position);

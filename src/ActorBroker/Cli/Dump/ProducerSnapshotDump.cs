@@ -17,7 +17,7 @@ internal sealed class ProducerSnapshotDump(CommandContext context, string name, 
         var bytes = File.ReadAllBytes(name);
         if (bytes.Length < EntriesAt || BinaryPrimitives.ReadInt16BigEndian(bytes) != 1)
         {
-            return Broken("this is no producer snapshot of version 1");
+            return Broken("the file is not a version 1 producer snapshot");
         }
 
         if (BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(CrcAt)) != Crc32C.Compute(bytes.AsSpan(CountAt)))

@@ -21,8 +21,9 @@ internal sealed class GroupWhy(CommandContext context, NodeDirectories node)
         if (said is null)
         {
             context.Error.WriteLine(
-                $"Only the coordinator of '{group.GroupId}' knows when members were heard of{(group.Type == "classic" ? ", who of them is late," : "")} and what the last rebalances were. "
-                + $"It is node {group.Coordinator.NodeId} at {group.Coordinator.Host}:{group.Coordinator.Port}: ask on its machine, with --data-dir.");
+                $"Only the coordinator of '{group.GroupId}' reports member heartbeats"
+                + $"{(group.Type == "classic" ? ", late members" : "")} and recent rebalances. It is node {group.Coordinator.NodeId} "
+                + $"at {group.Coordinator.Host}:{group.Coordinator.Port}: run this command on that machine, with --data-dir.");
         }
 
         var report = said ?? Derive(group);
@@ -57,10 +58,11 @@ internal sealed class GroupWhy(CommandContext context, NodeDirectories node)
         if (report.Members.Count > 0)
         {
             context.Table(
-                ["CONSUMER-ID", "HOST", "CLIENT-ID", "#HEARD-OF", "HAS-TO", "#WITHIN", "WAITS-FOR"],
+                ["CONSUMER-ID", "HOST", "CLIENT-ID", "#LAST-SEEN", "PENDING-ACTION", "#WITHIN", "WAITS-FOR"],
                 report.Members.Select(static member => (string[])
                 [
-                    member.MemberId, member.ClientHost, member.ClientId, Seconds(DateTimeOffset.UtcNow - member.HeardOfAt), member.HasTo ?? "-", Seconds(member.Until - DateTimeOffset.UtcNow),
+                    member.MemberId, member.ClientHost, member.ClientId, Seconds(DateTimeOffset.UtcNow - member.HeardOfAt),
+                    member.PendingAction ?? "-", Seconds(member.Until - DateTimeOffset.UtcNow),
                     member.WaitsFor.Count == 0 ? "-" : string.Join(", ", member.WaitsFor),
                 ]));
         }
@@ -69,18 +71,21 @@ internal sealed class GroupWhy(CommandContext context, NodeDirectories node)
         {
             context.Line();
             context.Table(
-                ["REBALANCE", "#TOOK", "END", "#MEMBERS", "CAUSE"],
+                ["REBALANCE", "#DURATION", "STATUS", "#MEMBERS", "CAUSE"],
                 report.Rebalances.Select(static rebalance => (string[])
                 [
                     Time(rebalance.BeganAt), Seconds(TimeSpan.FromSeconds(rebalance.Seconds)),
-                    rebalance.IsUnderWay ? "under way" : rebalance.IsInterrupted ? "another began" : "settled", Text(rebalance.Members), Cause(rebalance.Cause, rebalance.MemberIds),
+                    rebalance.IsUnderWay ? "in progress" : rebalance.IsInterrupted ? "interrupted" : "settled",
+                    Text(rebalance.Members), Cause(rebalance.Cause, rebalance.MemberIds),
                 ]));
         }
 
         if (report.Departures.Count > 0)
         {
             context.Line();
-            context.Table(["GONE", "CONSUMER-ID", "CAUSE"], report.Departures.Select(static gone => (string[])[Time(gone.At), gone.MemberId, gone.Cause]));
+            context.Table(
+                ["LEFT-AT", "CONSUMER-ID", "CAUSE"],
+                report.Departures.Select(static gone => (string[])[Time(gone.At), gone.MemberId, gone.Cause]));
         }
     }
 

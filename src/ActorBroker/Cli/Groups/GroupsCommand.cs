@@ -13,46 +13,57 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     /// <summary>The protocol's name for share groups.</summary>
     internal const string ShareType = "share";
 
+    private const string StreamsType = "streams";
 
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists groups.");
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows offsets, lag, members or state of groups.");
-    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Deletes groups without members.");
-    private readonly Option<bool> deleteOffsets = CommonOptions.Flag("--delete-offsets", "Forgets a group's offsets of topics.");
-    private readonly Option<bool> resetOffsets = CommonOptions.Flag("--reset-offsets", "Sets the offsets of a group without members.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List groups.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show offsets, lag, members or state of groups.");
+    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Delete groups that have no active members.");
+    private readonly Option<bool> deleteOffsets = CommonOptions.Flag(
+        "--delete-offsets", "Delete a group's committed offsets for the given topics.");
+    private readonly Option<bool> resetOffsets = CommonOptions.Flag(
+        "--reset-offsets", "Reset the offsets of a group that has no active members.");
     private readonly Option<string[]> groups = CommonOptions.Texts("--group", "group", "The group.");
     private readonly Option<bool> allGroups = CommonOptions.Flag("--all-groups", "All groups.");
-    private readonly Option<bool> members = CommonOptions.Flag("--members", "With --describe: the members.");
-    private readonly Option<bool> offsets = CommonOptions.Flag("--offsets", "With --describe: the offsets; what is shown without one of these.");
+    private readonly Option<bool> members = CommonOptions.Flag("--members", "With --describe: show the members.");
+    private readonly Option<bool> offsets = CommonOptions.Flag(
+        "--offsets", "With --describe: show offsets and lag. This is the default view.");
     private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "With --describe --members: the assigned partitions, or tasks. With --describe --state: type and epochs.");
-    private readonly Option<bool> why = CommonOptions.Flag("--why", "With --describe: who has to do what before the group can get on, who waits for it, and the last rebalances.");
+    private readonly Option<bool> topology = CommonOptions.Flag("--topology", "With --describe: show the processors of a streams group.");
+    private readonly Option<bool> why = CommonOptions.Flag(
+        "--why", "With --describe: show which members are blocking the group, which are waiting, and the recent rebalances.");
     private readonly Option<string?> state = new("--state")
     {
-        Description = "With --list: the states, and only groups in those given. With --describe: state, coordinator and strategy.",
+        Description = "With --list: show each group's state, optionally filtered by these states. With --describe: show the state, "
+            + "coordinator and assignment strategy.",
         HelpName = "states",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> type = new("--type", "--group-type")
     {
-        Description = "With --list: the types, and only groups of those given: classic, consumer, share, streams.",
+        Description = "With --list: show each group's type, optionally filtered by these types: classic, consumer, share, streams.",
         HelpName = "types",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly NodeDirectories node = new();
     private readonly OffsetResetOptions reset = new();
-    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout", "ms", "For how long what may pass is tried again; 30000.");
+    private readonly Option<long?> timeout = CommonOptions.LongNumber(
+        "--timeout", "ms", "The timeout for each operation, including retries. Default: 30000.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
-    public static Command Build(CommandContext context) => Build(context, null, new Command("groups", "Lists, describes and deletes groups of all types, and moves their offsets."));
+    public static Command Build(CommandContext context) => Build(
+        context, null, new Command("groups", "List, describe and delete groups of any type, and reset their offsets."));
 
     /// <summary>As kafka-share-groups.</summary>
-    public static Command BuildForShareGroups(CommandContext context) => Build(context, ShareType, new Command("share-groups", "The same for share groups only."));
+    public static Command BuildForShareGroups(CommandContext context) => Build(
+        context, ShareType, new Command("share-groups", "List, describe and delete share groups, and reset their offsets."));
 
     /// <summary>As kafka-streams-groups.</summary>
-    public static Command BuildForStreamsGroups(CommandContext context) => Build(context, "streams", new Command("streams-groups", "The same for groups of Kafka Streams only."));
+    public static Command BuildForStreamsGroups(CommandContext context) => Build(
+        context, StreamsType, new Command("streams-groups", "List, describe and delete Kafka Streams groups, and reset their offsets."));
 
     private static Command Build(CommandContext context, string? onlyType, Command command)
     {
@@ -61,6 +72,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         [
             self.list, self.describe, self.delete, self.deleteOffsets, self.resetOffsets, self.groups, self.allGroups,
             self.members, self.offsets, self.state, .. onlyType is null ? [self.type] : Array.Empty<Option>(), self.why, self.verbose, self.timeout, self.yes,
+            .. onlyType == ShareType ? Array.Empty<Option>() : [self.topology],
         ];
         Array.ForEach(options, command.Add);
         command.Add(self.access);
@@ -74,6 +86,13 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var action = CommonOptions.Single(arguments, list, describe, delete, deleteOffsets, resetOffsets);
+        var isTopology = arguments.GetResult(topology) is { Implicit: false } && arguments.GetValue(topology);
+        Option[] otherViews = [members, offsets, state, why];
+        if (isTopology && (action != describe || otherViews.Any(view => arguments.GetResult(view) is { Implicit: false })))
+        {
+            throw CommandException.Usage("--topology needs --describe, without --members, --offsets, --state or --why.");
+        }
+
         await using var admin = new KafkaAdmin(access.Settings(arguments).With("default.api.timeout.ms", arguments.GetValue(timeout)).Admin(), inTurn: true);
         if (action == list)
         {
@@ -81,7 +100,12 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             return ExitCode.Ok;
         }
 
-        var ids = await IdsAsync(admin, arguments, cancellation);
+        var ids = await IdsAsync(admin, arguments, isTopology ? StreamsType : onlyType, cancellation);
+        if (isTopology)
+        {
+            return await new TopologyPrinter(context, admin).RunAsync(ids, arguments.GetValue(json), cancellation);
+        }
+
         if (action == resetOffsets)
         {
             return await new OffsetReset(context, admin, reset, arguments).RunAsync(ids, arguments.GetValue(json), cancellation);
@@ -95,15 +119,15 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         return action == delete ? await DeleteAsync(admin, ids, arguments.GetValue(yes), cancellation) : await DeleteOffsetsAsync(admin, arguments, ids, cancellation);
     }
 
-    private async Task<string[]> IdsAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    private async Task<string[]> IdsAsync(KafkaAdmin admin, ParseResult arguments, string? ofType, CancellationToken cancellation)
     {
         var named = arguments.GetRequiredValue(groups);
         if (arguments.GetValue(allGroups) == named.Length > 0)
         {
-            throw CommandException.Usage("either --group or --all-groups is needed.");
+            throw CommandException.Usage("either --group or --all-groups is required.");
         }
 
-        return named.Length > 0 ? named : [.. (await admin.ListGroupsAsync(types: onlyType is null ? null : [onlyType], cancellation: cancellation)).Select(group => group.GroupId)];
+        return named.Length > 0 ? named : [.. (await admin.ListGroupsAsync(types: ofType is null ? null : [ofType], cancellation: cancellation)).Select(group => group.GroupId)];
     }
 
     private async Task ListAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
@@ -139,7 +163,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         var withState = arguments.GetResult(state) is not null;
         if ((withState ? 1 : 0) + (arguments.GetValue(members) ? 1 : 0) + (arguments.GetValue(offsets) ? 1 : 0) + (arguments.GetValue(why) ? 1 : 0) > 1)
         {
-            throw CommandException.Usage("--describe takes one of --members, --offsets, --state and --why.");
+            throw CommandException.Usage("--describe accepts only one of --members, --offsets, --state and --why.");
         }
 
         var exit = ExitCode.Ok;
@@ -191,7 +215,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             context.Line();
             var detailed = arguments.GetValue(verbose);
             context.Table(
-                ["GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "##MEMBERS", .. detailed ? ["TYPE", "#GROUP-EPOCH", "#TARGET-ASSIGNMENT-EPOCH"] : Array.Empty<string>()],
+                ["GROUP", "COORDINATOR (ID)", onlyType == StreamsType ? "ASSIGNOR" : "ASSIGNMENT-STRATEGY", "STATE", "##MEMBERS",
+                    .. detailed ? ["TYPE", "#GROUP-EPOCH", "#TARGET-ASSIGNMENT-EPOCH"] : Array.Empty<string>()],
                 [[
                     group.GroupId, $"{group.Coordinator.Host}:{group.Coordinator.Port} ({group.Coordinator.NodeId})", Dash(group.Assignor), group.State, Text(group.Members.Count),
                     .. detailed ? [group.Type, NonNegative(group.Epoch), NonNegative(group.AssignmentEpoch)] : Array.Empty<string>(),
@@ -212,7 +237,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                 group.Members.Select(member => (string[])
                 [
                     group.GroupId, member.MemberId, member.ClientHost, member.ClientId, Text(member.Assignment.Count),
-                    .. detailed ? [Dash(member.Tasks.Count + member.StandbyTasks.Count > 0 ? Tasks(member) : Partitions(member.Assignment))] : Array.Empty<string>(),
+                    .. detailed ? [Dash(Tasks(member) is { Length: > 0 } tasks ? tasks : Partitions(member.Assignment))] : Array.Empty<string>(),
                 ]));
         }
 
@@ -222,7 +247,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             Members = group.Members.Select(member => new
             {
                 member.MemberId, member.InstanceId, member.ClientId, Host = member.ClientHost, member.Epoch, Assignment = member.Assignment.Select(one => new { one.Topic, one.Partition }), member.Tasks,
-                member.StandbyTasks,
+                member.StandbyTasks, member.WarmupTasks, member.TaskOffsets, member.TaskEndOffsets,
             }),
         };
     }
@@ -231,7 +256,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         string.Join(", ", partitions.GroupBy(one => one.Topic).Select(one => $"{one.Key}({string.Join(',', one.Select(partition => partition.Partition))})"));
 
     private static string Tasks(GroupMember member) =>
-        string.Join("; ", new[] { string.Join(", ", member.Tasks), member.StandbyTasks.Count > 0 ? $"standby {string.Join(", ", member.StandbyTasks)}" : "" }.Where(static text => text.Length > 0));
+        string.Join("; ", new[] { (Role: "", member.Tasks), (Role: "standby ", Tasks: member.StandbyTasks), (Role: "warm-up ", Tasks: member.WarmupTasks) }
+            .Where(static one => one.Tasks.Count > 0).Select(static one => one.Role + string.Join(", ", one.Tasks)));
 
     /// <summary>A share group has no committed offsets: it says up to where everything is done with.</summary>
     private async Task<object> ShareOffsetsAsync(KafkaAdmin admin, GroupDescription group, ParseResult arguments, CancellationToken cancellation)
@@ -303,11 +329,11 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     private async Task<int> DeleteAsync(KafkaAdmin admin, string[] ids, bool isSure, CancellationToken cancellation)
     {
-        await context.ConfirmAsync($"Delete {string.Join(", ", ids)} with all offsets?", isSure, cancellation);
+        await context.ConfirmAsync($"Delete {string.Join(", ", ids)}, including all committed offsets?", isSure, cancellation);
         var results = await admin.DeleteGroupsAsync(ids, cancellation);
         foreach (var failed in results.Where(result => !result.Succeeded))
         {
-            context.Error.WriteLine($"Error: Deletion of consumer group '{failed.Item}' failed: {failed.Error.Message()}");
+            context.Error.WriteLine($"Error: Deletion of consumer group '{failed.Item}' failed: {failed.Message ?? failed.Error.Message()}");
         }
 
         var deleted = results.Where(result => result.Succeeded).Select(result => $"'{result.Item}'").ToArray();
@@ -327,7 +353,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             throw CommandException.Usage("--delete-offsets needs one --group and --topic.");
         }
 
-        await context.ConfirmAsync($"Forget how far {ids[0]} is in {string.Join(", ", topics)}?", arguments.GetValue(yes), cancellation);
+        await context.ConfirmAsync(
+            $"Delete the offsets of group {ids[0]} for {string.Join(", ", topics)}?", arguments.GetValue(yes), cancellation);
         if ((await admin.DescribeGroupsAsync(ids, cancellation)).Single().Type == ShareType)
         {
             var forgotten = await admin.ShareGroups.DeleteOffsetsAsync(ids[0], topics, cancellation);

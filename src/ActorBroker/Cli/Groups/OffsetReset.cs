@@ -12,18 +12,25 @@ namespace ActorBroker.Cli.Groups;
 internal sealed class OffsetResetOptions
 {
     public readonly Option<string[]> Topic = CommonOptions.Texts("--topic", "topic[:p,p]", "With --reset-offsets and --delete-offsets: a topic, or some of its partitions.");
-    public readonly Option<bool> AllTopics = CommonOptions.Flag("--all-topics", "With --reset-offsets: all topics of which the group has offsets.");
-    public readonly Option<bool> DryRun = CommonOptions.Flag("--dry-run", "With --reset-offsets: shows what would be done; the default.");
-    public readonly Option<bool> Execute = CommonOptions.Flag("--execute", "With --reset-offsets: does it.");
-    public readonly Option<bool> Export = CommonOptions.Flag("--export", "With --reset-offsets: prints the new offsets as CSV.");
-    public readonly Option<bool> ToEarliest = CommonOptions.Flag("--to-earliest", "To the first record.");
-    public readonly Option<bool> ToLatest = CommonOptions.Flag("--to-latest", "To the end.");
-    public readonly Option<bool> ToCurrent = CommonOptions.Flag("--to-current", "To the committed offset, or the end where there is none.");
-    public readonly Option<long?> ToOffset = CommonOptions.LongNumber("--to-offset", "offset", "To this offset.");
-    public readonly Option<long?> ShiftBy = CommonOptions.LongNumber("--shift-by", "n", "By so many records; negative goes back.");
-    public readonly Option<string?> ToDatetime = CommonOptions.Text("--to-datetime", "YYYY-MM-DDTHH:mm:SS.sss", "To the first record at or after a time.");
-    public readonly Option<string?> ByDuration = CommonOptions.Text("--by-duration", "PnDTnHnMnS", "To the first record that is not older than this.");
-    public readonly Option<string?> FromFile = CommonOptions.Text("--from-file", "file", "To the offsets of a CSV file: [group,]topic,partition,offset.");
+    public readonly Option<bool> AllTopics = CommonOptions.Flag(
+        "--all-topics", "With --reset-offsets: all topics for which the group has committed offsets.");
+    public readonly Option<bool> DryRun = CommonOptions.Flag(
+        "--dry-run", "With --reset-offsets: show the new offsets without applying them. This is the default.");
+    public readonly Option<bool> Execute = CommonOptions.Flag("--execute", "With --reset-offsets: apply the new offsets.");
+    public readonly Option<bool> Export = CommonOptions.Flag("--export", "With --reset-offsets: print the new offsets as CSV.");
+    public readonly Option<bool> ToEarliest = CommonOptions.Flag("--to-earliest", "Reset to the earliest offset.");
+    public readonly Option<bool> ToLatest = CommonOptions.Flag("--to-latest", "Reset to the latest offset.");
+    public readonly Option<bool> ToCurrent = CommonOptions.Flag(
+        "--to-current", "Reset to the committed offset, or to the latest offset if none is committed.");
+    public readonly Option<long?> ToOffset = CommonOptions.LongNumber("--to-offset", "offset", "Reset to this offset.");
+    public readonly Option<long?> ShiftBy = CommonOptions.LongNumber(
+        "--shift-by", "n", "Shift the committed offset by n. A negative value moves it back.");
+    public readonly Option<string?> ToDatetime = CommonOptions.Text(
+        "--to-datetime", "YYYY-MM-DDTHH:mm:SS.sss", "Reset to the first record at or after this time.");
+    public readonly Option<string?> ByDuration = CommonOptions.Text(
+        "--by-duration", "PnDTnHnMnS", "Reset to the first record that is no older than this duration.");
+    public readonly Option<string?> FromFile = CommonOptions.Text(
+        "--from-file", "file", "Reset to the offsets in a CSV file: [group,]topic,partition,offset.");
 
     public void AddTo(Command command)
     {
@@ -47,7 +54,7 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         var execute = arguments.GetValue(options.Execute);
         if (execute && arguments.GetValue(options.DryRun))
         {
-            throw CommandException.Usage("--dry-run and --execute exclude each other.");
+            throw CommandException.Usage("--dry-run and --execute cannot be used together.");
         }
 
         if (!execute && !arguments.GetValue(options.DryRun))

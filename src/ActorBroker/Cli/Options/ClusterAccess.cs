@@ -10,7 +10,10 @@ internal sealed class ClusterAccess
 {
     private const string DefaultServers = "127.0.0.1:9092";
 
-    private readonly Option<string?> bootstrap = CommonOptions.Text("--bootstrap-server", "host:port", $"Nodes of the cluster to ask first, host:port separated by commas; {DefaultServers}.");
+    private readonly Option<string?> bootstrap = CommonOptions.Text(
+        "--bootstrap-server",
+        "host:port",
+        $"The brokers to connect to, as a comma-separated list of host:port. Default: {DefaultServers}.");
     private readonly Option<string?> config;
     private readonly Option<string[]> properties;
     private readonly IReadOnlySet<string> others;
@@ -27,13 +30,17 @@ internal sealed class ClusterAccess
         this.others = others;
         config = new Option<string?>("--command-config", olderNames)
         {
-            Description = "A properties file with Kafka's client settings for TLS and logging in, as security.protocol, ssl.truststore.location and sasl.jaas.config"
-                + (others.Count > 0 ? ", and for reading and writing." : "."),
+            Description = "A properties file with Kafka client settings for TLS and authentication, such as security.protocol, "
+                + "ssl.truststore.location and sasl.jaas.config"
+                + (others.Count > 0 ? ", and for producing and consuming." : "."),
             HelpName = "file",
         };
         properties = new Option<string[]>(ClientPropertiesFile.PropertyOption, olderPropertyNames)
         {
-            Description = "One such setting; counts more than the file. May be given several times.", HelpName = "name=value", DefaultValueFactory = static _ => [], AllowMultipleArgumentsPerToken = others.Count > 0,
+            Description = "A client setting, which overrides --command-config. Can be repeated.",
+            HelpName = "name=value",
+            DefaultValueFactory = static _ => [],
+            AllowMultipleArgumentsPerToken = others.Count > 0,
         };
     }
 

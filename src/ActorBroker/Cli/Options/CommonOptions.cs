@@ -6,10 +6,13 @@ namespace ActorBroker.Cli.Options;
 /// <summary>Options that several commands have, and how commands are put together.</summary>
 internal static class CommonOptions
 {
-    public static Option<bool> Json() => Flag("--json", "Prints JSON instead of text.");
+    public static Option<bool> Json() => Flag("--json", "Print JSON instead of text.");
 
     /// <summary>For what cannot be taken back; Kafka's tools call it <c>--force</c>.</summary>
-    public static Option<bool> Yes() => new("--yes", "--force") { Description = "Asks nobody whether it is meant. Only people are asked, scripts never." };
+    public static Option<bool> Yes() => new("--yes", "--force")
+    {
+        Description = "Skip the confirmation prompt. Non-interactive runs never prompt.",
+    };
 
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
@@ -23,7 +26,7 @@ internal static class CommonOptions
 
     /// <param name="names">The name, then others under which Kafka's tools had the option earlier.</param>
     public static Option<string[]> Texts(string[] names, string helpName, string description) =>
-        new(names[0], names[1..]) { Description = $"{description} May be given several times.", HelpName = helpName, DefaultValueFactory = _ => [] };
+        new(names[0], names[1..]) { Description = $"{description} Can be repeated.", HelpName = helpName, DefaultValueFactory = _ => [] };
 
     /// <summary>A text that is one of a few words: completion offers them, and others are refused.</summary>
     public static Option<string?> Word(string name, string description, params string[] words)
@@ -48,11 +51,11 @@ internal static class CommonOptions
         var chosen = Array.FindAll(actions, arguments.GetValue);
         return chosen.Length == 1
             ? chosen[0]
-            : throw CommandException.Usage($"exactly one of {string.Join(", ", actions.Select(action => action.Name))} is needed.");
+            : throw CommandException.Usage($"exactly one of {string.Join(", ", actions.Select(action => action.Name))} is required.");
     }
 
     public static string Required(ParseResult arguments, Option<string?> option) =>
-        arguments.GetValue(option) is { Length: > 0 } value ? value : throw CommandException.Usage($"{option.Name} is needed.");
+        arguments.GetValue(option) is { Length: > 0 } value ? value : throw CommandException.Usage($"{option.Name} is required.");
 
     /// <summary>Reads <c>key=value</c>.</summary>
     public static KeyValuePair<string, string> Assignment(string text, string option)

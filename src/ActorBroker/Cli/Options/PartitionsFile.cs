@@ -15,10 +15,10 @@ internal static class PartitionsFile
             var partition = new TopicPartition(element["topic"].Text().Trim(), element["partition"].Int32());
             if (!found.TryAdd(partition, read(element)))
             {
-                throw CommandException.Usage($"{path}: {partition} is there twice.");
+                throw CommandException.Usage($"{path}: {partition} is listed twice.");
             }
         }
 
-        return found.Count > 0 ? found : throw CommandException.Usage($"{path} names no partition.");
+        return found.Count > 0 ? found : throw CommandException.Usage($"{path} lists no partitions.");
     }
 }

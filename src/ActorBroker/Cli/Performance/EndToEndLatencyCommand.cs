@@ -15,16 +15,21 @@ internal sealed class EndToEndLatencyCommand(CommandContext context)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly ClusterAccess access = ClusterAccess.ForRecords([]);
-    private readonly Option<bool> json = CommonOptions.Flag("--json", "Prints only the result, as JSON.");
-    private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic; it is created with one partition when it is missing.");
-    private readonly Option<long?> records = CommonOptions.LongNumber("--num-records", "n", "How many records.");
-    private readonly Option<string?> acks = CommonOptions.Word("--producer-acks", "Who must have a record before it counts as produced; all.", "1", "all");
-    private readonly Option<int?> size = CommonOptions.Number("--record-size", "Bytes of each record.");
+    private readonly Option<bool> json = CommonOptions.Flag("--json", "Print only the result, as JSON.");
+    private readonly Option<string?> topic = CommonOptions.Text(
+        "--topic", "topic", "The topic. It is created with one partition if it does not exist.");
+    private readonly Option<long?> records = CommonOptions.LongNumber("--num-records", "n", "The number of records to produce.");
+    private readonly Option<string?> acks = CommonOptions.Word(
+        "--producer-acks", "The acknowledgements required for each record. Default: all.", "1", "all");
+    private readonly Option<int?> size = CommonOptions.Number("--record-size", "The size of each record, in bytes.");
 
     public static Command Build(CommandContext context)
     {
         var self = new EndToEndLatencyCommand(context);
-        var command = new Command("e2e-latency", "Measures how long a record takes from its producer to its reader.") { self.topic, self.records, self.acks, self.size, self.access, self.json };
+        var command = new Command("e2e-latency", "Measure end-to-end latency from producer to consumer.")
+        {
+            self.topic, self.records, self.acks, self.size, self.access, self.json,
+        };
         command.SetAction(self.RunAsync);
         return command;
     }
@@ -32,8 +37,8 @@ internal sealed class EndToEndLatencyCommand(CommandContext context)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var name = CommonOptions.Required(arguments, topic);
-        var count = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is needed.");
-        var value = new byte[arguments.GetValue(size) ?? throw CommandException.Usage("--record-size is needed.")];
+        var count = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is required.");
+        var value = new byte[arguments.GetValue(size) ?? throw CommandException.Usage("--record-size is required.")];
         var ends = await EndsAsync(arguments, name, cancellation);
         await using var producer = new KafkaProducer(access.Settings(arguments).With("acks", arguments.GetValue(acks)).With("linger.ms", 0)
             .Otherwise("enable.busy.polling", true).Producer());
@@ -46,11 +51,12 @@ internal sealed class EndToEndLatencyCommand(CommandContext context)
             Random.Shared.NextBytes(value);
             var sent = Stopwatch.GetTimestamp();
             await producer.ProduceAsync(new ProducerRecord(name, null, value), cancellation);
-            var read = await consumer.ConsumeAsync(Patience, cancellation) ?? throw new CommandException($"record {number} was produced, but did not come within {Patience.TotalSeconds} s.");
+            var read = await consumer.ConsumeAsync(Patience, cancellation)
+                ?? throw new CommandException($"record {number} was produced but not received within {Patience.TotalSeconds} s.");
             var ms = Stopwatch.GetElapsedTime(sent).TotalMilliseconds;
             if (read.Value is not { } got || !got.Span.SequenceEqual(value))
             {
-                throw new CommandException($"another record came than the one that was produced: somebody else writes to {name}.");
+                throw new CommandException($"the received record differs from the produced record: another producer is writing to {name}.");
             }
 
             sumMs += ms;

@@ -11,22 +11,31 @@ namespace ActorBroker.Cli.Performance;
 internal sealed class PerfConsumeCommand(CommandContext context)
 {
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--consumer.config"]);
-    private readonly Option<bool> json = CommonOptions.Flag("--json", "Prints the result as JSON.");
+    private readonly Option<bool> json = CommonOptions.Flag("--json", "Print the result as JSON.");
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
-    private readonly Option<string?> include = CommonOptions.Text("--include", "regex", "Topics by a regular expression, instead of --topic.");
-    private readonly Option<long?> records = new("--num-records", "--messages") { Description = "How many records.", HelpName = "n" };
-    private readonly Option<string?> group = CommonOptions.Text("--group", "group", "The group; a new one unless given.");
-    private readonly Option<bool> fromLatest = CommonOptions.Flag("--from-latest", "Starts at the end where the group has no offset yet, not at the first record.");
-    private readonly Option<int?> fetchSize = CommonOptions.Number("--fetch-size", "Bytes of a partition that are fetched at a time; 1048576.");
-    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout", "ms", "Ends when no record came for so long; 10000.");
-    private readonly Option<int?> interval = CommonOptions.Number("--reporting-interval", "With --show-detailed-stats: milliseconds between two lines; 5000.");
-    private readonly Option<bool> detailed = CommonOptions.Flag("--show-detailed-stats", "Prints a line now and then, not only at the end.");
-    private readonly Option<bool> hideHeader = CommonOptions.Flag("--hide-header", "Leaves out the line with the names of the columns.");
+    private readonly Option<string?> include = CommonOptions.Text(
+        "--include", "regex", "A regular expression that selects the topics, instead of --topic.");
+    private readonly Option<long?> records = new("--num-records", "--messages")
+    {
+        Description = "The number of records to consume.", HelpName = "n",
+    };
+    private readonly Option<string?> group = CommonOptions.Text("--group", "group", "The consumer group. Default: a new group.");
+    private readonly Option<bool> fromLatest = CommonOptions.Flag(
+        "--from-latest", "Start at the latest offset instead of the earliest if the group has no committed offset.");
+    private readonly Option<int?> fetchSize = CommonOptions.Number(
+        "--fetch-size", "The maximum bytes to fetch per partition in one request. Default: 1048576.");
+    private readonly Option<long?> timeout = CommonOptions.LongNumber(
+        "--timeout", "ms", "Exit if no record arrives within this time. Default: 10000.");
+    private readonly Option<int?> interval = CommonOptions.Number(
+        "--reporting-interval", "With --show-detailed-stats: the interval between reports, in milliseconds. Default: 5000.");
+    private readonly Option<bool> detailed = CommonOptions.Flag(
+        "--show-detailed-stats", "Print statistics for each reporting interval instead of a final summary.");
+    private readonly Option<bool> hideHeader = CommonOptions.Flag("--hide-header", "Omit the header line.");
 
     public static Command Build(CommandContext context)
     {
         var self = new PerfConsumeCommand(context);
-        var command = new Command("perf-consume", "Measures how fast records are read.")
+        var command = new Command("perf-consume", "Measure consumer throughput.")
         {
             self.topic, self.include, self.records, self.group, self.fromLatest, self.fetchSize, self.timeout, self.interval, self.detailed, self.hideHeader, self.access, self.json,
         };
@@ -38,10 +47,10 @@ internal sealed class PerfConsumeCommand(CommandContext context)
     {
         if (arguments.GetValue(topic) is null == arguments.GetValue(include) is null)
         {
-            throw CommandException.Usage("exactly one of --topic and --include is needed.");
+            throw CommandException.Usage("exactly one of --topic and --include is required.");
         }
 
-        var wanted = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is needed.");
+        var wanted = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is required.");
         var options = access.Settings(arguments)
             .With("group.id", arguments.GetValue(group)).Otherwise("group.id", $"perf-consumer-{Random.Shared.Next(100_000)}")
             .With("max.partition.fetch.bytes", arguments.GetValue(fetchSize))
@@ -73,7 +82,7 @@ internal sealed class PerfConsumeCommand(CommandContext context)
         }
 
         Show(total, joining, arguments.GetValue(json), isDetailed);
-        return total.Records >= wanted ? ExitCode.Ok : throw new CommandException($"only {total.Records} of {wanted} records came.");
+        return total.Records >= wanted ? ExitCode.Ok : throw new CommandException($"received only {total.Records} of {wanted} records.");
     }
 
     private async Task<string[]> MatchingAsync(ParseResult arguments, CancellationToken cancellation)

@@ -8,28 +8,38 @@ namespace ActorBroker.Cli.Performance;
 /// <summary><c>verify-consumer</c>, with the options and the output of kafka-verifiable-consumer: what a member of a group gets, reads and commits.</summary>
 internal sealed class VerifyConsumerCommand(CommandContext context)
 {
-    /// <summary>Records that are told of and committed together.</summary>
-    private const int MostAtOnce = 500;
-
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--consumer.config"]);
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
     private readonly Option<string?> group = CommonOptions.Text("--group-id", "group", "The group.");
-    private readonly Option<string?> protocol = CommonOptions.Word("--group-protocol", "How the members and the coordinator speak; classic.", "classic", "consumer");
-    private readonly Option<string?> remoteAssignor = CommonOptions.Text("--group-remote-assignor", "name", "With the protocol consumer: how the coordinator shares out.");
-    private readonly Option<string?> instanceId = CommonOptions.Text("--group-instance-id", "id", "Makes this a static member.");
-    private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Ends after so many records; never unless given, or -1.");
-    private readonly Option<int?> sessionTimeout = CommonOptions.Number("--session-timeout", "Milliseconds without a word after which the member is taken for lost; 30000.");
-    private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "Prints each record as well.");
-    private readonly Option<bool> autoCommit = CommonOptions.Flag("--enable-autocommit", "Commits now and then, not after each piece.");
-    private readonly Option<string?> resetPolicy = CommonOptions.Word("--reset-policy", "Where to start without a committed offset; earliest.", "earliest", "latest", "none");
-    private readonly Option<string?> strategy = CommonOptions.Text("--assignment-strategy", "class", "With the protocol classic: how the members share out; org.apache.kafka.clients.consumer.RangeAssignor.");
+    private readonly Option<string?> protocol = CommonOptions.Word(
+        "--group-protocol", "The group protocol. Default: classic.", "classic", "consumer");
+    private readonly Option<string?> remoteAssignor = CommonOptions.Text(
+        "--group-remote-assignor", "name", "With the consumer protocol: the server-side partition assignor.");
+    private readonly Option<string?> instanceId = CommonOptions.Text(
+        "--group-instance-id", "id", "Join as a static member with this instance id.");
+    private readonly Option<long?> maxMessages = CommonOptions.LongNumber(
+        "--max-messages", "n", "Exit after this many records. Default: -1 (unlimited).");
+    private readonly Option<int?> sessionTimeout = CommonOptions.Number(
+        "--session-timeout", "The session timeout, in milliseconds. Default: 30000.");
+    private readonly Option<int?> closeTimeout = CommonOptions.Number(
+        "--close-timeout", "The maximum time to commit and leave the group on exit, in milliseconds. Default: 30000.");
+    private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "Print each record as well.");
+    private readonly Option<bool> autoCommit = CommonOptions.Flag(
+        "--enable-autocommit", "Commit offsets periodically instead of after each batch.");
+    private readonly Option<string?> resetPolicy = CommonOptions.Word(
+        "--reset-policy", "Where to start if there is no committed offset. Default: earliest.", "earliest", "latest", "none");
+    private readonly Option<string?> strategy = CommonOptions.Text(
+        "--assignment-strategy",
+        "class",
+        "With the classic protocol: the partition assignor. Default: org.apache.kafka.clients.consumer.RangeAssignor.");
 
     public static Command Build(CommandContext context)
     {
         var self = new VerifyConsumerCommand(context);
-        var command = new Command("verify-consumer", "Reads as a member of a group and prints what it gets and commits, as lines of JSON.")
+        var command = new Command("verify-consumer", "Consume as a group member, and print consumer events as JSON lines.")
         {
-            self.topic, self.group, self.protocol, self.remoteAssignor, self.instanceId, self.maxMessages, self.sessionTimeout, self.verbose, self.autoCommit, self.resetPolicy, self.strategy, self.access,
+            self.topic, self.group, self.protocol, self.remoteAssignor, self.instanceId, self.maxMessages, self.sessionTimeout, self.verbose, self.autoCommit, self.resetPolicy, self.strategy,
+            self.closeTimeout, self.access,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -45,7 +55,14 @@ internal sealed class VerifyConsumerCommand(CommandContext context)
             .With("group.instance.id", arguments.GetValue(instanceId)).With("session.timeout.ms", arguments.GetValue(sessionTimeout)).Otherwise("session.timeout.ms", 30_000)
             .With("enable.auto.commit", arguments.GetValue(autoCommit) ? "true" : "false").With("auto.offset.reset", arguments.GetValue(resetPolicy)).Otherwise("auto.offset.reset", "earliest")
             .With("partition.assignment.strategy", arguments.GetValue(strategy));
-        await using (var consumer = new KafkaConsumer(options.Consumer()))
+        var closeTimeoutMs = arguments.GetValue(closeTimeout) ?? 30_000;
+        if (closeTimeoutMs < 0)
+        {
+            throw CommandException.Usage($"{closeTimeout.Name} must not be negative.");
+        }
+
+        var consumer = new KafkaConsumer(options.Consumer());
+        try
         {
             lines.Write("startup_complete");
             await consumer.SubscribeAsync([name], new Reporter(lines), cancellation);
@@ -53,7 +70,7 @@ internal sealed class VerifyConsumerCommand(CommandContext context)
             {
                 for (var count = 0L; count < limit;)
                 {
-                    var records = await ReadAsync(consumer, Math.Min(MostAtOnce, limit - count), cancellation);
+                    var records = await ConsumedBatch.ReadAsync(consumer, limit - count, cancellation);
                     count += records.Count;
                     Tell(lines, records, arguments.GetValue(verbose));
                     if (!arguments.GetValue(autoCommit))
@@ -67,29 +84,32 @@ internal sealed class VerifyConsumerCommand(CommandContext context)
                 // To be asked to stop is how it ends without --max-messages.
             }
         }
+        finally
+        {
+            await CloseAsync(consumer, closeTimeoutMs);
+        }
 
-        lines.Write("shutdown_complete");
+        lines.Complete();
         return ExitCode.Ok;
     }
 
-    /// <summary>Waits for a record, and takes those that are there already.</summary>
-    private static async Task<List<ConsumeResult>> ReadAsync(KafkaConsumer consumer, long most, CancellationToken cancellation)
+    private async Task CloseAsync(KafkaConsumer consumer, int timeoutMs)
     {
-        var records = new List<ConsumeResult> { await consumer.ConsumeAsync(cancellation) };
-        while (records.Count < most && await consumer.ConsumeAsync(TimeSpan.Zero, cancellation) is { } next)
+        try
         {
-            records.Add(next);
+            await consumer.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMilliseconds(timeoutMs));
         }
-
-        return records;
+        catch (TimeoutException)
+        {
+            context.Warn($"the consumer did not close within {timeoutMs} ms. It may stay in the group until its session expires.");
+        }
     }
 
     private static void Tell(EventLines lines, List<ConsumeResult> records, bool each)
     {
         foreach (var record in each ? records : [])
         {
-            lines.Write(
-                "record_data", ("key", record.KeyText), ("value", record.ValueText), ("topic", record.Partition.Topic), ("partition", record.Partition.Partition), ("offset", record.Offset));
+            lines.WriteRecord(record);
         }
 
         var partitions = records.GroupBy(static record => record.Partition).Select(static one => new

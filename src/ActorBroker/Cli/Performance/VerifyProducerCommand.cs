@@ -9,17 +9,26 @@ internal sealed class VerifyProducerCommand(CommandContext context)
 {
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--producer.config"]);
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
-    private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Ends after so many records; never unless given, or -1.");
-    private readonly Option<double?> throughput = new("--throughput") { Description = "Records a second at most; as many as possible unless given, or -1.", HelpName = "n" };
-    private readonly Option<string?> acks = CommonOptions.Text("--acks", "acks", "Who must have a record: -1 (all in-sync replicas), 1 or 0.");
-    private readonly Option<long?> createTime = CommonOptions.LongNumber("--message-create-time", "ms", "The time of the first record, milliseconds since 1970; later ones go on from there. The clock's unless given.");
-    private readonly Option<int?> valuePrefix = CommonOptions.Number("--value-prefix", "A number that stands before each value, with a dot.");
-    private readonly Option<int?> repeatingKeys = CommonOptions.Number("--repeating-keys", "Gives records the keys from 0 to below this number, again and again.");
+    private readonly Option<long?> maxMessages = CommonOptions.LongNumber(
+        "--max-messages", "n", "Exit after this many records. Default: -1 (unlimited).");
+    private readonly Option<double?> throughput = new("--throughput")
+    {
+        Description = "The maximum number of records per second. Default: -1 (unlimited).", HelpName = "n",
+    };
+    private readonly Option<string?> acks = CommonOptions.Text(
+        "--acks", "acks", "The acknowledgements required for each record: -1 (all in-sync replicas), 1 or 0.");
+    private readonly Option<long?> createTime = CommonOptions.LongNumber(
+        "--message-create-time",
+        "ms",
+        "The timestamp of the first record, in Unix milliseconds. Later records add the elapsed time. Default: the current time.");
+    private readonly Option<int?> valuePrefix = CommonOptions.Number("--value-prefix", "Prefix each value with this number and a dot.");
+    private readonly Option<int?> repeatingKeys = CommonOptions.Number(
+        "--repeating-keys", "Cycle through record keys from 0 up to, but not including, this number.");
 
     public static Command Build(CommandContext context)
     {
         var self = new VerifyProducerCommand(context);
-        var command = new Command("verify-producer", "Produces numbers and prints what became of each, as lines of JSON.")
+        var command = new Command("verify-producer", "Produce increasing numbers, and print each delivery result as a JSON line.")
         {
             self.topic, self.maxMessages, self.throughput, self.acks, self.createTime, self.valuePrefix, self.repeatingKeys, self.access,
         };

@@ -14,17 +14,26 @@ internal sealed class ElectCommand(CommandContext context)
 
     private readonly ClusterAccess access = new("--admin.config");
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<string?> type = CommonOptions.Word("--election-type", $"{Preferred}: the first replica of each partition is to lead. {Unclean}: also replicas that lack records may lead, where there is no other.", Preferred, Unclean);
-    private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic of one partition.");
+    private readonly Option<string?> type = CommonOptions.Word(
+        "--election-type",
+        $"{Preferred}: elect the first replica of each partition. {Unclean}: allow an out-of-sync replica to become leader if no "
+        + "in-sync replica is available.",
+        Preferred,
+        Unclean);
+    private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "With --partition: the topic.");
     private readonly Option<int?> partition = CommonOptions.Number("--partition", "With --topic: the partition.");
     private readonly Option<bool> all = CommonOptions.Flag("--all-topic-partitions", "All partitions of the cluster.");
-    private readonly Option<string?> file = CommonOptions.Text("--path-to-json-file", "file", "A file that names the partitions: {\"partitions\":[{\"topic\":\"t\",\"partition\":0}]}.");
+    private readonly Option<string?> file = CommonOptions.Text(
+        "--path-to-json-file", "file", "A JSON file that lists the partitions: {\"partitions\":[{\"topic\":\"t\",\"partition\":0}]}.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
     {
         var self = new ElectCommand(context);
-        var command = new Command("elect", "Lets partitions have a leader elected.") { self.type, self.topic, self.partition, self.all, self.file, self.yes, self.access, self.json };
+        var command = new Command("elect", "Trigger leader elections for partitions.")
+        {
+            self.type, self.topic, self.partition, self.all, self.file, self.yes, self.access, self.json,
+        };
         command.SetAction(self.RunAsync);
         return command;
     }
@@ -35,7 +44,10 @@ internal sealed class ElectCommand(CommandContext context)
         var partitions = Partitions(arguments);
         if (unclean)
         {
-            await context.ConfirmAsync("Let replicas lead that may lack records? What only the lost ones had is gone.", arguments.GetValue(yes), cancellation);
+            await context.ConfirmAsync(
+                "Allow out-of-sync replicas to become leaders? Records that they have not replicated will be lost.",
+                arguments.GetValue(yes),
+                cancellation);
         }
 
         await using var admin = access.Admin(arguments);
@@ -57,12 +69,12 @@ internal sealed class ElectCommand(CommandContext context)
         var (name, path) = (arguments.GetValue(topic), arguments.GetValue(file));
         if ((name is null ? 0 : 1) + (path is null ? 0 : 1) + (arguments.GetValue(all) ? 1 : 0) != 1)
         {
-            throw CommandException.Usage($"exactly one of {topic.Name}, {all.Name}, {file.Name} is needed.");
+            throw CommandException.Usage($"exactly one of {topic.Name}, {all.Name}, {file.Name} is required.");
         }
 
         if (name is null == arguments.GetValue(partition) is not null)
         {
-            throw CommandException.Usage("--topic and --partition go together.");
+            throw CommandException.Usage("--topic and --partition must be used together.");
         }
 
         if (path is not null)

@@ -25,7 +25,8 @@ internal sealed record Placement(IReadOnlyList<int> Brokers, IReadOnlyList<strin
             : new string?[brokers.Length];
         return brokers.Length > 0 && brokers.Distinct().Count() == brokers.Length && directories.Length == brokers.Length
             ? new Placement(brokers, directories)
-            : throw partition.Error("a partition needs different brokers in \"replicas\", and as many \"log_dirs\", or none.");
+            : throw partition.Error(
+                "\"replicas\" must list one or more distinct brokers, and \"log_dirs\", if present, must have the same length.");
     }
 
     /// <summary>In the form that <see cref="Read"/> takes.</summary>

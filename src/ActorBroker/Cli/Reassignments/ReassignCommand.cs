@@ -13,25 +13,37 @@ internal sealed class ReassignCommand(CommandContext context)
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
     private readonly ClusterAccess access = new();
-    private readonly Option<bool> generate = CommonOptions.Flag("--generate", "Proposes how topics could be spread over brokers. Changes nothing.");
-    private readonly Option<bool> execute = CommonOptions.Flag("--execute", "Starts the moves of a file.");
-    private readonly Option<bool> verify = CommonOptions.Flag("--verify", "Says how far the moves of a file are, and lifts their limits when all are complete.");
-    private readonly Option<bool> cancel = CommonOptions.Flag("--cancel", "Ends the moves of a file that are under way; the replicas stay where they were.");
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists all moves that are under way.");
+    private readonly Option<bool> generate = CommonOptions.Flag(
+        "--generate", "Propose a reassignment of topics across brokers, without applying it.");
+    private readonly Option<bool> execute = CommonOptions.Flag("--execute", "Start the reassignments in the file.");
+    private readonly Option<bool> verify = CommonOptions.Flag(
+        "--verify", "Show the status of the reassignments in the file, and remove their throttles once all are complete.");
+    private readonly Option<bool> cancel = CommonOptions.Flag(
+        "--cancel", "Cancel the active reassignments in the file and keep the original replicas.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List all active reassignments.");
     private readonly Option<string?> topicsFile = CommonOptions.Text("--topics-to-move-json-file", "file", "With --generate: {\"topics\":[{\"topic\":\"t\"}]}.");
-    private readonly Option<string?> brokers = CommonOptions.Text("--broker-list", "id,id", "With --generate: the brokers that are to have the topics.");
-    private readonly Option<bool> ignoreRacks = CommonOptions.Flag("--disable-rack-aware", "With --generate: as if no broker had a rack.");
-    private readonly Option<string?> file = CommonOptions.Text("--reassignment-json-file", "file", "With --execute, --verify and --cancel: the partitions with their brokers, as --generate prints them.");
-    private readonly Option<long?> throttle = CommonOptions.LongNumber("--throttle", "bytes/s", "With --execute: what a broker sends and receives at most for it.");
-    private readonly Option<long?> directoryThrottle = CommonOptions.LongNumber("--replica-alter-log-dirs-throttle", "bytes/s", "With --execute: the same between the directories of a broker.");
-    private readonly Option<bool> additional = CommonOptions.Flag("--additional", "With --execute: also while other moves are under way.");
-    private readonly Option<bool> preserve = CommonOptions.Flag("--preserve-throttles", "With --verify and --cancel: leaves the limits as they are.");
-    private readonly Option<bool> wait = CommonOptions.Flag("--wait", "With --execute and --verify: waits until the moves are complete, and shows how far they are.");
+    private readonly Option<string?> brokers = CommonOptions.Text(
+        "--broker-list", "id,id", "With --generate: the brokers to assign the topics to.");
+    private readonly Option<bool> ignoreRacks = CommonOptions.Flag("--disable-rack-aware", "With --generate: ignore broker racks.");
+    private readonly Option<string?> file = CommonOptions.Text(
+        "--reassignment-json-file",
+        "file",
+        "With --execute, --verify and --cancel: the reassignment plan, in the format that --generate prints.");
+    private readonly Option<long?> throttle = CommonOptions.LongNumber(
+        "--throttle", "bytes/s", "With --execute: the maximum rate at which each broker sends and receives reassigned data.");
+    private readonly Option<long?> directoryThrottle = CommonOptions.LongNumber(
+        "--replica-alter-log-dirs-throttle", "bytes/s", "With --execute: the maximum rate of moves between a broker's log directories.");
+    private readonly Option<bool> additional = CommonOptions.Flag(
+        "--additional", "With --execute: start even if other reassignments are in progress.");
+    private readonly Option<bool> preserve = CommonOptions.Flag(
+        "--preserve-throttles", "With --verify and --cancel: do not remove the throttles.");
+    private readonly Option<bool> wait = CommonOptions.Flag(
+        "--wait", "With --execute and --verify: wait for the reassignments to complete, and show progress.");
 
     public static Command Build(CommandContext context)
     {
         var self = new ReassignCommand(context);
-        var command = new Command("reassign", "Moves partitions to other brokers and other log directories.")
+        var command = new Command("reassign", "Move partitions to other brokers and other log directories.")
         {
             self.generate, self.execute, self.verify, self.cancel, self.list, self.topicsFile, self.brokers, self.ignoreRacks, self.file, self.throttle, self.directoryThrottle,
             self.additional, self.preserve, self.wait, self.access,
@@ -58,7 +70,7 @@ internal sealed class ReassignCommand(CommandContext context)
 
     private async Task GenerateAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
-        var ids = CommonOptions.Numbers(arguments, brokers) ?? throw CommandException.Usage("--broker-list is needed.");
+        var ids = CommonOptions.Numbers(arguments, brokers) ?? throw CommandException.Usage("--broker-list is required.");
         var names = Topics(CommonOptions.Required(arguments, topicsFile));
         var known = (await admin.DescribeClusterAsync(cancellation)).Brokers.Where(broker => ids.Contains(broker.NodeId)).ToArray();
         if (ids.Except(known.Select(static broker => broker.NodeId)).ToArray() is { Length: > 0 } missing)
@@ -80,7 +92,8 @@ internal sealed class ReassignCommand(CommandContext context)
             var replicas = topic.Partitions[0].Replicas.Count;
             if (replicas > targets.Length)
             {
-                throw new CommandException($"{topic.Name} has {replicas} replicas of each partition, --broker-list only {targets.Length} broker(s).");
+                throw new CommandException(
+                    $"{topic.Name} has a replication factor of {replicas}, but --broker-list has only {targets.Length} broker(s).");
             }
 
             var placed = Proposal.Place(targets, topic.Partitions.Count, replicas, start);
@@ -132,7 +145,7 @@ internal sealed class ReassignCommand(CommandContext context)
     {
         if (!arguments.GetValue(additional) && (await admin.Partitions.ListReassignmentsAsync(cancellation)).Count > 0)
         {
-            throw new CommandException("other moves are under way; --additional starts these beside them.");
+            throw new CommandException("other reassignments are in progress. Use --additional to start these as well.");
         }
 
         var before = await new MoveProgress(admin, wanted).PartitionsAsync(cancellation);
@@ -205,7 +218,9 @@ internal sealed class ReassignCommand(CommandContext context)
             catch (OperationCanceledException)
             {
                 context.EndProgress();
-                await context.Error.WriteLineAsync("The moves go on, with their limits. Run --verify to see how far they are, and to lift the limits in the end; --cancel ends them.");
+                await context.Error.WriteLineAsync(
+                    "The reassignments continue, and any throttles still apply. Run --verify to check progress and remove the "
+                    + "throttles once they complete, or --cancel to stop them.");
                 throw;
             }
         }
@@ -229,7 +244,7 @@ internal sealed class ReassignCommand(CommandContext context)
             {
                 MoveState.Complete => $"Reassignment of replica {partition}-{broker} completed successfully.",
                 MoveState.UnderWay => $"Reassignment of replica {partition}-{broker} is still in progress.",
-                _ => $"Partition {partition} is not in the wanted log directory of broker {broker}.",
+                _ => $"Partition {partition} is not in the requested log directory of broker {broker}.",
             });
         }
 

@@ -12,25 +12,34 @@ namespace ActorBroker.Cli.Records;
 internal sealed class ConsumeCommand(CommandContext context)
 {
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--consumer.config"], "--consumer-property");
-    private readonly Option<bool> json = CommonOptions.Flag("--json", "Prints each record as a line of JSON.");
+    private readonly Option<bool> json = CommonOptions.Flag("--json", "Print each record as a line of JSON.");
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
-    private readonly Option<string?> include = CommonOptions.Text("--include", "regex", "Topics by a regular expression, instead of --topic.");
-    private readonly Option<string?> group = CommonOptions.Text("--group", "group", "Consumes as a member of this group and commits. Without it, by itself and without committing.");
-    private readonly Option<bool> fromBeginning = CommonOptions.Flag("--from-beginning", "Starts at the first record where the group has no offset yet.");
+    private readonly Option<string?> include = CommonOptions.Text(
+        "--include", "regex", "A regular expression that selects the topics, instead of --topic.");
+    private readonly Option<string?> group = CommonOptions.Text(
+        "--group", "group", "Join this consumer group and commit offsets. By default, the consumer uses no group and commits nothing.");
+    private readonly Option<bool> fromBeginning = CommonOptions.Flag(
+        "--from-beginning", "Start at the earliest offset if there is no committed offset.");
     private readonly Option<int?> partition = CommonOptions.Number("--partition", "Only this partition.");
-    private readonly Option<string?> offset = CommonOptions.Text("--offset", "offset|earliest|latest", "Where to start, with --partition; latest.");
-    private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Ends after so many records.");
-    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Ends when no record came for so long.");
-    private readonly Option<string?> isolation = CommonOptions.Text("--isolation-level", "level", "read_committed or read_uncommitted, the default.");
-    private readonly Option<string[]> properties = CommonOptions.Texts(["--formatter-property", "--property"], "key=value", $"What is printed of a record: {string.Join(", ", RecordFormat.Properties)}.");
-    private readonly Option<string?> formatterConfig = CommonOptions.Text("--formatter-config", "file", "A file with such properties; --formatter-property counts more.");
+    private readonly Option<string?> offset = CommonOptions.Text(
+        "--offset", "offset|earliest|latest", "With --partition: the offset to start from. Default: latest.");
+    private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Exit after this many records.");
+    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Exit if no record arrives within this time.");
+    private readonly Option<string?> isolation = CommonOptions.Text(
+        "--isolation-level", "level", "read_committed or read_uncommitted. Default: read_uncommitted.");
+    private readonly Option<string[]> properties = CommonOptions.Texts(
+        ["--formatter-property", "--property"],
+        "key=value",
+        $"A property that controls how records are printed: {string.Join(", ", RecordFormat.Properties)}.");
+    private readonly Option<string?> formatterConfig = CommonOptions.Text(
+        "--formatter-config", "file", "A file of formatter properties. --formatter-property takes precedence.");
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
 
     public static Command Build(CommandContext context)
     {
         var self = new ConsumeCommand(context);
-        var command = new Command("consume", "Prints the records of topics as they come.")
+        var command = new Command("consume", "Consume records from topics and print them.")
         {
             self.topic, self.include, self.group, self.fromBeginning, self.partition, self.offset, self.maxMessages, self.timeout, self.isolation, self.properties, self.formatterConfig,
             self.keyDeserializer, self.valueDeserializer, self.access, self.json,
@@ -43,7 +52,7 @@ internal sealed class ConsumeCommand(CommandContext context)
     {
         if (arguments.GetValue(topic) is null == arguments.GetValue(include) is null)
         {
-            throw CommandException.Usage("exactly one of --topic and --include is needed.");
+            throw CommandException.Usage("exactly one of --topic and --include is required.");
         }
 
         if (arguments.GetValue(offset) is not null && arguments.GetValue(partition) is null)
@@ -53,12 +62,12 @@ internal sealed class ConsumeCommand(CommandContext context)
 
         if (arguments.GetValue(fromBeginning) && arguments.GetValue(offset) is not null)
         {
-            throw CommandException.Usage("--from-beginning and --offset exclude each other.");
+            throw CommandException.Usage("--from-beginning and --offset cannot be used together.");
         }
 
         if (arguments.GetValue(partition) is not null && arguments.GetValue(group) is not null)
         {
-            throw CommandException.Usage("--partition and --group exclude each other: a group shares out the partitions itself.");
+            throw CommandException.Usage("--partition and --group cannot be used together: a group assigns partitions automatically.");
         }
 
         var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)

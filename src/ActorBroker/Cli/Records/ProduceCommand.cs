@@ -16,27 +16,45 @@ internal sealed class ProduceCommand(CommandContext context)
         ["parse.key", "key.separator", "parse.headers", "headers.delimiter", "headers.separator", "headers.key.separator", "ignore.error", "null.marker"];
 
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--producer.config"], "--producer-property");
-    private readonly Option<bool> json = CommonOptions.Flag("--json", "Prints partition and offset of each record as a line of JSON.");
+    private readonly Option<bool> json = CommonOptions.Flag("--json", "Print the partition and offset of each record as a line of JSON.");
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
-    private readonly Option<int?> partition = CommonOptions.Number("--partition", "The partition; without it the key decides, or whichever is being filled.");
-    private readonly Option<string[]> properties = CommonOptions.Texts(["--reader-property", "--property"], "key=value", $"How lines are read: {string.Join(", ", Properties)}.");
+    private readonly Option<int?> partition = CommonOptions.Number(
+        "--partition", "The partition. By default, it is chosen by key, or by the sticky partitioner for records without a key.");
+    private readonly Option<string[]> properties = CommonOptions.Texts(
+        ["--reader-property", "--property"],
+        "key=value",
+        $"A property that controls how lines are parsed: {string.Join(", ", Properties)}.");
     private readonly Option<string?> compression = new("--compression-codec", "--compression-type") { Description = "none, gzip, snappy, lz4 or zstd; gzip when given without a value.", HelpName = "codec", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<string?> acks = new("--request-required-acks", "--acks") { Description = "Who must have a record: all (-1), 1 or 0.", HelpName = "acks" };
-    private readonly Option<int?> batchSize = new("--batch-size", "--max-partition-memory-bytes") { Description = "Bytes of a batch; 16384.", HelpName = "n" };
-    private readonly Option<long?> linger = CommonOptions.LongNumber("--timeout", "ms", "How long a batch waits for more records; 1000.");
-    private readonly Option<long?> maxBlock = CommonOptions.LongNumber("--max-block-ms", "ms", "How long to wait for room or metadata; 60000.");
-    private readonly Option<int?> requestTimeout = CommonOptions.Number("--request-timeout-ms", "How long a request may wait for its answer; 30000.");
-    private readonly Option<long?> maxMemory = CommonOptions.LongNumber("--max-memory-bytes", "bytes", "What may wait for its delivery; 33554432.");
-    private readonly Option<int?> retryPause = CommonOptions.Number("--retry-backoff-ms", "Milliseconds before the first repetition of a request; 100.");
-    private readonly Option<int?> metadataAge = CommonOptions.Number("--metadata-expiry-ms", "Milliseconds after which leaders are asked for again; 300000.");
-    private readonly Option<int?> socketBuffer = CommonOptions.Number("--socket-buffer-size", "Bytes of the buffer for sending; 131072.");
-    private readonly Option<string?> readerConfig = CommonOptions.Text("--reader-config", "file", "A file with such properties; --reader-property counts more.");
-    private readonly Option<bool> sync = CommonOptions.Flag("--sync", "Waits for each record before the next one is read.");
+    private readonly Option<string?> acks = new("--request-required-acks", "--acks")
+    {
+        Description = "The acknowledgements required for each record: all (-1), 1 or 0.", HelpName = "acks",
+    };
+    private readonly Option<int?> batchSize = new("--batch-size", "--max-partition-memory-bytes")
+    {
+        Description = "The batch size, in bytes. Default: 16384.", HelpName = "n",
+    };
+    private readonly Option<long?> linger = CommonOptions.LongNumber(
+        "--timeout", "ms", "The maximum time that a batch waits for more records. Default: 1000, or 0 for interactive input.");
+    private readonly Option<long?> maxBlock = CommonOptions.LongNumber(
+        "--max-block-ms", "ms", "The maximum time to wait for buffer space or metadata. Default: 60000.");
+    private readonly Option<int?> requestTimeout = CommonOptions.Number(
+        "--request-timeout-ms", "The request timeout, in milliseconds. Default: 30000.");
+    private readonly Option<long?> maxMemory = CommonOptions.LongNumber(
+        "--max-memory-bytes", "bytes", "The maximum memory for records awaiting delivery. Default: 33554432.");
+    private readonly Option<int?> retryPause = CommonOptions.Number(
+        "--retry-backoff-ms", "The backoff before the first retry, in milliseconds. Default: 100.");
+    private readonly Option<int?> metadataAge = CommonOptions.Number(
+        "--metadata-expiry-ms", "The metadata refresh interval, in milliseconds. Default: 300000.");
+    private readonly Option<int?> socketBuffer = CommonOptions.Number(
+        "--socket-buffer-size", "The socket send buffer size, in bytes. Default: 131072.");
+    private readonly Option<string?> readerConfig = CommonOptions.Text(
+        "--reader-config", "file", "A file of reader properties. --reader-property takes precedence.");
+    private readonly Option<bool> sync = CommonOptions.Flag("--sync", "Wait for each record to be delivered before reading the next line.");
 
     public static Command Build(CommandContext context)
     {
         var self = new ProduceCommand(context);
-        var command = new Command("produce", "Produces the lines of standard input.")
+        var command = new Command("produce", "Produce a record for each line of standard input.")
         {
             self.topic, self.partition, self.properties, self.readerConfig, self.compression, self.acks, self.batchSize, self.linger, self.maxBlock, self.requestTimeout, self.maxMemory, self.retryPause, self.metadataAge, self.socketBuffer, self.sync, self.access, self.json,
         };

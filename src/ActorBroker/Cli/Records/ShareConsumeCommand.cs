@@ -8,22 +8,26 @@ namespace ActorBroker.Cli.Records;
 internal sealed class ShareConsumeCommand(CommandContext context)
 {
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--consumer-config"], "--consumer-property");
-    private readonly Option<bool> json = CommonOptions.Flag("--json", "Prints each record as a line of JSON.");
+    private readonly Option<bool> json = CommonOptions.Flag("--json", "Print each record as a line of JSON.");
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
-    private readonly Option<string?> group = CommonOptions.Text("--group", "group", "The share group; console-share-consumer unless given.");
-    private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Ends after so many records.");
-    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Ends when no record came for so long.");
-    private readonly Option<bool> release = CommonOptions.Flag("--release", "Gives each record back, so that others may have it.");
-    private readonly Option<bool> reject = CommonOptions.Flag("--reject", "Rejects each record, so that nobody gets it again.");
-    private readonly Option<string[]> properties = CommonOptions.Texts(["--formatter-property", "--property"], "key=value", $"What is printed of a record: {string.Join(", ", RecordFormat.Properties)}.");
-    private readonly Option<string?> formatterConfig = CommonOptions.Text("--formatter-config", "file", "A file with such properties; --formatter-property counts more.");
+    private readonly Option<string?> group = CommonOptions.Text("--group", "group", "The share group. Default: console-share-consumer.");
+    private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Exit after this many records.");
+    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Exit if no record arrives within this time.");
+    private readonly Option<bool> release = CommonOptions.Flag("--release", "Release each record so that it can be delivered again.");
+    private readonly Option<bool> reject = CommonOptions.Flag("--reject", "Reject each record so that it is not delivered again.");
+    private readonly Option<string[]> properties = CommonOptions.Texts(
+        ["--formatter-property", "--property"],
+        "key=value",
+        $"A property that controls how records are printed: {string.Join(", ", RecordFormat.Properties)}.");
+    private readonly Option<string?> formatterConfig = CommonOptions.Text(
+        "--formatter-config", "file", "A file of formatter properties. --formatter-property takes precedence.");
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
 
     public static Command Build(CommandContext context)
     {
         var self = new ShareConsumeCommand(context);
-        var command = new Command("share-consume", "Prints the records that a share group gives to this member.")
+        var command = new Command("share-consume", "Consume records as a member of a share group and print them.")
         {
             self.topic, self.group, self.maxMessages, self.timeout, self.release, self.reject, self.properties, self.formatterConfig,
             self.keyDeserializer, self.valueDeserializer, self.access, self.json,
@@ -38,7 +42,7 @@ internal sealed class ShareConsumeCommand(CommandContext context)
         AcknowledgeType? said = arguments.GetValue(reject) ? AcknowledgeType.Reject : arguments.GetValue(release) ? AcknowledgeType.Release : null;
         if (arguments.GetValue(reject) && arguments.GetValue(release))
         {
-            throw CommandException.Usage("--release and --reject exclude each other.");
+            throw CommandException.Usage("--release and --reject cannot be used together.");
         }
 
         var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)

@@ -19,7 +19,8 @@ internal sealed class AccessWhy(CommandContext context, NodeDirectories node)
 
         var directories = node.Find(arguments);
         var report = directories.Select(directory => StatusSocket.AskForRight(directory, question)).FirstOrDefault(static answer => answer is not null)
-            ?? throw new CommandException($"no node answers in {string.Join(", ", directories)}; name one of its data directories with --data-dir.");
+            ?? throw new CommandException(
+                $"no running node found in {string.Join(", ", directories)}. Specify one of the node's data directories with --data-dir.");
         if (report.Problem is { } problem)
         {
             throw new CommandException($"{problem}.");
@@ -35,7 +36,7 @@ internal sealed class AccessWhy(CommandContext context, NodeDirectories node)
         context.Line($"{question.Principal} {(report.IsAllowed ? "may" : "may not")} {question.Operation} on {resource}{(question.Host is { } host ? $" from {host}" : "")}: {report.Reason}.");
         if (report.Command is { } command)
         {
-            context.Line($"This would allow it: {command}");
+            context.Line($"To allow it, run: {command}");
         }
 
         return report.IsAllowed ? ExitCode.Ok : ExitCode.Failed;

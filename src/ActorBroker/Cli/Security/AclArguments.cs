@@ -13,19 +13,31 @@ internal sealed class AclArguments
     private readonly Option<string[]> groups = CommonOptions.Texts("--group", "group", "The group; * for all.");
     private readonly Option<string[]> transactionalIds = CommonOptions.Texts("--transactional-id", "id", "The transactional id; * for all.");
     private readonly Option<string[]> tokens = CommonOptions.Texts("--delegation-token", "id", "The id of a delegation token; * for all.");
-    private readonly Option<string[]> users = CommonOptions.Texts("--user-principal", "User:name", "The user whose delegation tokens it is about.");
-    private readonly Option<bool> cluster = CommonOptions.Flag("--cluster", "The cluster as a whole.");
+    private readonly Option<string[]> users = CommonOptions.Texts(
+        "--user-principal", "User:name", "The user resource, which controls access to that user's delegation tokens.");
+    private readonly Option<bool> cluster = CommonOptions.Flag("--cluster", "The cluster resource.");
     private readonly Option<string?> pattern = CommonOptions.Text(
-        "--resource-pattern-type", "type", "How names are meant: literal, the default, or prefixed for all that begin so. With --list and --remove also any for both, and match for all ACLs that concern a resource of the name.");
+        "--resource-pattern-type",
+        "type",
+        "How resource names are matched: literal (the default) or prefixed. --list and --remove also accept any (both types) and "
+        + "match (every ACL that applies to the named resource).");
 
-    private readonly Option<string[]> allowed = CommonOptions.Texts("--allow-principal", "User:name", "Who is allowed it; User:* for everybody.");
-    private readonly Option<string[]> denied = CommonOptions.Texts("--deny-principal", "User:name", "Who is denied it, whatever else allows it.");
-    private readonly Option<string[]> allowedHosts = CommonOptions.Texts("--allow-host", "address", "From where it is allowed; from everywhere unless given.");
-    private readonly Option<string[]> deniedHosts = CommonOptions.Texts("--deny-host", "address", "From where it is denied; from everywhere unless given.");
-    private readonly Option<string[]> operations = CommonOptions.Texts("--operation", "name", $"What it is about: {string.Join(", ", Operations)}; All unless given.");
-    private readonly Option<bool> producer = CommonOptions.Flag("--producer", "What a producer needs on --topic, and on --transactional-id if there is one.");
-    private readonly Option<bool> consumer = CommonOptions.Flag("--consumer", "What a consumer needs on --topic and --group.");
-    private readonly Option<bool> idempotent = CommonOptions.Flag("--idempotent", "With --producer: what brokers before Apache Kafka 2.8 want of idempotent producers.");
+    private readonly Option<string[]> allowed = CommonOptions.Texts(
+        "--allow-principal", "User:name", "The principal to allow; User:* for all users.");
+    private readonly Option<string[]> denied = CommonOptions.Texts(
+        "--deny-principal", "User:name", "The principal to deny. Deny ACLs take precedence over allow ACLs.");
+    private readonly Option<string[]> allowedHosts = CommonOptions.Texts(
+        "--allow-host", "address", "The host to allow access from. Default: all hosts.");
+    private readonly Option<string[]> deniedHosts = CommonOptions.Texts(
+        "--deny-host", "address", "The host to deny access from. Default: all hosts.");
+    private readonly Option<string[]> operations = CommonOptions.Texts(
+        "--operation", "name", $"The operation: {string.Join(", ", Operations)}. Default: All.");
+    private readonly Option<bool> producer = CommonOptions.Flag(
+        "--producer", "The permissions that a producer needs on --topic and, if given, --transactional-id.");
+    private readonly Option<bool> consumer = CommonOptions.Flag(
+        "--consumer", "The permissions that a consumer needs on --topic and --group.");
+    private readonly Option<bool> idempotent = CommonOptions.Flag(
+        "--idempotent", "With --producer: include IdempotentWrite, which brokers before Apache Kafka 2.8 require.");
 
     public void AddTo(Command command)
     {
@@ -41,11 +53,11 @@ internal sealed class AclArguments
     {
         if (Pattern(arguments) is not (AclPatternType.Literal or AclPatternType.Prefixed))
         {
-            throw CommandException.Usage("--resource-pattern-type: --add takes literal and prefixed.");
+            throw CommandException.Usage("--resource-pattern-type: --add accepts only literal or prefixed.");
         }
 
         var bindings = Rights(arguments).SelectMany(right => Parties(arguments).Select(party => new AclBinding(right.Resource, party.Principal, right.Operation, party.Host, party.Permission))).Distinct().ToArray();
-        return bindings.Length > 0 ? bindings : throw CommandException.Usage("--allow-principal or --deny-principal is needed.");
+        return bindings.Length > 0 ? bindings : throw CommandException.Usage("--allow-principal or --deny-principal is required.");
     }
 
     /// <summary>What <c>--remove</c> removes: the ACLs that the options describe; without a principal all on the resources.</summary>
@@ -74,12 +86,16 @@ internal sealed class AclArguments
     {
         var resources = Resources(arguments);
         var asked = Parse(arguments.GetRequiredValue(operations));
-        return resources.Count == 1 && asked is [> AclOperation.All and var operation] ? (operation, resources[0]) : throw CommandException.Usage("--why needs one resource, as --topic, and one --operation other than All.");
+        return resources.Count == 1 && asked is [> AclOperation.All and var operation]
+            ? (operation, resources[0])
+            : throw CommandException.Usage("--why needs one resource, such as --topic, and one --operation other than All.");
     }
 
     /// <summary>A principal as Kafka writes it.</summary>
     public static string Principal(string text) =>
-        text.IndexOf(':', StringComparison.Ordinal) > 0 ? text : throw CommandException.Usage($"expected a principal as User:alice, found \"{text}\".");
+        text.IndexOf(':', StringComparison.Ordinal) > 0
+            ? text
+            : throw CommandException.Usage($"expected a principal such as User:alice, found \"{text}\".");
 
     private bool HasRole(ParseResult arguments) => arguments.GetValue(producer) || arguments.GetValue(consumer);
 
@@ -100,7 +116,7 @@ internal sealed class AclArguments
 
         if (given.Length > 0)
         {
-            throw CommandException.Usage("--producer and --consumer say the operations: leave out --operation.");
+            throw CommandException.Usage("--operation cannot be used with --producer or --consumer, which imply the operations.");
         }
 
         var rights = new List<(AclResource, AclOperation)>();
@@ -169,5 +185,6 @@ internal sealed class AclArguments
 
     private static AclFilter FilterOf(AclResource resource) => new() { ResourceType = resource.Type, ResourceName = resource.Name, Pattern = resource.Pattern };
 
-    private static CommandException NoResource() => CommandException.Usage("a resource is needed: --topic, --group, --cluster, --transactional-id, --delegation-token or --user-principal.");
+    private static CommandException NoResource() => CommandException.Usage(
+        "a resource is required: --topic, --group, --cluster, --transactional-id, --delegation-token or --user-principal.");
 }

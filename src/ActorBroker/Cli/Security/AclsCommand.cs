@@ -12,18 +12,25 @@ internal sealed class AclsCommand(CommandContext context)
     private readonly AclArguments acls = new();
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists ACLs: all, or those on the resources and for the principals that are given.");
-    private readonly Option<bool> add = CommonOptions.Flag("--add", "Adds ACLs.");
-    private readonly Option<bool> remove = CommonOptions.Flag("--remove", "Removes ACLs; without a principal all on the resources.");
-    private readonly Option<bool> why = CommonOptions.Flag("--why", "Asks a node on this machine whether --principal may do --operation on a resource, and why. The command fails when it is not allowed.");
-    private readonly Option<string[]> principals = CommonOptions.Texts("--principal", "User:name", "With --list and --why: who.");
-    private readonly Option<string?> host = CommonOptions.Text("--host", "address", "With --why: from where; from this machine unless given.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List ACLs, optionally filtered by resource and principal.");
+    private readonly Option<bool> add = CommonOptions.Flag("--add", "Add ACLs.");
+    private readonly Option<bool> remove = CommonOptions.Flag(
+        "--remove", "Remove ACLs. Without a principal, remove all ACLs on the given resources.");
+    private readonly Option<bool> why = CommonOptions.Flag(
+        "--why",
+        "Query a local node to explain whether --principal may perform --operation on a resource. The command fails if access is denied.");
+    private readonly Option<string[]> principals = CommonOptions.Texts("--principal", "User:name", "With --list and --why: the principal.");
+    private readonly Option<string?> host = CommonOptions.Text(
+        "--host", "address", "With --why: the client's IP address. Default: this machine.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
     {
         var self = new AclsCommand(context);
-        var command = new Command("acls", "Lists, adds and removes ACLs, which say who may do what, and explains them.") { self.list, self.add, self.remove, self.why, self.principals, self.host, self.yes };
+        var command = new Command("acls", "List, add and remove access control lists (ACLs), and explain access decisions.")
+        {
+            self.list, self.add, self.remove, self.why, self.principals, self.host, self.yes,
+        };
         self.acls.AddTo(command);
         command.Add(self.access);
         command.Add(self.json);

@@ -10,7 +10,7 @@ internal static class PasswordInput
         var password = file is not null ? FirstLine(TextInput.ReadText(file))
             : context.InputIsTerminal ? AskTwice(context, user)
             : await ReadInputAsync(context, cancellation);
-        return password.Length > 0 ? password : throw CommandException.Usage($"the password of {user} is empty.");
+        return password.Length > 0 ? password : throw CommandException.Usage($"the password for {user} is empty.");
     }
 
     private static async Task<string> ReadInputAsync(CommandContext context, CancellationToken cancellation)
@@ -21,8 +21,8 @@ internal static class PasswordInput
 
     private static string AskTwice(CommandContext context, string user)
     {
-        var first = Ask($"Password of {user}: ");
-        return Ask("Once more: ") == first ? first : throw CommandException.Usage("that was not the same password twice.");
+        var first = Ask($"Password for {user}: ");
+        return Ask("Confirm password: ") == first ? first : throw CommandException.Usage("the passwords do not match.");
 
         string Ask(string question)
         {

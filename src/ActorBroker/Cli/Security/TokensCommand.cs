@@ -10,22 +10,27 @@ internal sealed class TokensCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> create = CommonOptions.Flag("--create", "Makes a token and shows it, with its secret.");
-    private readonly Option<bool> renew = CommonOptions.Flag("--renew", "Prolongs a token.");
-    private readonly Option<bool> expire = CommonOptions.Flag("--expire", "Lets a token expire.");
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows the tokens that one may see.");
-    private readonly Option<string[]> owners = CommonOptions.Texts("--owner-principal", "User:name", "With --create: whose token it is, if not one's own. With --describe: only the tokens of these.");
-    private readonly Option<string[]> renewers = CommonOptions.Texts("--renewer-principal", "User:name", "With --create: who else may prolong it.");
-    private readonly Option<string?> hmac = CommonOptions.Text("--hmac", "base64", "With --renew and --expire: the secret of the token.");
-    private readonly Option<long?> maxLifetime = CommonOptions.LongNumber("--max-life-time-period", "ms", "With --create: how long it can be prolonged at most; the brokers' limit unless given.");
-    private readonly Option<long?> renewPeriod = CommonOptions.LongNumber("--renew-time-period", "ms", "With --renew: for how long from now on; the brokers' period unless given.");
-    private readonly Option<long?> expiryPeriod = CommonOptions.LongNumber("--expiry-time-period", "ms", "With --expire: how long from now on; at once unless given.");
-    private readonly Option<bool> showHmac = CommonOptions.Flag("--show-hmac", "With --describe: the secrets as well.");
+    private readonly Option<bool> create = CommonOptions.Flag("--create", "Create a token and print it, including its HMAC.");
+    private readonly Option<bool> renew = CommonOptions.Flag("--renew", "Renew a token.");
+    private readonly Option<bool> expire = CommonOptions.Flag("--expire", "Expire a token.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show the tokens that you have permission to describe.");
+    private readonly Option<string[]> owners = CommonOptions.Texts(
+        "--owner-principal", "User:name", "With --create: the token owner, by default you. With --describe: only tokens of this owner.");
+    private readonly Option<string[]> renewers = CommonOptions.Texts(
+        "--renewer-principal", "User:name", "With --create: another principal that may renew the token.");
+    private readonly Option<string?> hmac = CommonOptions.Text("--hmac", "base64", "With --renew and --expire: the token's HMAC.");
+    private readonly Option<long?> maxLifetime = CommonOptions.LongNumber(
+        "--max-life-time-period", "ms", "With --create: the token's maximum lifetime. Default: the broker's limit.");
+    private readonly Option<long?> renewPeriod = CommonOptions.LongNumber(
+        "--renew-time-period", "ms", "With --renew: the time from now until the token expires. Default: the broker's renewal period.");
+    private readonly Option<long?> expiryPeriod = CommonOptions.LongNumber(
+        "--expiry-time-period", "ms", "With --expire: the time from now until the token expires. Default: expire immediately.");
+    private readonly Option<bool> showHmac = CommonOptions.Flag("--show-hmac", "With --describe: include the secret HMACs.");
 
     public static Command Build(CommandContext context)
     {
         var self = new TokensCommand(context);
-        var command = new Command("tokens", "Makes, prolongs, ends and shows delegation tokens, with which others log in for a while in one's name.")
+        var command = new Command("tokens", "Create, renew, expire and describe delegation tokens.")
         {
             self.create, self.renew, self.expire, self.describe, self.owners, self.renewers, self.hmac, self.maxLifetime, self.renewPeriod, self.expiryPeriod, self.showHmac, self.access, self.json,
         };
@@ -40,7 +45,7 @@ internal sealed class TokensCommand(CommandContext context)
         var owner = arguments.GetRequiredValue(owners);
         if (action == create && owner.Length > 1)
         {
-            throw CommandException.Usage("--create takes one --owner-principal.");
+            throw CommandException.Usage("--create accepts only one --owner-principal.");
         }
 
         await using var admin = access.Admin(arguments);
@@ -74,7 +79,9 @@ internal sealed class TokensCommand(CommandContext context)
     {
         var text = CommonOptions.Required(arguments, hmac);
         var bytes = new byte[text.Length];
-        return Convert.TryFromBase64String(text, bytes, out var length) && length > 0 ? bytes[..length] : throw CommandException.Usage("--hmac is no base64.");
+        return Convert.TryFromBase64String(text, bytes, out var length) && length > 0
+            ? bytes[..length]
+            : throw CommandException.Usage("--hmac is not valid base64.");
     }
 
     private void Show(IReadOnlyList<DelegationToken> tokens, bool withSecret, bool asJson)
@@ -89,7 +96,10 @@ internal sealed class TokensCommand(CommandContext context)
         }
 
         context.Table(
-            ["TOKEN-ID", .. withSecret ? ["HMAC"] : Array.Empty<string>(), "OWNER", "REQUESTER", "RENEWERS", "ISSUED", "EXPIRES", "LASTS-UNTIL"],
+            [
+                "TOKEN-ID", .. withSecret ? ["HMAC"] : Array.Empty<string>(),
+                "OWNER", "REQUESTER", "RENEWERS", "ISSUED", "EXPIRES", "MAX-DATE",
+            ],
             tokens.OrderBy(static token => token.IssuedAt).Select(token => (string[])
             [
                 token.Id, .. withSecret ? [Convert.ToBase64String(token.Hmac.Span)] : Array.Empty<string>(), token.Owner, token.Requester.Length > 0 ? token.Requester : "-",

@@ -18,20 +18,29 @@ internal sealed class UsersCommand(CommandContext context)
 
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists the users.");
-    private readonly Option<bool> add = CommonOptions.Flag("--add", "Adds a user. Asks for the password, or reads it from the first line of the input.");
-    private readonly Option<bool> changePassword = CommonOptions.Flag("--change-password", "Gives a user another password, for all mechanisms that the user has.");
-    private readonly Option<bool> remove = CommonOptions.Flag("--remove", "Removes a user. Connections that are logged in stay until their session ends.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List the users.");
+    private readonly Option<bool> add = CommonOptions.Flag(
+        "--add", "Add a user. Prompt for the password, or read it from the first line of standard input.");
+    private readonly Option<bool> changePassword = CommonOptions.Flag(
+        "--change-password", "Change a user's password for all of the user's mechanisms.");
+    private readonly Option<bool> remove = CommonOptions.Flag(
+        "--remove", "Remove a user. Authenticated connections stay open until their session expires.");
     private readonly Option<string?> user = CommonOptions.Text("--user", "name", "The user.");
-    private readonly Option<string?> mechanism = CommonOptions.Text("--mechanism", "name", "SCRAM-SHA-256 or SCRAM-SHA-512: with --add the one that the user logs in with, SCRAM-SHA-512 unless given; else only that one.");
-    private readonly Option<int?> iterations = CommonOptions.Number("--iterations", $"What a guess at a stolen password costs, and each login of a client: {ScramCredential.LeastIterations} unless given, at most {ScramCredential.MostIterations}.");
+    private readonly Option<string?> mechanism = CommonOptions.Text(
+        "--mechanism",
+        "name",
+        "SCRAM-SHA-256 or SCRAM-SHA-512. Default: SCRAM-SHA-512 with --add, otherwise all of the user's mechanisms.");
+    private readonly Option<int?> iterations = CommonOptions.Number(
+        "--iterations",
+        "The SCRAM iteration count. Higher values slow down both password guessing and client authentication. Default: "
+        + $"{ScramCredential.LeastIterations}. Maximum: {ScramCredential.MostIterations}.");
     private readonly Option<bool> yes = CommonOptions.Yes();
     private readonly Option<string?> passwordFile = CommonOptions.Text("--password-file", "file", "A file whose first line is the password.");
 
     public static Command Build(CommandContext context)
     {
         var self = new UsersCommand(context);
-        var command = new Command("users", "Lists, adds and removes users who log in with a password, and changes passwords.")
+        var command = new Command("users", "List, add and remove SCRAM users, and change their passwords.")
         {
             self.list, self.add, self.changePassword, self.remove, self.user, self.mechanism, self.iterations, self.passwordFile, self.yes, self.access, self.json,
         };
@@ -62,7 +71,8 @@ internal sealed class UsersCommand(CommandContext context)
                 await admin.Users.RemovePasswordAsync(name, one, cancellation);
             }
 
-            context.Line(meant.Length == known.Count ? $"Removed user {name}." : $"User {name} can no longer log in with {Names(meant)}.");
+            context.Line(
+                meant.Length == known.Count ? $"Removed user {name}." : $"User {name} can no longer authenticate with {Names(meant)}.");
             return ExitCode.Ok;
         }
 
@@ -85,7 +95,8 @@ internal sealed class UsersCommand(CommandContext context)
             var added = chosen ?? ScramMechanism.Sha512;
             return known.Length == 0 || (chosen is not null && !known.Contains(added))
                 ? [added]
-                : throw new CommandException($"user {name} exists already, for {Names(known)}; --change-password gives another password.");
+                : throw new CommandException(
+                    $"user {name} already exists for {Names(known)}. Use --change-password to set a new password.");
         }
 
         var meant = known.Where(one => chosen is null || one == chosen).ToArray();

@@ -9,22 +9,29 @@ internal sealed class ClientMetricsCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists the names of subscriptions.");
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows subscriptions.");
-    private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Makes a subscription, or changes what is given of it.");
-    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Deletes a subscription.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List the names of subscriptions.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show subscriptions.");
+    private readonly Option<bool> alter = CommonOptions.Flag(
+        "--alter", "Create a subscription, or update the given settings of an existing subscription.");
+    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Delete a subscription.");
     private readonly Option<string?> name = CommonOptions.Text("--name", "name", "The subscription.");
-    private readonly Option<bool> generateName = CommonOptions.Flag("--generate-name", "With --alter: makes a new subscription with a name of its own.");
-    private readonly Option<string?> interval = CommonOptions.Text("--interval", "ms", "How often clients send; empty for the default.");
+    private readonly Option<bool> generateName = CommonOptions.Flag(
+        "--generate-name", "With --alter: create a subscription with a generated name.");
+    private readonly Option<string?> interval = CommonOptions.Text(
+        "--interval", "ms", "The interval at which clients push metrics; empty for the default.");
     private readonly Option<string?> match = CommonOptions.Text(
-        "--match", "k=regex,…", "Which clients: client_id, client_instance_id, client_software_name, client_software_version, client_source_address, client_source_port. All that match; empty for every client.");
-    private readonly Option<string?> metrics = CommonOptions.Text("--metrics", "prefix,…", "Which metrics, by how their names begin; empty for none, * for all.");
+        "--match",
+        "k=regex,…",
+        "Select clients by client_id, client_instance_id, client_software_name, client_software_version, client_source_address or "
+        + "client_source_port; empty for all clients.");
+    private readonly Option<string?> metrics = CommonOptions.Text(
+        "--metrics", "prefix,…", "The metric name prefixes to collect; empty for none, * for all.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
     {
         var self = new ClientMetricsCommand(context);
-        var command = new Command("client-metrics", "Says which metrics clients send to the brokers.")
+        var command = new Command("client-metrics", "Manage the subscriptions that control which metrics clients push to brokers.")
         {
             self.list, self.describe, self.alter, self.delete, self.name, self.generateName, self.interval, self.match, self.metrics, self.yes, self.access, self.json,
         };
@@ -39,7 +46,7 @@ internal sealed class ClientMetricsCommand(CommandContext context)
         var isNew = action == alter && arguments.GetValue(generateName);
         if (isNew ? given is not null : given is null && (action == alter || action == delete))
         {
-            throw CommandException.Usage(isNew ? "--name and --generate-name exclude each other." : "--name is needed.");
+            throw CommandException.Usage(isNew ? "--name and --generate-name cannot be used together." : "--name is required.");
         }
 
         await using var admin = access.Admin(arguments);

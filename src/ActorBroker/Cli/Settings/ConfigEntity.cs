@@ -14,10 +14,15 @@ internal sealed record ConfigEntity(ConfigResourceType Type, string? Name, IRead
 /// <summary>The options that say it, which are those of kafka-configs.</summary>
 internal sealed class ConfigEntityOptions
 {
-    private const string Defaults = "The common settings, of those without settings of their own.";
+    private const string Defaults = "Select the default settings, which apply to entities without overrides.";
 
-    private readonly Option<string[]> type = CommonOptions.Texts("--entity-type", "type", "Whose settings: topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips. Users and clients may be given together.");
-    private readonly Option<string[]> name = CommonOptions.Texts("--entity-name", "name", "Which of them; without it all.");
+    private readonly Option<string[]> type = CommonOptions.Texts(
+        "--entity-type",
+        "type",
+        "The entity type: topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips. Users and clients can be "
+        + "combined.");
+    private readonly Option<string[]> name = CommonOptions.Texts(
+        "--entity-name", "name", "The entity name. Default: all entities of the type.");
     private readonly Option<bool> isDefault = new("--entity-default") { Description = Defaults, Arity = ArgumentArity.Zero };
 
     /// <summary>Short names, with the type that each stands for.</summary>
@@ -49,7 +54,7 @@ internal sealed class ConfigEntityOptions
         given.AddRange(defaults.Where(one => arguments.GetValue(one.Option)).Select(static one => new Given(one.Type, null, true)));
         if (given.Count == 0 || given.DistinctBy(static one => one.Type).Count() < given.Count)
         {
-            throw CommandException.Usage("one --entity-type is needed, or a short form of it as --topic or --broker.");
+            throw CommandException.Usage("one --entity-type is required, or a shorthand such as --topic or --broker.");
         }
 
         if (given is [var single] && Subject(single.Type, single.Name) is null)
@@ -61,7 +66,7 @@ internal sealed class ConfigEntityOptions
         return subjects.Length == given.Count && (subjects.Length == 1 || !Array.Exists(subjects, static one => one.Type == QuotaSubject.IpType))
             ? new ConfigEntity(
                 ConfigResourceType.Unknown, given[0].Name, [.. subjects.Select(static one => one.Type)], [.. given.Where(static one => one.Name is not null || one.IsDefault).Select(static one => Subject(one.Type, one.Name)!.Value)])
-            : throw CommandException.Usage("only users and clients can be given together.");
+            : throw CommandException.Usage("only the entity types users and clients can be combined.");
     }
 
     /// <summary>A name, or --entity-default, belongs to the type before it.</summary>
@@ -94,7 +99,7 @@ internal sealed class ConfigEntityOptions
 
         if (pending.Count > given.Count)
         {
-            throw CommandException.Usage("there are more names than --entity-type.");
+            throw CommandException.Usage("each --entity-name or --entity-default needs an --entity-type.");
         }
 
         return [.. given.Select(one => pending.TryDequeue(out var named) ? named with { Type = one.Type } : one)];

@@ -13,21 +13,25 @@ internal sealed class ConfigsCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows settings.");
-    private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Changes settings.");
-    private readonly Option<bool> all = CommonOptions.Flag("--all", "With --describe: defaults as well.");
-    private readonly Option<bool> lines = CommonOptions.Flag("--lines", "With --describe: a line for each setting with all its sources, as kafka-configs prints them.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show settings.");
+    private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Change settings.");
+    private readonly Option<bool> all = CommonOptions.Flag("--all", "With --describe: include default values.");
+    private readonly Option<bool> lines = CommonOptions.Flag(
+        "--lines", "With --describe: print one line per setting with all its sources, in the format of kafka-configs.");
     private readonly ConfigEntityOptions entities = new();
-    private readonly Option<string?> addConfig = CommonOptions.Text("--add-config", "k=v,k=[v,v]", "With --alter: settings to set; a value with commas stands in square brackets.");
-    private readonly Option<string?> addConfigFile = CommonOptions.Text("--add-config-file", "file", "With --alter: a properties file with settings to set.");
-    private readonly Option<string?> deleteConfig = CommonOptions.Text("--delete-config", "k,k", "With --alter: settings to put back to their default.");
+    private readonly Option<string?> addConfig = CommonOptions.Text(
+        "--add-config", "k=v,k=[v,v]", "With --alter: the settings to apply. Enclose values that contain commas in square brackets.");
+    private readonly Option<string?> addConfigFile = CommonOptions.Text(
+        "--add-config-file", "file", "With --alter: a properties file with the settings to apply.");
+    private readonly Option<string?> deleteConfig = CommonOptions.Text(
+        "--delete-config", "k,k", "With --alter: the settings to reset to their defaults.");
 
     private readonly SettingsDiff diff = new(context);
 
     public static Command Build(CommandContext context)
     {
         var self = new ConfigsCommand(context);
-        var command = new Command("configs", "Shows and changes settings: of topics, brokers, groups, and of users, clients and addresses.")
+        var command = new Command("configs", "Show and change the settings of topics, brokers, groups, users, clients and IP addresses.")
         {
             self.describe, self.alter, self.all, self.lines, self.addConfig, self.addConfigFile, self.deleteConfig, self.access, self.json,
         };
@@ -73,7 +77,7 @@ internal sealed class ConfigsCommand(CommandContext context)
         {
             (null, { } file) => ReadFile(file),
             (var text, null) => ParseAssignments(text ?? ""),
-            _ => throw CommandException.Usage("--add-config and --add-config-file exclude each other."),
+            _ => throw CommandException.Usage("--add-config and --add-config-file cannot be used together."),
         };
 
     private List<KeyValuePair<string, string>> ReadFile(string path)

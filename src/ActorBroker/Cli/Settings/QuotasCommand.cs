@@ -11,28 +11,35 @@ internal sealed class QuotasCommand(CommandContext context)
     /// <summary>Kafka's names, and what their values count.</summary>
     private static readonly Dictionary<string, string> Units = new()
     {
-        ["producer_byte_rate"] = "bytes/s for each node",
-        ["consumer_byte_rate"] = "bytes/s for each node",
-        ["request_percentage"] = "% of a thread for each node",
+        ["producer_byte_rate"] = "bytes/s per node",
+        ["consumer_byte_rate"] = "bytes/s per node",
+        ["request_percentage"] = "% of a thread per node",
         ["controller_mutation_rate"] = "partitions/s",
-        ["connection_creation_rate"] = "connections/s for each node",
+        ["connection_creation_rate"] = "connections/s per node",
     };
 
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<string[]> set = CommonOptions.Texts("--set", "quota=value", $"Sets a quota: {string.Join(", ", Units.Keys.SkipLast(1))}, or for addresses {Units.Keys.Last()}.");
-    private readonly Option<string[]> remove = new("--remove") { Description = "Removes a quota; all of them without a name. May be given several times.", HelpName = "quota", Arity = ArgumentArity.ZeroOrMore };
+    private readonly Option<string[]> set = CommonOptions.Texts(
+        "--set", "quota=value", $"Set a quota: {string.Join(", ", Units.Keys.SkipLast(1))}, or {Units.Keys.Last()} for IP addresses.");
+    private readonly Option<string[]> remove = new("--remove")
+    {
+        Description = "Remove the named quota, or all quotas if no name is given. Can be repeated.",
+        HelpName = "quota",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
     private readonly Option<string?> user = CommonOptions.Text("--user", "name", "The user.");
-    private readonly Option<string?> client = CommonOptions.Text("--client", "id", "The client id; with --user or --user-defaults that of this user.");
-    private readonly Option<string?> ip = CommonOptions.Text("--ip", "address", "The address that clients connect from.");
-    private readonly Option<bool> userDefaults = CommonOptions.Flag("--user-defaults", "All users without quotas of their own.");
-    private readonly Option<bool> clientDefaults = CommonOptions.Flag("--client-defaults", "All client ids without quotas of their own.");
-    private readonly Option<bool> ipDefaults = CommonOptions.Flag("--ip-defaults", "All addresses without quotas of their own.");
+    private readonly Option<string?> client = CommonOptions.Text(
+        "--client", "id", "The client id. Can be combined with --user or --user-defaults.");
+    private readonly Option<string?> ip = CommonOptions.Text("--ip", "address", "The client IP address.");
+    private readonly Option<bool> userDefaults = CommonOptions.Flag("--user-defaults", "Select the default quotas for users.");
+    private readonly Option<bool> clientDefaults = CommonOptions.Flag("--client-defaults", "Select the default quotas for client ids.");
+    private readonly Option<bool> ipDefaults = CommonOptions.Flag("--ip-defaults", "Select the default quotas for IP addresses.");
 
     public static Command Build(CommandContext context)
     {
         var self = new QuotasCommand(context);
-        var command = new Command("quotas", "Shows how much users, clients and addresses may do, and with --set and --remove changes it.")
+        var command = new Command("quotas", "Show, set and remove quotas for users, clients and IP addresses.")
         {
             self.set, self.remove, self.user, self.client, self.ip, self.userDefaults, self.clientDefaults, self.ipDefaults, self.access, self.json,
         };
@@ -47,7 +54,7 @@ internal sealed class QuotasCommand(CommandContext context)
         var removed = arguments.GetResult(remove) is null ? null : arguments.GetValue(remove) ?? [];
         if ((changes.Count > 0 || removed is not null) && subjects.Count == 0)
         {
-            throw CommandException.Usage("--set and --remove need somebody: --user, --client, --ip or their defaults.");
+            throw CommandException.Usage("--set and --remove need an entity: --user, --client, --ip or their defaults.");
         }
 
         changes.AddRange((removed ?? []).Select(static key => new QuotaChange(Known(key, "--remove"), null)));
@@ -80,13 +87,18 @@ internal sealed class QuotasCommand(CommandContext context)
         Add(user, userDefaults, QuotaSubject.User);
         Add(client, clientDefaults, QuotaSubject.Client);
         Add(ip, ipDefaults, QuotaSubject.Ip);
-        return subjects.Count > 1 && subjects.Exists(static one => one.Type == QuotaSubject.IpType) ? throw CommandException.Usage("quotas of addresses stand alone, without users and clients.") : subjects;
+        return subjects.Count > 1 && subjects.Exists(static one => one.Type == QuotaSubject.IpType)
+            ? throw CommandException.Usage("IP address quotas cannot be combined with users or clients.")
+            : subjects;
 
         void Add(Option<string?> named, Option<bool> defaults, Func<string?, QuotaSubject> make)
         {
             if (arguments.GetValue(named) is { } name)
             {
-                subjects.Add(!arguments.GetValue(defaults) ? make(name) : throw CommandException.Usage($"{named.Name} and {defaults.Name} exclude each other."));
+                subjects.Add(
+                    !arguments.GetValue(defaults)
+                        ? make(name)
+                        : throw CommandException.Usage($"{named.Name} and {defaults.Name} cannot be used together."));
             }
             else if (arguments.GetValue(defaults))
             {
@@ -100,7 +112,8 @@ internal sealed class QuotasCommand(CommandContext context)
         var (key, value) = CommonOptions.Assignment(text, "--set");
         return double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && number > 0 && double.IsFinite(number)
             ? new QuotaChange(Known(key, "--set"), number)
-            : throw CommandException.Usage($"--set: {key} has to be a number above 0, found \"{value}\"; --remove lifts a quota.");
+            : throw CommandException.Usage(
+                $"--set: {key} must be a number greater than 0, found \"{value}\". Use --remove to remove a quota.");
     }
 
     private static string Known(string key, string option) =>
@@ -117,7 +130,7 @@ internal sealed class QuotasCommand(CommandContext context)
         }
 
         context.Table(
-            ["WHO", "QUOTA", "#VALUE", "UNIT"],
+            ["ENTITY", "QUOTA", "#VALUE", "UNIT"],
             rows.SelectMany(static quota => quota.Values.OrderBy(static value => value.Key, StringComparer.Ordinal).Select(value => (string[])
             [
                 quota.Names, value.Key, value.Value.ToString("0.####", CultureInfo.InvariantCulture), Units.GetValueOrDefault(value.Key, ""),

@@ -13,7 +13,8 @@ namespace ActorBroker.Cli.Settings;
 /// </summary>
 internal sealed class SettingsDiff(CommandContext context)
 {
-    private readonly Option<bool> flag = CommonOptions.Flag("--diff", "Shows what differs from the defaults, for each node, and what a restart of the node on this machine would change.");
+    private readonly Option<bool> flag = CommonOptions.Flag(
+        "--diff", "Show each node's non-default settings, and what restarting the local node would change.");
     private readonly NodeDirectories node = new();
 
     public void AddTo(Command command)
@@ -46,7 +47,7 @@ internal sealed class SettingsDiff(CommandContext context)
         }
         else
         {
-            context.Line("What a restart would change a node only says on its own machine: run this command there, with --data-dir.");
+            context.Line("To see what a restart would change, run this command on the node's machine with --data-dir.");
         }
 
         return ExitCode.Ok;
@@ -73,18 +74,22 @@ internal sealed class SettingsDiff(CommandContext context)
         context.Line(changes.Count == 0 ? $"A restart of node {id} would change nothing." : $"A restart of node {id} would change:");
         if (changes.Count > 0)
         {
-            context.Table(["  NAME", "NOW", "THEN", "WRITTEN-IN"], changes.Select(change => (string[])["  " + change.Name, change.Now, Then(change, present), change.Place ?? "-"]));
+            context.Table(
+                ["  NAME", "CURRENT", "NEW", "SOURCE"],
+                changes.Select(change => (string[])["  " + change.Name, change.Now, Then(change, present), change.Place ?? "-"]));
         }
 
         foreach (var problem in report.Problems)
         {
-            context.Line($"It would not start again: {problem}");
+            context.Line($"The node would fail to restart: {problem}");
         }
     }
 
     /// <summary>What was set at run time counts before what is in files.</summary>
     private static string Then(SettingReport change, IReadOnlyList<DifferentSetting> present) =>
-        present.FirstOrDefault(setting => setting.Name == change.Kafka && setting.Source != DifferentSetting.OfNode) is { } made ? $"{change.Next} (without effect: {made.Value} is set for the {made.Source})" : change.Next;
+        present.FirstOrDefault(setting => setting.Name == change.Kafka && setting.Source != DifferentSetting.OfNode) is { } made
+            ? $"{change.Next} (no effect: {made.Value} is set for the {made.Source})"
+            : change.Next;
 
     private sealed record DifferentSetting(string Name, string Value, string Default, string Source)
     {

@@ -84,7 +84,9 @@ internal sealed class SubjectConfigs(CommandContext context, KafkaAdmin admin, C
         }
     }
 
-    private string User(string mechanism) => entity.Subjects is [{ Type: QuotaSubject.UserType, Name: { } name }] ? name : throw CommandException.Usage($"{mechanism} belongs to one user.");
+    private string User(string mechanism) => entity.Subjects is [{ Type: QuotaSubject.UserType, Name: { } name }]
+        ? name
+        : throw CommandException.Usage($"{mechanism} can only be changed for a single named user.");
 
     private static double Number(KeyValuePair<string, string> quota) => double.TryParse(quota.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
         ? number : throw CommandException.Usage($"{quota.Key}: expected a number, found \"{quota.Value}\".");

@@ -14,14 +14,19 @@ internal sealed class BundleCommand(CommandContext context)
 
     private readonly ClusterAccess access = new();
     private readonly NodeDirectories node = new();
-    private readonly Option<string?> output = CommonOptions.Text("--output", "file", "The file to write, which must not exist; actorbroker-TIME.tar.gz unless given.");
-    private readonly Option<string[]> logs = CommonOptions.Texts("--log", "file", "A file with the log of the node; its last 32 MiB are taken.");
-    private readonly Option<string?> metrics = CommonOptions.Text("--metrics-url", "url", "Where the node tells its metrics to Prometheus.");
+    private readonly Option<string?> output = CommonOptions.Text(
+        "--output", "file", "The output file, which must not exist. Default: actorbroker-TIME.tar.gz.");
+    private readonly Option<string[]> logs = CommonOptions.Texts("--log", "file", "A log file of the node. The last 32 MiB are included.");
+    private readonly Option<string?> metrics = CommonOptions.Text(
+        "--metrics-url", "url", "The URL of the node's Prometheus metrics endpoint.");
 
     public static Command Build(CommandContext context)
     {
         var self = new BundleCommand(context);
-        var command = new Command("bundle", "Collects logs, settings without secrets, metadata, threads and actors of a node into one file, for those who help.") { self.output, self.logs, self.metrics, self.access };
+        var command = new Command("bundle", "Create a support bundle with a node's logs, redacted settings, metadata, threads and actors.")
+        {
+            self.output, self.logs, self.metrics, self.access,
+        };
         self.node.AddTo(command);
         command.SetAction(self.RunAsync);
         return command;
@@ -50,13 +55,13 @@ internal sealed class BundleCommand(CommandContext context)
 
         context.EndProgress();
         missing.ForEach(one => context.Error.WriteLine($"Not in the bundle: {one}"));
-        context.Line($"Wrote {path}. Look through it before you give it away: names of topics, groups, users and machines are in it.");
+        context.Line($"Wrote {path}. Review it before sharing: it contains topic, group, user and host names.");
         return ExitCode.Ok;
     }
 
     private async Task AddNodeAsync(BundleFile bundle, ParseResult arguments, CancellationToken cancellation)
     {
-        context.Progress("collecting what the node says");
+        context.Progress("collecting node information");
         var directories = node.Find(arguments);
         await bundle.AddAsync("machine.txt", () => Task.FromResult(Machine.Describe(directories)), cancellation);
         foreach (var file in node.Files(arguments))
@@ -66,7 +71,11 @@ internal sealed class BundleCommand(CommandContext context)
         }
 
         var report = directories.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);
-        await bundle.AddAsync("node.json", () => Task.FromResult(CommandContext.ToJson(report ?? throw new CommandException($"no node answers in {string.Join(", ", directories)}"))), cancellation);
+        await bundle.AddAsync(
+            "node.json",
+            () => Task.FromResult(
+                CommandContext.ToJson(report ?? throw new CommandException($"no running node found in {string.Join(", ", directories)}"))),
+            cancellation);
         if (report is not null)
         {
             await bundle.AddAsync("threads.txt", () => Task.FromResult(Machine.Threads(report.Process)), cancellation);
@@ -76,7 +85,7 @@ internal sealed class BundleCommand(CommandContext context)
 
     private async Task AddClusterAsync(BundleFile bundle, ParseResult arguments, CancellationToken cancellation)
     {
-        context.Progress("collecting what the cluster says");
+        context.Progress("collecting cluster information");
         await using var admin = access.Admin(arguments);
         await Add("cluster", async () => await admin.DescribeClusterAsync(cancellation));
         if (bundle.Missing.Exists(static one => one.StartsWith("cluster", StringComparison.Ordinal)))

@@ -16,12 +16,17 @@ internal sealed class DoctorCommand(CommandContext context)
     private readonly ClusterAccess access = new();
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<int?> watch = CommonOptions.Number("--watch-ms", "Milliseconds for which groups are watched that may be stuck; 10000. Nobody waits when there are none.");
+    private readonly Option<int?> watch = CommonOptions.Number(
+        "--watch-ms", "How long to watch groups that may be stuck, in milliseconds. Skipped if there are none. Default: 10000.");
 
     public static Command Build(CommandContext context)
     {
         var self = new DoctorCommand(context);
-        var command = new Command("doctor", "Looks at a cluster, and at the node on this machine that is named, and says what is wrong and what to do. Fails when there is a problem.") { self.watch, self.access, self.json };
+        var command = new Command(
+            "doctor", "Check a cluster, and optionally a local node, and suggest fixes. The command fails if it finds a problem.")
+        {
+            self.watch, self.access, self.json,
+        };
         self.node.AddTo(command);
         command.SetAction(self.RunAsync);
         return command;
@@ -43,7 +48,9 @@ internal sealed class DoctorCommand(CommandContext context)
         }
         catch (KafkaException problem)
         {
-            found.Add(Finding.Problem($"the cluster at {settings.BootstrapServers} cannot be asked: {problem.Message.TrimEnd('.')}", "Start its nodes, or name others with --bootstrap-server"));
+            found.Add(Finding.Problem(
+                $"failed to query the cluster at {settings.BootstrapServers}: {problem.Message.TrimEnd('.')}",
+                "Start its nodes, or specify other brokers with --bootstrap-server"));
         }
 
         context.EndProgress();
@@ -58,16 +65,26 @@ internal sealed class DoctorCommand(CommandContext context)
         var report = options.Storage.DataDirs.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);
         if (report is null)
         {
-            yield return Finding.Problem($"no node runs in {string.Join(", ", options.Storage.DataDirs)}", "Start it; its log says why if it does not stay");
+            yield return Finding.Problem(
+                $"no node is running in {string.Join(", ", options.Storage.DataDirs)}", "Start the node. If it exits, check its log");
         }
         else if (report.Phase != NodePhase.Serving)
         {
-            yield return Finding.Warning($"node {report.NodeId} does not serve clients yet: it has been in phase {report.Phase} for {report.PhaseSeconds:F0} s", "actorbroker status --wait shows how far it is");
+            yield return Finding.Warning(
+                $"node {report.NodeId} is not serving clients yet: it has been in phase {report.Phase} for {report.PhaseSeconds:F0} s",
+                "Run actorbroker status --wait to follow its progress");
+        }
+
+        foreach (var problem in report?.ServiceProblems ?? [])
+        {
+            yield return Finding.Problem(problem, "Check the node's log for the cause. The broker is not affected");
         }
 
         foreach (var directory in report?.Directories.Where(static directory => directory.Strays > 0) ?? [])
         {
-            yield return Finding.Warning($"{directory.Path} has {directory.Strays} stray replica(s) of {directory.StrayBytes} bytes, which nobody uses", "Look at the directories that end in -stray, then delete them");
+            yield return Finding.Warning(
+                $"{directory.Path} has {directory.Strays} unused stray replica(s), totalling {directory.StrayBytes} bytes",
+                "Inspect the directories that end in -stray, then delete them");
         }
 
         foreach (var finding in NodeChecks.Of(options, NodeChecks.MaxOpenFilesOf(report?.Process), NodeChecks.FreeBytes))
@@ -78,7 +95,7 @@ internal sealed class DoctorCommand(CommandContext context)
 
     private async Task LookAsync(KafkaAdmin admin, bool isEncrypted, TimeSpan watched, List<Finding> found, CancellationToken cancellation)
     {
-        context.Progress("looking at the brokers");
+        context.Progress("checking brokers");
         var cluster = await admin.DescribeClusterAsync(cancellation);
         var unreachable = await AddressHealth.RunAsync(cluster.Brokers, isEncrypted, TimeProvider.System, cancellation);
         found.AddRange(unreachable);
@@ -96,13 +113,16 @@ internal sealed class DoctorCommand(CommandContext context)
             return;
         }
 
-        context.Progress("looking at disks and transactions");
+        found.AddRange(await health.AuthenticationAsync(cancellation));
+        context.Progress("checking disks and transactions");
         found.AddRange(await new DiskHealth(admin, topics, directories).RunAsync(TimeProvider.System, cancellation));
         var search = new HangingTransactionSearch(admin, TimeSpan.FromMinutes(LongestTransactionMinutes));
         var (led, _) = await search.PartitionsAsync(null, null, null, cancellation);
         found.AddRange((await search.RunAsync(led, cancellation)).Select(static one => Finding.Problem(
-            $"a transaction hangs in {one.Partition}: readers of committed records stand still at offset {one.Producer.TransactionStartOffset}",
-            $"actorbroker transactions --abort --topic {one.Partition.Topic} --partition {one.Partition.Partition} --start-offset {one.Producer.TransactionStartOffset} ends it")));
+            $"a transaction is hanging in {one.Partition}: read_committed consumers are blocked at offset "
+            + $"{one.Producer.TransactionStartOffset}",
+            $"Run actorbroker transactions --abort --topic {one.Partition.Topic} --partition {one.Partition.Partition} "
+            + $"--start-offset {one.Producer.TransactionStartOffset} to abort it")));
 
         var groups = new GroupHealth(admin);
         if (await groups.LookAsync(cancellation) is { Count: > 0 } before)
@@ -129,7 +149,7 @@ internal sealed class DoctorCommand(CommandContext context)
 
         if (found.Length == 0)
         {
-            context.Line("Nothing is wrong.");
+            context.Line("No problems found.");
         }
     }
 }

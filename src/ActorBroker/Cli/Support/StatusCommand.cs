@@ -13,12 +13,16 @@ internal sealed class StatusCommand(CommandContext context)
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
 
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> wait = CommonOptions.Flag("--wait", "Waits until the node serves clients, and shows how far the recovery of its logs is.");
+    private readonly Option<bool> wait = CommonOptions.Flag(
+        "--wait", "Wait until the node is serving clients, and show log recovery progress.");
 
     public static Command Build(CommandContext context)
     {
         var self = new StatusCommand(context);
-        var command = new Command("status", "Shows how far a node on this machine is: opening or recovering its logs, serving, stopping. Shows also which brokers it knows, with those that are fenced.")
+        var command = new Command(
+            "status",
+            "Show the state of a local node (opening or recovering logs, serving or stopping) and its known brokers, including "
+            + "fenced brokers.")
         {
             self.wait, self.json,
         };
@@ -56,7 +60,9 @@ internal sealed class StatusCommand(CommandContext context)
             ]));
         if (report.Directories.Any(directory => directory.Strays > 0))
         {
-            context.Line("Strays are directories of replicas that the metadata does not know (their names end in -stray). Nobody uses them: look, then delete them.");
+            context.Line(
+                "Strays are replica directories that are not in the cluster metadata (their names end in -stray). They are unused: "
+                + "inspect them, then delete them.");
         }
 
         if (report.Brokers.Count > 0)
@@ -70,7 +76,8 @@ internal sealed class StatusCommand(CommandContext context)
     }
 
     private static NodeReport Ask(IReadOnlyList<string> directories) => directories.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null)
-        ?? throw new CommandException($"no node answers in {string.Join(", ", directories)}; name one of its data directories with --data-dir.");
+        ?? throw new CommandException(
+            $"no running node found in {string.Join(", ", directories)}. Specify one of the node's data directories with --data-dir.");
 
     private static string Progress(NodeReport report) => report.Phase == NodePhase.Starting ? "starting"
         : $"{report.Directories.Sum(static directory => directory.OpenedLogs)} of {report.Directories.Sum(static directory => directory.Logs)} logs are open, "

@@ -11,23 +11,41 @@ internal sealed class StorageCommand
 {
     private readonly CommandContext context;
     private readonly Func<StorageTransfer, Func<TransferRequest, CancellationToken, TransferReport>> direction;
-    private readonly Option<string[]> from = CommonOptions.Texts("--from", "directory", "A log directory of the stopped node (log.dirs). Name all that it has.");
-    private readonly Option<string[]> to = CommonOptions.Texts("--to", "directory", "The new directory for it: an empty one, or one that does not exist yet.");
-    private readonly Option<bool> copy = CommonOptions.Flag("--copy", "Copies all files. Otherwise old and new directory share those that nobody writes to any more (hard links), where they are on one file system.");
-    private readonly Option<bool> recover = CommonOptions.Flag("--recover", "Also takes a directory whose node was killed; the first start then checks the logs, and cuts what was not written whole.");
-    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Checks everything, says what would be done, and does nothing.");
+    private readonly Option<string[]> from = CommonOptions.Texts(
+        "--from", "directory", "A log directory of the stopped node (log.dirs). Specify all of its directories.");
+    private readonly Option<string[]> to = CommonOptions.Texts(
+        "--to", "directory", "The destination for each --from directory. It must be empty or not yet exist.");
+    private readonly Option<bool> copy = CommonOptions.Flag(
+        "--copy", "Copy all files. By default, immutable files are hard-linked if both directories are on the same file system.");
+    private readonly Option<bool> recover = CommonOptions.Flag(
+        "--recover",
+        "Accept a directory that was not shut down cleanly. On first start, the node checks the logs and truncates incomplete writes.");
+    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Run all checks and show the plan without changing anything.");
+    private readonly Option<string?> kafkaVersion = CommonOptions.Word(
+        "--kafka-version",
+        $"The oldest Kafka release that must open the directories. Default: {ExportTarget.Default.Version}.",
+        [.. ExportTarget.All.Select(static target => target.Version)]);
     private readonly Option<bool> json = CommonOptions.Json();
 
     private StorageCommand(CommandContext context, Func<StorageTransfer, Func<TransferRequest, CancellationToken, TransferReport>> direction) => (this.context, this.direction) = (context, direction);
 
-    public static Command Build(CommandContext context) => new("storage", "Formats data directories, and moves them between Apache Kafka and ActorBroker.")
+    public static Command Build(CommandContext context) => new(
+        "storage", "Format data directories, and migrate them between Apache Kafka and ActorBroker.")
     {
-        new StorageCommand(context, static transfer => transfer.Import).Verb(new Command("import", "Makes data directories of ActorBroker from those of an Apache Kafka 4 in KRaft mode. Kafka's stay as they are.")),
-        new StorageCommand(context, static transfer => transfer.Export).Verb(new Command("export", "Makes log directories of Apache Kafka 4.3 from those of a node. The node's stay as they are.")),
+        new StorageCommand(context, static transfer => transfer.Import).Verb(
+            new Command(
+                "import", "Create ActorBroker data directories from Apache Kafka 4 (KRaft) log directories. The source is not modified.")),
+        new StorageCommand(context, static transfer => transfer.Export).ExportVerb(),
         new StorageFormatCommand(context).RandomUuid(),
         new StorageFormatCommand(context).Format(),
         new StorageFormatCommand(context).Info(),
     };
+
+    private Command ExportVerb() => Verb(
+        new Command("export", "Create Apache Kafka log directories from a node's data directories. The source is not modified.")
+        {
+            kafkaVersion,
+        });
 
     private Command Verb(Command command)
     {
@@ -47,6 +65,7 @@ internal sealed class StorageCommand
             CopiesAll = arguments.GetValue(copy),
             TakesUnclosed = arguments.GetValue(recover),
             IsDryRun = arguments.GetValue(dryRun),
+            Target = ExportTarget.All.FirstOrDefault(target => target.Version == arguments.GetValue(kafkaVersion), ExportTarget.Default),
         };
         try
         {
@@ -77,10 +96,12 @@ internal sealed class StorageCommand
             return;
         }
 
-        context.Line($"Node {report.NodeId} of cluster {report.ClusterId} ({report.Brokers} brokers, {report.Topics} topics)");
+        context.Line($"Node {report.NodeId} of cluster {report.ClusterId} (brokers: {report.Brokers}, topics: {report.Topics})");
         context.Table(["WHAT", "#NUMBER"],
         [
-            ["replicas on this node", Text(report.Partitions)], ["bytes in shared files", Text(report.LinkedBytes)], ["bytes copied", Text(report.CopiedBytes)],
+            ["replicas on this node", Text(report.Partitions)],
+            ["bytes hard-linked", Text(report.LinkedBytes)],
+            ["bytes copied", Text(report.CopiedBytes)],
             ["users with passwords", Text(report.Users)], ["ACLs", Text(report.Acls)], ["users, clients and addresses with quotas", Text(report.Quotas)], ["delegation tokens", Text(report.Tokens)],
         ]);
         foreach (var note in report.Notes)
@@ -93,7 +114,7 @@ internal sealed class StorageCommand
 
     private static string[] Paths(ParseResult arguments, Option<string[]> option) => arguments.GetValue(option) is { Length: > 0 } given
         ? [.. given.SelectMany(static list => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))]
-        : throw CommandException.Usage($"{option.Name} is needed.");
+        : throw CommandException.Usage($"{option.Name} is required.");
 
     private static string Size(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / (1024.0 * 1024):N1} MiB");
 

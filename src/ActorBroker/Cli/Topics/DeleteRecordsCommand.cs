@@ -12,12 +12,18 @@ internal sealed class DeleteRecordsCommand(CommandContext context)
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<bool> yes = CommonOptions.Yes();
     private readonly Option<string?> file = CommonOptions.Text(
-        "--offset-json-file", "file", "Up to where: {\"partitions\":[{\"topic\":\"t\",\"partition\":0,\"offset\":7}]}. What is below the offset goes; -1 stands for all that is committed.");
+        "--offset-json-file",
+        "file",
+        "The offsets to delete up to: {\"partitions\":[{\"topic\":\"t\",\"partition\":0,\"offset\":7}]}. Records before each "
+        + "offset are deleted; -1 means the high watermark.");
 
     public static Command Build(CommandContext context)
     {
         var self = new DeleteRecordsCommand(context);
-        var command = new Command("delete-records", "Deletes the first records of partitions.") { self.file, self.yes, self.access, self.json };
+        var command = new Command("delete-records", "Delete the records of partitions up to a given offset.")
+        {
+            self.file, self.yes, self.access, self.json,
+        };
         command.SetAction(self.RunAsync);
         return command;
     }

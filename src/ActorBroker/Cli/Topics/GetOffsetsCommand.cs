@@ -22,14 +22,24 @@ internal sealed class GetOffsetsCommand(CommandContext context)
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "regex", "Only topics whose whole name matches.");
     private readonly Option<string?> partitions = CommonOptions.Text("--partitions", "n,n", "Only these partitions.");
     private readonly Option<string?> pairs = CommonOptions.Text(
-        "--topic-partitions", "regex:range,…", "Topics with ranges of partitions, instead of the two others: t:0 for one, t:0-3 for those below 3, t:2- from there on, t:-3 for those below 3.");
-    private readonly Option<string?> time = CommonOptions.Text("--time", "time", $"Which offset: {string.Join(", ", Positions.Keys)} (or their numbers, -1 to -6), or that of the first record at or after a time in milliseconds since 1970; latest.");
-    private readonly Option<bool> excludeInternal = CommonOptions.Flag("--exclude-internal-topics", "Leaves out internal topics.");
+        "--topic-partitions",
+        "regex:range,…",
+        "Topic patterns with partition ranges, instead of --topic and --partitions: t:0 for partition 0, t:0-3 or t:-3 for 0 to 2, "
+        + "t:2- for 2 and above.");
+    private readonly Option<string?> time = CommonOptions.Text(
+        "--time",
+        "time",
+        $"The offset to show: {string.Join(", ", Positions.Keys)} (or -1 to -6), or a timestamp in Unix milliseconds for the first "
+        + "record at or after that time. Default: latest.");
+    private readonly Option<bool> excludeInternal = CommonOptions.Flag("--exclude-internal-topics", "Exclude internal topics.");
 
     public static Command Build(CommandContext context)
     {
         var self = new GetOffsetsCommand(context);
-        var command = new Command("get-offsets", "Shows offsets of partitions: first, last, or by time.") { self.topic, self.partitions, self.pairs, self.time, self.excludeInternal, self.access, self.json };
+        var command = new Command("get-offsets", "Show partition offsets: earliest, latest or by timestamp.")
+        {
+            self.topic, self.partitions, self.pairs, self.time, self.excludeInternal, self.access, self.json,
+        };
         command.SetAction(self.RunAsync);
         return command;
     }
@@ -75,7 +85,7 @@ internal sealed class GetOffsetsCommand(CommandContext context)
 
         if (specs.Count + without.Count == 0)
         {
-            throw new CommandException("no partition is meant by these options.");
+            throw new CommandException("no partitions match the given options.");
         }
 
         without.ForEach(name => context.Error.WriteLine($"Skip getting offsets for topic-partition {name} since it has no leader right now."));
@@ -117,7 +127,7 @@ internal sealed class GetOffsetsCommand(CommandContext context)
 
         if (name is not null || numbers is not null)
         {
-            throw CommandException.Usage("--topic-partitions does not go together with --topic and --partitions.");
+            throw CommandException.Usage("--topic-partitions cannot be used with --topic or --partitions.");
         }
 
         var ranges = given.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(Range).Select(static one => (Topic: Whole(one.Topic), one.From, one.Below)).ToArray();

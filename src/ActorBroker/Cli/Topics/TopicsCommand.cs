@@ -13,32 +13,43 @@ internal sealed class TopicsCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> create = CommonOptions.Flag("--create", "Creates a topic.");
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists the names of topics.");
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows topics with their partitions.");
-    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Deletes topics.");
-    private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Raises the number of partitions.");
-    private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic; with --list, --describe, --delete and --alter a regular expression.");
+    private readonly Option<bool> create = CommonOptions.Flag("--create", "Create a topic.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List the names of topics.");
+    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show topics with their partitions.");
+    private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Delete topics.");
+    private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Increase the number of partitions.");
+    private readonly Option<string?> topic = CommonOptions.Text(
+        "--topic", "topic", "The topic name. With --list, --describe, --delete and --alter: a regular expression.");
     private readonly Option<string?> topicId = CommonOptions.Text("--topic-id", "uuid", "With --describe: the topic's id.");
-    private readonly Option<int?> partitions = CommonOptions.Number("--partitions", "Number of partitions; with --alter the new total.");
-    private readonly Option<int?> replicationFactor = CommonOptions.Number("--replication-factor", "Replicas of each partition.");
-    private readonly Option<string?> assignment = CommonOptions.Text("--replica-assignment", "b:b,b:b", "Brokers of each partition, instead of numbers.");
-    private readonly Option<string[]> configs = CommonOptions.Texts("--config", "key=value", "With --create: a setting of the topic.");
-    private readonly Option<bool> ifExists = CommonOptions.Flag("--if-exists", "With --delete, --alter and --describe: a missing topic is no failure.");
-    private readonly Option<bool> ifNotExists = CommonOptions.Flag("--if-not-exists", "With --create: an existing topic is no failure.");
-    private readonly Option<bool> excludeInternal = CommonOptions.Flag("--exclude-internal", "With --list and --describe: leaves out internal topics.");
+    private readonly Option<int?> partitions = CommonOptions.Number(
+        "--partitions", "The number of partitions. With --alter: the new total.");
+    private readonly Option<int?> replicationFactor = CommonOptions.Number("--replication-factor", "The number of replicas per partition.");
+    private readonly Option<string?> assignment = CommonOptions.Text(
+        "--replica-assignment", "b:b,b:b", "The broker ids for each partition's replicas, instead of partition and replica counts.");
+    private readonly Option<string[]> configs = CommonOptions.Texts("--config", "key=value", "With --create: a topic setting.");
+    private readonly Option<bool> ifExists = CommonOptions.Flag(
+        "--if-exists", "With --delete, --alter and --describe: do not fail if the topic does not exist.");
+    private readonly Option<bool> ifNotExists = CommonOptions.Flag(
+        "--if-not-exists", "With --create: do not fail if the topic already exists.");
+    private readonly Option<bool> excludeInternal = CommonOptions.Flag(
+        "--exclude-internal", "With --list and --describe: exclude internal topics.");
     private readonly Option<bool> underReplicated = CommonOptions.Flag("--under-replicated-partitions", "With --describe: only partitions with fewer in-sync replicas than replicas.");
     private readonly Option<bool> unavailable = CommonOptions.Flag("--unavailable-partitions", "With --describe: only partitions without a leader.");
-    private readonly Option<bool> underMinIsr = CommonOptions.Flag("--under-min-isr-partitions", "With --describe: only partitions that cannot be written to with acks=all, since too few replicas are in sync.");
-    private readonly Option<bool> atMinIsr = CommonOptions.Flag("--at-min-isr-partitions", "With --describe: only partitions that cannot lose another in-sync replica.");
-    private readonly Option<bool> lines = CommonOptions.Flag("--lines", "With --describe: a line for each topic and partition, as kafka-topics prints them.");
+    private readonly Option<bool> underMinIsr = CommonOptions.Flag(
+        "--under-min-isr-partitions",
+        "With --describe: only partitions with fewer in-sync replicas than min.insync.replicas, which reject acks=all writes.");
+    private readonly Option<bool> atMinIsr = CommonOptions.Flag(
+        "--at-min-isr-partitions", "With --describe: only partitions whose in-sync replica count equals min.insync.replicas.");
+    private readonly Option<bool> lines = CommonOptions.Flag(
+        "--lines", "With --describe: print one line per topic and partition, in the format of kafka-topics.");
     private readonly Option<bool> yes = CommonOptions.Yes();
-    private readonly Option<bool> withOverrides = CommonOptions.Flag("--topics-with-overrides", "With --describe: only topics with settings of their own.");
+    private readonly Option<bool> withOverrides = CommonOptions.Flag(
+        "--topics-with-overrides", "With --describe: only topics that override default settings.");
 
     public static Command Build(CommandContext context)
     {
         var self = new TopicsCommand(context);
-        var command = new Command("topics", "Creates, lists, describes, alters and deletes topics.")
+        var command = new Command("topics", "Create, list, describe, alter and delete topics.")
         {
             self.create, self.list, self.describe, self.alter, self.delete, self.topic, self.topicId, self.partitions, self.replicationFactor, self.assignment,
             self.configs, self.ifExists, self.ifNotExists, self.excludeInternal, self.underReplicated, self.unavailable, self.underMinIsr, self.atMinIsr, self.withOverrides, self.lines, self.yes, self.access, self.json,
@@ -70,7 +81,7 @@ internal sealed class TopicsCommand(CommandContext context)
         var assigned = Assignments(arguments);
         if (assigned is not null && (arguments.GetValue(partitions) ?? arguments.GetValue(replicationFactor)) is not null)
         {
-            throw CommandException.Usage("--replica-assignment does not go together with --partitions or --replication-factor.");
+            throw CommandException.Usage("--replica-assignment cannot be used with --partitions or --replication-factor.");
         }
 
         var wanted = new NewTopic(name, arguments.GetValue(partitions) ?? -1, (short)(arguments.GetValue(replicationFactor) ?? -1))
@@ -196,15 +207,18 @@ internal sealed class TopicsCommand(CommandContext context)
 
     private async Task AlterAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
-        var total = arguments.GetValue(partitions) ?? throw CommandException.Usage("--alter needs --partitions; settings are changed with the command configs.");
+        var total = arguments.GetValue(partitions)
+            ?? throw CommandException.Usage("--alter needs --partitions. Use actorbroker configs to change settings.");
         if (arguments.GetRequiredValue(configs).Length > 0)
         {
-            throw CommandException.Usage("--alter does not take --config; settings are changed with the command configs.");
+            throw CommandException.Usage("--alter does not accept --config. Use actorbroker configs to change settings.");
         }
 
         if (Assignments(arguments) is { } assigned && assigned.Count != total)
         {
-            throw CommandException.Usage($"--replica-assignment names the replicas of {assigned.Count} partition(s), --partitions says {total}: name all, the existing ones too, which stay where they are.");
+            throw CommandException.Usage(
+                $"--replica-assignment lists {assigned.Count} partition(s), but --partitions is {total}. List all partitions, "
+                + "including existing partitions, which are not moved.");
         }
 
         var found = await MatchingAsync(admin, arguments, cancellation);
@@ -229,7 +243,7 @@ internal sealed class TopicsCommand(CommandContext context)
             return;
         }
 
-        await context.ConfirmAsync($"Delete {string.Join(", ", names)} with all records?", arguments.GetValue(yes), cancellation);
+        await context.ConfirmAsync($"Delete {string.Join(", ", names)}, including all records?", arguments.GetValue(yes), cancellation);
         foreach (var result in await admin.DeleteTopicsAsync(names, cancellation))
         {
             result.ThrowIfFailed();

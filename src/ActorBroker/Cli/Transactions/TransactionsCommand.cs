@@ -14,29 +14,50 @@ internal sealed class TransactionsCommand(CommandContext context)
 
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<bool> list = CommonOptions.Flag("--list", "Lists transactional ids.");
-    private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Shows the state of a transactional id, and the partitions of its transaction.");
-    private readonly Option<bool> describeProducers = CommonOptions.Flag("--describe-producers", "Shows the producers that a partition remembers, and where their transactions begin.");
-    private readonly Option<bool> findHanging = CommonOptions.Flag("--find-hanging", "Finds transactions that are open in a partition, but that no coordinator will end.");
-    private readonly Option<bool> abort = CommonOptions.Flag("--abort", "Aborts a hanging transaction in a partition.");
+    private readonly Option<bool> list = CommonOptions.Flag("--list", "List transactional ids.");
+    private readonly Option<bool> describe = CommonOptions.Flag(
+        "--describe", "Show the state of a transactional id, and the partitions of its transaction.");
+    private readonly Option<bool> describeProducers = CommonOptions.Flag(
+        "--describe-producers", "Show a partition's active producers and the start offsets of their open transactions.");
+    private readonly Option<bool> findHanging = CommonOptions.Flag(
+        "--find-hanging", "Find transactions that are open in a partition but that no coordinator will complete.");
+    private readonly Option<bool> abort = CommonOptions.Flag("--abort", "Abort a hanging transaction in a partition.");
     private readonly Option<string?> state = CommonOptions.Text("--state", "states", "With --list: only transactional ids in these states.");
-    private readonly Option<long[]> producerId = new("--producer-id") { Description = "With --list: only this producer's; may be given several times. With --abort, without --start-offset: whose transaction.", HelpName = "n", DefaultValueFactory = _ => [] };
-    private readonly Option<long?> duration = CommonOptions.LongNumber("--duration-filter", "ms", "With --list: only transactions that have been open for longer.");
-    private readonly Option<string?> pattern = CommonOptions.Text("--transactional-id-pattern", "regex", "With --list: only transactional ids that match as a whole.");
+    private readonly Option<long[]> producerId = new("--producer-id")
+    {
+        Description = "With --list: filter by producer id; can be repeated. With --abort: the transaction's producer, instead of "
+            + "--start-offset.",
+        HelpName = "n",
+        DefaultValueFactory = _ => [],
+    };
+    private readonly Option<long?> duration = CommonOptions.LongNumber(
+        "--duration-filter", "ms", "With --list: only transactions that have been open for longer than this.");
+    private readonly Option<string?> pattern = CommonOptions.Text(
+        "--transactional-id-pattern", "regex", "With --list: only transactional ids that fully match this pattern.");
     private readonly Option<string?> transactionalId = CommonOptions.Text("--transactional-id", "id", "With --describe: the transactional id.");
-    private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic; --find-hanging searches all without it.");
-    private readonly Option<int?> partition = CommonOptions.Number("--partition", "The partition; --find-hanging searches all of the topic without it.");
-    private readonly Option<int?> brokerId = CommonOptions.Number("--broker-id", "With --describe-producers: asks this broker's replica instead of the leader. With --find-hanging: only partitions that it leads.");
+    private readonly Option<string?> topic = CommonOptions.Text(
+        "--topic", "topic", "The topic. By default, --find-hanging searches all topics.");
+    private readonly Option<int?> partition = CommonOptions.Number(
+        "--partition", "The partition. By default, --find-hanging searches all partitions of the topic.");
+    private readonly Option<int?> brokerId = CommonOptions.Number(
+        "--broker-id",
+        "With --describe-producers: query this broker's replica instead of the leader. With --find-hanging: only partitions that "
+        + "this broker leads.");
     private readonly Option<int?> maxTimeout = CommonOptions.Number(
-        "--max-transaction-timeout", $"With --find-hanging: the longest timeout of any producer, in minutes ({DefaultMaxTimeoutMinutes}); what wrote later is not looked at.");
-    private readonly Option<long?> startOffset = CommonOptions.LongNumber("--start-offset", "n", "With --abort: where the transaction begins.");
-    private readonly Option<int?> producerEpoch = CommonOptions.Number("--producer-epoch", "With --abort and --producer-id: the epoch of the producer.");
-    private readonly Option<int?> coordinatorEpoch = CommonOptions.Number("--coordinator-epoch", "With --abort and --producer-id: the epoch of the coordinator that is to have ended it.");
+        "--max-transaction-timeout",
+        "With --find-hanging: the maximum transaction timeout, in minutes. Producers that wrote more recently are skipped. "
+        + $"Default: {DefaultMaxTimeoutMinutes}.");
+    private readonly Option<long?> startOffset = CommonOptions.LongNumber(
+        "--start-offset", "n", "With --abort: the start offset of the transaction.");
+    private readonly Option<int?> producerEpoch = CommonOptions.Number(
+        "--producer-epoch", "With --abort and --producer-id: the producer epoch.");
+    private readonly Option<int?> coordinatorEpoch = CommonOptions.Number(
+        "--coordinator-epoch", "With --abort and --producer-id: the coordinator epoch to write in the abort marker.");
 
     public static Command Build(CommandContext context)
     {
         var self = new TransactionsCommand(context);
-        var command = new Command("transactions", "Lists and describes transactions, and finds and aborts those that hang.")
+        var command = new Command("transactions", "List and describe transactions, and find and abort hanging transactions.")
         {
             self.list, self.describe, self.describeProducers, self.findHanging, self.abort, self.state, self.producerId, self.duration, self.pattern, self.transactionalId,
             self.topic, self.partition, self.brokerId, self.maxTimeout, self.startOffset, self.producerEpoch, self.coordinatorEpoch, self.access, self.json,
@@ -168,12 +189,12 @@ internal sealed class TransactionsCommand(CommandContext context)
             ? new ActiveProducer(id, epoch, -1, -1, ended, -1) : null;
         if (described is null && arguments.GetValue(startOffset) is null)
         {
-            throw CommandException.Usage("--start-offset is needed, or --producer-id, --producer-epoch and --coordinator-epoch.");
+            throw CommandException.Usage("--start-offset is required, or --producer-id, --producer-epoch and --coordinator-epoch.");
         }
 
         var where = await PartitionAsync(admin, arguments, cancellation);
         var producer = described ?? (await ProducersAsync(admin, where, null, cancellation)).FirstOrDefault(one => one.TransactionStartOffset == arguments.GetValue(startOffset))
-            ?? throw new CommandException($"no open transaction begins at offset {arguments.GetValue(startOffset)} of {where}.");
+            ?? throw new CommandException($"no open transaction starts at offset {arguments.GetValue(startOffset)} of {where}.");
         await admin.Transactions.AbortAsync(where, producer, cancellation);
         if (arguments.GetValue(json))
         {
@@ -189,7 +210,7 @@ internal sealed class TransactionsCommand(CommandContext context)
     private async Task<TopicPartition> PartitionAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
         var name = CommonOptions.Required(arguments, topic);
-        var wanted = new TopicPartition(name, arguments.GetValue(partition) ?? throw CommandException.Usage("--partition is needed."));
+        var wanted = new TopicPartition(name, arguments.GetValue(partition) ?? throw CommandException.Usage("--partition is required."));
         var described = (await admin.DescribeTopicsAsync([name], cancellation)).Single();
         return described.Partitions.Any(one => one.Partition == wanted.Partition) ? wanted : throw new CommandException($"there is no partition {wanted}.");
     }

@@ -50,7 +50,7 @@ public sealed class FiguresSerializer(ExtendedActorSystem system) : SerializerWi
     {
         AskNode(var question) => JsonSerializer.SerializeToUtf8Bytes(question, FiguresJson.Default.NodeQuestion),
         AnswerPart part => [.. BitConverter.GetBytes(part.Index), .. BitConverter.GetBytes(part.Count), .. part.Bytes],
-        _ => throw new SerializationException($"{obj.GetType()} is nothing that nodes ask each other"),
+        _ => throw new SerializationException($"{obj.GetType()} is not a supported node query message"),
     };
 
     public override object FromBinary(byte[] bytes, string manifest)
@@ -61,12 +61,12 @@ public sealed class FiguresSerializer(ExtendedActorSystem system) : SerializerWi
             {
                 Question => new AskNode(JsonSerializer.Deserialize(bytes, FiguresJson.Default.NodeQuestion) ?? new NodeQuestion()),
                 Part when bytes.Length >= PartHeaderBytes => new AnswerPart(BitConverter.ToInt32(bytes), BitConverter.ToInt32(bytes, 4), bytes[PartHeaderBytes..]),
-                _ => throw new SerializationException("this is nothing that nodes ask each other"),
+                _ => throw new SerializationException("unknown type of node query message"),
             };
         }
         catch (JsonException e)
         {
-            throw new SerializationException($"a question of another node cannot be read: {e.Message}", e);
+            throw new SerializationException($"failed to parse a query from another node: {e.Message}", e);
         }
     }
 
@@ -95,11 +95,12 @@ public sealed class FiguresSerializer(ExtendedActorSystem system) : SerializerWi
             plain.Write(buffer, 0, read);
             if (plain.Length > MostAnswerBytes)
             {
-                throw new InvalidDataException("the answer of a node is too long");
+                throw new InvalidDataException("the node's response is too large");
             }
         }
 
-        return JsonSerializer.Deserialize(plain.GetBuffer().AsSpan(0, (int)plain.Length), FiguresJson.Default.NodeAnswer) ?? throw new InvalidDataException("the answer of a node is empty");
+        return JsonSerializer.Deserialize(plain.GetBuffer().AsSpan(0, (int)plain.Length), FiguresJson.Default.NodeAnswer)
+            ?? throw new InvalidDataException("the node's response is empty");
     }
 }
 

@@ -27,11 +27,14 @@ internal sealed class ActorMetrics
         this.system = system;
         this.node = node;
         var meter = meters.Create(MeterName);
-        Of("actorbroker.actors", static load => load.Actors, "{actor}", "Actors, by part of the node");
-        Of("actorbroker.actors.messages.waiting", static load => load.Waiting, "{message}", "Messages in the mailboxes of all actors, by part of the node");
-        Of("actorbroker.actors.messages.waiting.longest", static load => load.Longest, "{message}", "Messages in the fullest mailbox, by part of the node");
+        Of("actorbroker.actors", static load => load.Actors, "{actor}", "Actors, by node component (part)");
+        Of("actorbroker.actors.messages.waiting", static load => load.Waiting, "{message}",
+            "Messages in the mailboxes of all actors, by node component (part)");
+        Of("actorbroker.actors.messages.waiting.longest", static load => load.Longest, "{message}",
+            "Messages in the fullest mailbox, by node component (part)");
         meter.CreateObservableGauge(
-            "actorbroker.actors.answer.time", Answers, "s", "How long a message to a part of the node took to be answered: it waits behind all that came before, and for what the part works on");
+            "actorbroker.actors.answer.time", Answers, "s",
+            "Response time of a node component (part) to a probe message, including the wait in its mailbox");
 
         void Of(string name, Func<MailboxLoad, int> value, string unit, string description) =>
             meter.CreateObservableGauge(name, () => Loads().Select(load => new Measurement<int>(value(load), new KeyValuePair<string, object?>("part", load.Part))), unit, description);

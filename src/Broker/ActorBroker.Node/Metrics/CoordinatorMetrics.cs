@@ -23,7 +23,8 @@ internal static class CoordinatorMetrics
                 new(broker.Purgatory.Count, new KeyValuePair<string, object?>("delayedOperation", "Fetch")),
                 new(Math.Max(0, broker.WaitingAppends.Total), new KeyValuePair<string, object?>("delayedOperation", "Produce")),
             },
-            description: "What waits, by delayedOperation: fetches for records, and appends for replicas or the disk");
+            description: "Delayed operations, by delayedOperation: fetches waiting for records, "
+            + "and appends waiting for replicas or the disk");
         DeclareGroups(meter, () => groups.Directory.All<GroupOverview>());
         meter.CreateObservableGauge(
             "actorbroker.transactions",
@@ -34,11 +35,15 @@ internal static class CoordinatorMetrics
 
     private static void DeclareGroups(Meter meter, Func<IEnumerable<GroupOverview>> groups)
     {
-        Classic("kafka.coordinator.group.groupmetadatamanager.numgroups", static _ => true, "Groups of the classic protocol that the node coordinates");
-        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupspreparingrebalance", static state => state == GroupState.PreparingRebalance, "Of these, those that wait for members to join");
-        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupscompletingrebalance", static state => state == GroupState.CompletingRebalance, "Of these, those that wait for the assignment of their leader");
-        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupsstable", static state => state == GroupState.Stable, "Of these, those whose members have their partitions");
-        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupsempty", static state => state == GroupState.Empty, "Of these, those without members");
+        Classic("kafka.coordinator.group.groupmetadatamanager.numgroups", static _ => true, "Classic groups that the node coordinates");
+        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupspreparingrebalance",
+            static state => state == GroupState.PreparingRebalance, "Classic groups waiting for members to join");
+        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupscompletingrebalance",
+            static state => state == GroupState.CompletingRebalance, "Classic groups waiting for the group leader's assignment");
+        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupsstable", static state => state == GroupState.Stable,
+            "Stable classic groups");
+        Classic("kafka.coordinator.group.groupmetadatamanager.numgroupsempty", static state => state == GroupState.Empty,
+            "Empty classic groups");
         meter.CreateObservableGauge(
             "kafka.server.group_coordinator_metrics.group_count",
             () => groups().CountBy(static group => (group.Type, group.State)).Select(static counted => new Measurement<int>(

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorBroker.Metadata;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Monitoring;
@@ -15,12 +16,12 @@ internal sealed class NodeMonitoring : IDisposable
     private readonly MonitoringListener? listener;
     private readonly IDisposable? export;
 
-    private NodeMonitoring(BrokerOptions options, NodeMeters meters, Func<NodeReport> report, ILogger logger)
+    private NodeMonitoring(BrokerOptions options, NodeMeters meters, Func<NodeReport> report, Func<ClusterState?> cluster, ILogger logger)
     {
         if (options.Metrics.Listener is { } address)
         {
             collector = new MetricsCollector(meters);
-            listener = Listen(address, collector, report);
+            listener = Listen(address, collector, report, () => InSyncHealthOf(options, report(), cluster()));
             StatusTrace.Monitored(logger, $"{(address.Host.Length == 0 ? "*" : address.Host)}:{listener.Port}");
         }
 
@@ -35,7 +36,9 @@ internal sealed class NodeMonitoring : IDisposable
 
     /// <summary>Tells from now on. By itself, so that what it takes is only loaded where somebody wants to know.</summary>
     /// <exception cref="ListenerException">The address cannot be used.</exception>
-    public static NodeMonitoring Start(BrokerOptions options, NodeMeters meters, Func<NodeReport> report, ILogger logger) => new(options, meters, report, logger);
+    public static NodeMonitoring Start(
+        BrokerOptions options, NodeMeters meters, Func<NodeReport> report, Func<ClusterState?> cluster, ILogger logger) =>
+        new(options, meters, report, cluster, logger);
 
     public void Dispose()
     {
@@ -44,21 +47,25 @@ internal sealed class NodeMonitoring : IDisposable
         export?.Dispose();
     }
 
-    private static MonitoringListener Listen(HostPort address, MetricsCollector collector, Func<NodeReport> report)
+    private static MonitoringListener Listen(HostPort address, MetricsCollector collector, Func<NodeReport> report, Func<NodeHealth> inSync)
     {
         try
         {
-            return MonitoringListener.Start(address, collector.Collect, () => HealthOf(report()));
+            return MonitoringListener.Start(address, collector.Collect, () => HealthOf(report()), inSync);
         }
         catch (SocketException e)
         {
             collector.Dispose();
-            throw new ListenerException($"it cannot listen at {address}, which metrics.listener says: {e.Message}", e);
+            throw new ListenerException($"failed to listen on {address}, set by metrics.listener: {e.Message}", e);
         }
     }
 
     /// <summary>By itself: the exporter is large, and Prometheus needs nothing of it.</summary>
     private static OtlpExport Export(BrokerOptions options) => new(options.Otlp, options.Node.Id.ToString(), BrokerVersion.Text, options.Metrics.MaxPartitions);
+
+    /// <param name="cluster">Null on a node without the broker role, which has no replicas.</param>
+    private static NodeHealth InSyncHealthOf(BrokerOptions options, NodeReport report, ClusterState? cluster) =>
+        report.Phase == NodePhase.Serving && cluster is not null ? InSyncHealth.Check(options.Node.Id, cluster) : HealthOf(report);
 
     private static NodeHealth HealthOf(NodeReport report) => new(report.Phase == NodePhase.Serving, $"{report.Phase} for {report.PhaseSeconds} s");
 }

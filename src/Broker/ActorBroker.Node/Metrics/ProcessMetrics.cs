@@ -15,22 +15,30 @@ internal static class ProcessMetrics
     public static void Declare(NodeMeters meters, int maxFiles)
     {
         var meter = meters.Create(MeterName);
-        meter.CreateObservableCounter("process.cpu.seconds", static () => Environment.CpuUsage.TotalTime.TotalSeconds, description: "Processor time");
+        meter.CreateObservableCounter("process.cpu.seconds", static () => Environment.CpuUsage.TotalTime.TotalSeconds,
+            description: "Total CPU time");
         meter.CreateObservableGauge("process.resident.memory.bytes", static () => Environment.WorkingSet, description: "Resident memory");
-        meter.CreateObservableGauge("process.start.time.seconds", StartTime, description: "When the process started, seconds since 1970");
+        meter.CreateObservableGauge("process.start.time.seconds", StartTime,
+            description: "Process start time in seconds since the Unix epoch");
         meter.CreateObservableGauge("process.open.fds", OpenFiles.Count, description: "Open file descriptors");
-        meter.CreateObservableGauge("process.max.fds", () => maxFiles, description: "File descriptors that may be open");
-        meter.CreateObservableGauge("jvm.memory.bytes.used", Memory, description: "Memory by area, under the name that dashboards for Kafka ask for: the managed heap, and the rest of the process");
+        meter.CreateObservableGauge("process.max.fds", () => maxFiles, description: "Maximum number of open file descriptors");
+        meter.CreateObservableGauge("jvm.memory.bytes.used", Memory,
+            description: "Memory used, by area: the managed heap and the rest of the process (named for Kafka dashboards)");
         meter.CreateObservableUpDownCounter(
             "jvm.gc.collection.seconds.sum", static () => new Measurement<double>(GC.GetTotalPauseDuration().TotalSeconds, new KeyValuePair<string, object?>("gc", "all")),
-            description: "Time for which collections of garbage stopped the process, under the name that dashboards for Kafka ask for");
+            description: "Total garbage collection pause time (named for Kafka dashboards)");
         meter.CreateObservableUpDownCounter(
-            "jvm.gc.collection.seconds.count", static () => new Measurement<long>(GC.CollectionCount(0), new KeyValuePair<string, object?>("gc", "all")), description: "Collections of garbage");
+            "jvm.gc.collection.seconds.count",
+            static () => new Measurement<long>(GC.CollectionCount(0), new KeyValuePair<string, object?>("gc", "all")),
+            description: "Garbage collections");
         var idle = new IdleShare();
         meter.CreateObservableGauge(
-            "kafka.server.kafkarequesthandlerpool.requesthandleravgidlepercent", idle.Read, description: "The part of the processors that the node does not use, from 0 to 1: it has no threads for requests alone");
-        meter.CreateObservableGauge("kafka.network.socketserver.networkprocessoravgidlepercent", idle.Read, description: "The same: it has no threads for connections alone");
-        meter.CreateObservableGauge("kafka.network.requestchannel.requestqueuesize", static () => ThreadPool.PendingWorkItemCount, description: "Pieces of work that wait for a thread: there is no queue of requests");
+            "kafka.server.kafkarequesthandlerpool.requesthandleravgidlepercent", idle.Read,
+            description: "Fraction of CPU capacity that the node leaves idle, from 0 to 1; there are no dedicated request handler threads");
+        meter.CreateObservableGauge("kafka.network.socketserver.networkprocessoravgidlepercent", idle.Read,
+            description: "Fraction of CPU capacity that the node leaves idle, from 0 to 1; the same value as for request handlers");
+        meter.CreateObservableGauge("kafka.network.requestchannel.requestqueuesize", static () => ThreadPool.PendingWorkItemCount,
+            description: "Work items queued in the thread pool; there is no separate request queue");
     }
 
     private static double StartTime()

@@ -39,6 +39,16 @@ public sealed record MemberReport(
     /// <summary>A member has to be told that there are new partitions for it.</summary>
     public const string ToAsk = "ask for its new partitions";
 
+    internal const string ToSync = "ask for its partitions";
+
+    /// <summary>Gets <see cref="HasTo"/> in Kafka's terms, for display. Scripts may depend on the original values.</summary>
+    internal string? PendingAction => HasTo switch
+    {
+        ToSync => "request its assignment",
+        ToAsk => "request its new assignment",
+        _ => HasTo?.Replace(ToGiveUp([]), "revoke ", StringComparison.Ordinal),
+    };
+
     /// <param name="partitions">As <c>topic-0</c>.</param>
     public static string ToGiveUp(IEnumerable<string> partitions) => $"give up {string.Join(", ", partitions)}";
 }

@@ -45,6 +45,9 @@ public sealed record NodeReport(int NodeId, int Process, string Version, NodePha
 
     /// <summary>All brokers that are registered, as the metadata that this node has says; empty before it has any.</summary>
     public IReadOnlyList<BrokerReport> Brokers { get; init; } = [];
+
+    /// <summary>Gets one sentence for each failed or unhealthy service; null if the node does not report services.</summary>
+    public IReadOnlyList<string>? ServiceProblems { get; init; }
 }
 
 /// <summary>A registered broker.</summary>

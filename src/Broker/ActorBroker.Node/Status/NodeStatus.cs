@@ -23,6 +23,8 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     /// <summary>Whether commands may ask the node, through a socket in each data directory.</summary>
     public bool HasSockets { get; init; } = true;
 
+    public Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
+
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, DirectoryReport> directories = new(StringComparer.Ordinal);
     private readonly List<StatusSocket> sockets = [];
@@ -44,6 +46,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
                     options.Node.Id.Value, Environment.ProcessId, BrokerVersion.Text, phase, Math.Round(time.GetElapsedTime(phaseStarted).TotalSeconds, 1), [.. directories.Values.Select(WithStrays)])
                 {
                     BrokerEpoch = brokerEpoch,
+                    ServiceProblems = ServiceProblems?.Invoke(),
                     Brokers = metadata is { } image ? [.. image().Brokers.Values.OrderBy(broker => broker.Id).Select(Of)] : [],
                 };
             }
@@ -156,6 +159,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     private byte[] Answer(string question) => question.Length == 0
         ? JsonSerializer.SerializeToUtf8Bytes(Report, NodeReportJson.Default.NodeReport)
         : question == StatusSocket.ActorsQuestion ? JsonSerializer.SerializeToUtf8Bytes(actors?.Invoke() ?? "", NodeReportJson.Default.String)
+        : question == StatusSocket.CredentialsQuery ? ExportCredentials()
         : question[0] == StatusSocket.SettingsMark ? SettingsAnswer()
         : question[0] == RightQuestion.Mark ? JsonSerializer.SerializeToUtf8Bytes(ReportOfRight(question[1..]), NodeReportJson.Default.RightReport)
         : JsonSerializer.SerializeToUtf8Bytes(ReportOf(question), NodeReportJson.Default.GroupReport);
@@ -163,16 +167,31 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     /// <summary>Nothing where whoever runs the node has no files that it could be started with again.</summary>
     private byte[] SettingsAnswer() => settings is null ? [] : JsonSerializer.SerializeToUtf8Bytes(settings(), NodeReportJson.Default.SettingsReport);
 
+    /// <summary>Returns nothing until the node is serving, because its metadata may be incomplete before that.</summary>
+    private byte[] ExportCredentials()
+    {
+        ClusterImage? image;
+        lock (gate)
+        {
+            image = phase == NodePhase.Serving ? metadata?.Invoke() : null;
+        }
+
+        var credentials = image?.Credentials.Select(static one => new ExportedCredential(one.Key.User, one.Key.Mechanism, one.Value));
+        return credentials is null ? [] : JsonSerializer.SerializeToUtf8Bytes(
+            new CredentialExport([.. credentials]), CredentialExportJson.Default.CredentialExport);
+    }
+
     private RightReport ReportOfRight(string question)
     {
         try
         {
-            return JsonSerializer.Deserialize(question, NodeReportJson.Default.RightQuestion) is not { } asked ? RightReport.Of("the question is empty")
-                : rights?.Invoke(asked) ?? RightReport.Of("the node does not serve clients yet");
+            return JsonSerializer.Deserialize(question, NodeReportJson.Default.RightQuestion) is not { } asked
+                ? RightReport.Of("the request is empty")
+                : rights?.Invoke(asked) ?? RightReport.Of("the node is not serving clients yet");
         }
         catch (JsonException e)
         {
-            return RightReport.Of($"the question cannot be read: {e.Message}");
+            return RightReport.Of($"failed to parse the request: {e.Message}");
         }
     }
 

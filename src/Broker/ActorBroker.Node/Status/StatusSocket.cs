@@ -20,6 +20,9 @@ public sealed class StatusSocket : IDisposable
     /// <summary>Asks for the tree of actors; no group has such an id.</summary>
     internal const string ActorsQuestion = "\u0003actors";
 
+    /// <summary>Requests the SCRAM credentials for a backup. Connecting needs write permission on the socket.</summary>
+    internal const string CredentialsQuery = "\u0003credentials";
+
     private const int AnswerTimeoutMs = 2_000;
     private const int StackBytes = 256 * 1024;
 
@@ -69,6 +72,10 @@ public sealed class StatusSocket : IDisposable
 
     /// <summary>Asks the node that has a data directory what is set on it, and what a restart would change; null when no node has it, or the node cannot say.</summary>
     public static SettingsReport? AskForSettings(string directory) => Ask(directory, SettingsMark.ToString(), NodeReportJson.Default.SettingsReport);
+
+    /// <summary>Returns the credentials known to the node in a data directory, or null if no node is serving there.</summary>
+    internal static CredentialExport? ExportCredentials(string directory) =>
+        Ask(directory, CredentialsQuery, CredentialExportJson.Default.CredentialExport);
 
     public void Dispose()
     {

@@ -28,10 +28,11 @@ public sealed record AccessExplanation(bool IsAllowed, AccessReason Reason, Acl?
     /// <summary>The reason in words.</summary>
     public string Text => Reason switch
     {
-        AccessReason.SuperUser => "super.users names the principal",
+        AccessReason.SuperUser => "the principal is listed in super.users",
         AccessReason.Acl => $"the ACL \"{AclText.Of(Acl!)}\" {(IsAllowed ? "allows" : "denies")} it",
         AccessReason.NoMatchingAcl => "no ACL allows it",
-        AccessReason.NoAclOnResource => $"no ACL is about the resource, and allow.everyone.if.no.acl.found is {(IsAllowed ? "true" : "false")}",
-        _ => IsAllowed ? "the authorizer allows it" : "the authorizer refuses it",
+        AccessReason.NoAclOnResource =>
+            $"no ACL matches the resource, and allow.everyone.if.no.acl.found is {(IsAllowed ? "true" : "false")}",
+        _ => IsAllowed ? "the authorizer allows it" : "the authorizer denies it",
     };
 }

@@ -17,7 +17,7 @@ internal static class AclRules
             hasAcls = true;
             foreach (var acl in OfPrincipal(acls, pattern, principal))
             {
-                if (!Covers(acl, operation) || !HostRange.Contains(acl.Host, host))
+                if (!Covers(acl, operation) || !HostRange.Contains(acl.EffectiveHost, host))
                 {
                     continue;
                 }
@@ -38,7 +38,7 @@ internal static class AclRules
     /// <param name="acls">Those that name the principal, or everybody.</param>
     public static bool AllowsOnAny(IEnumerable<Acl> acls, IPAddress host, AclOperation operation, ResourceType type)
     {
-        var matching = acls.Where(acl => acl.ResourceType == type && (acl.Operation == operation || acl.Operation == AclOperation.All) && HostRange.Contains(acl.Host, host)).ToList();
+        var matching = acls.Where(acl => acl.ResourceType == type && (acl.Operation == operation || acl.Operation == AclOperation.All) && HostRange.Contains(acl.EffectiveHost, host)).ToList();
         var denied = matching.Where(static acl => acl.Permission == AclPermission.Deny).Select(static acl => acl.Pattern).ToHashSet();
         return !denied.Contains(new AclPattern(type, AclPatternType.Literal, AclPattern.AnyName))
             && matching.Exists(acl => acl.Permission == AclPermission.Allow && !IsDenied(acl.Pattern));

@@ -5,7 +5,7 @@ using ActorBroker.Metadata;
 
 namespace ActorBroker.Server.Access;
 
-/// <summary>Which clients the host of an ACL means: <c>*</c>, an address, or a range of them as <c>10.0.0.0/8</c> or <c>2001:db8::/32</c>. Kafka has no ranges, and compares addresses as text.</summary>
+/// <summary>Which clients the host of an ACL means: <c>*</c>, an address, or a range of them as <c>10.0.0.0/8</c> or <c>2001:db8::/32</c>.</summary>
 internal static class HostRange
 {
     private const int MostBytes = 16;

@@ -66,7 +66,7 @@ internal static class AuditLine
             Json.WriteString("host"u8, client.Host.ToString());
             Json.WriteString("listener"u8, client.Listener);
             Json.WriteString("clientId"u8, client.ClientId is { } id ? AclText.Short(id) : null);
-            Json.WriteString("api"u8, client.Api.ToString());
+            Json.WriteString("api"u8, client.ApiName);
         }
 
         public byte[] ToArray()

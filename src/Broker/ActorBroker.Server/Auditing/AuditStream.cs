@@ -49,7 +49,8 @@ public sealed class AuditStream : IAsyncDisposable
     {
         (this.target, this.node, this.logger, this.time) = (target, node, logger, time);
         waiting = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(capacity) { SingleReader = true });
-        droppedLines = meter.CreateCounter<long>("actorbroker.audit.dropped", "{line}", "Lines that the audit's target did not take in time");
+        droppedLines = meter.CreateCounter<long>("actorbroker.audit.dropped", "{line}",
+            "Audit lines dropped because the audit target did not accept them in time");
         writing = Task.Run(WriteAllAsync);
     }
 

@@ -12,10 +12,13 @@ internal static class AuditedChanges
     private static readonly FrozenDictionary<ApiKey, Func<IApiRequest, IApiResponse, IEnumerable<AuditedChange>>> Tellers = new[]
     {
         Of<CreateTopicsRequest, CreateTopicsResponse>(static (request, response) => request.ValidateOnly ? [] : response.Topics.Select(static topic =>
-            new AuditedChange($"topic {topic.Name}", topic.NumPartitions > 0 ? $"{topic.NumPartitions} partitions, {topic.ReplicationFactor} replicas" : null, topic.ErrorCode))),
+            new AuditedChange(
+                $"topic {topic.Name}",
+                topic.NumPartitions > 0 ? $"{Count(topic.NumPartitions, "partition")}, {Count(topic.ReplicationFactor, "replica")}" : null,
+                topic.ErrorCode))),
         Of<DeleteTopicsRequest, DeleteTopicsResponse>(static (_, response) => response.Responses.Select(static topic => new AuditedChange($"topic {topic.Name ?? topic.TopicId.ToString()}", "deleted", topic.ErrorCode))),
         Of<CreatePartitionsRequest, CreatePartitionsResponse>(static (request, response) => request.ValidateOnly ? [] : response.Results.Select(topic =>
-            new AuditedChange($"topic {topic.Name}", $"{request.Topics.Find(asked => asked.Name == topic.Name)?.Count} partitions", topic.ErrorCode))),
+            new AuditedChange($"topic {topic.Name}", Count(request.Topics.Find(asked => asked.Name == topic.Name)?.Count, "partition"), topic.ErrorCode))),
         Of<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(static (request, response) => request.Topics.Select(topic =>
             new AuditedChange($"topic {topic.Name}", string.Join("; ", topic.Partitions.Select(static partition => $"{partition.PartitionIndex}: {(partition.Replicas is { } replicas ? string.Join(",", replicas) : "cancelled")}")), ErrorOf(response, topic.Name)))),
         Of<ElectLeadersRequest, ElectLeadersResponse>(static (_, response) => response.ReplicaElectionResults.SelectMany(static topic =>
@@ -48,9 +51,13 @@ internal static class AuditedChanges
         Of<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(static (request, response) => [new AuditedChange($"group {request.GroupId}", $"offsets set: {string.Join(", ", request.Topics.Select(static topic => topic.TopicName))}", response.ErrorCode)]),
         Of<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(static (request, response) => [new AuditedChange($"group {request.GroupId}", $"offsets deleted: {string.Join(", ", request.Topics.Select(static topic => topic.TopicName))}", response.ErrorCode)]),
         Of<UpdateFeaturesRequest, UpdateFeaturesResponse>(static (request, response) => request.ValidateOnly ? [] : request.FeatureUpdates.Select(update => new AuditedChange($"feature {update.Feature}", $"level {update.MaxVersionLevel}", response.ErrorCode))),
+        Of<UnregisterControllerRequest, UnregisterControllerResponse>(static (request, response) =>
+            [new AuditedChange($"controller {request.ControllerId}", "unregistered", response.ErrorCode)]),
         Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(static (request, response) => [new AuditedChange($"broker {request.BrokerId}", "unregistered", response.ErrorCode)]),
-        Of<AddRaftVoterRequest, AddRaftVoterResponse>(static (request, response) => [new AuditedChange($"controller {request.VoterId}", "given a vote", response.ErrorCode)]),
-        Of<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(static (request, response) => [new AuditedChange($"controller {request.VoterId}", "its vote taken away", response.ErrorCode)]),
+        Of<AddRaftVoterRequest, AddRaftVoterResponse>(static (request, response) =>
+            [new AuditedChange($"controller {request.VoterId}", "added as a voter", response.ErrorCode)]),
+        Of<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(static (request, response) =>
+            [new AuditedChange($"controller {request.VoterId}", "removed as a voter", response.ErrorCode)]),
         Of<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(static (_, response) => response.Results.SelectMany(static topic =>
             topic.Partitions.Select(partition => new AuditedChange($"replica {topic.TopicName}-{partition.PartitionIndex}", "moved to another directory", partition.ErrorCode)))),
     }.ToFrozenDictionary(static teller => teller.Key, static teller => teller.Value);
@@ -66,6 +73,8 @@ internal static class AuditedChanges
     private static KeyValuePair<ApiKey, Func<IApiRequest, IApiResponse, IEnumerable<AuditedChange>>> Of<TRequest, TResponse>(Func<TRequest, TResponse, IEnumerable<AuditedChange>> tell)
         where TRequest : IApiRequest, new()
         where TResponse : IApiResponse => new(new TRequest().ApiKey, (request, response) => tell((TRequest)request, (TResponse)response));
+
+    private static string Count(int? count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
 
     private static string Text(sbyte type, string name) => $"settings of {((ConfigResourceType)type).ToString().ToLowerInvariant()} {(name.Length == 0 ? "<default>" : name)}";
 

@@ -7,7 +7,13 @@ namespace ActorBroker.Server.Auditing;
 /// <summary>Who asked for something, and how.</summary>
 /// <param name="Listener">Where the client came in.</param>
 /// <param name="ClientId">Null when it gave none.</param>
-public readonly record struct AuditedClient(Principal Principal, IPAddress Host, string Listener, string? ClientId, ApiKey Api);
+public readonly record struct AuditedClient(Principal Principal, IPAddress Host, string Listener, string? ClientId, ApiKey Api)
+{
+    /// <summary>Replaces the API key when a service checks a permission for an HTTP request.</summary>
+    internal const ApiKey Http = (ApiKey)(-1);
+
+    internal string ApiName => Api == Http ? "HTTP" : Api.ToString();
+}
 
 /// <summary>One thing that a client changed, or tried to.</summary>
 /// <param name="Resource">For example <c>topic orders</c>.</param>

@@ -32,7 +32,7 @@ internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrai
         if (logger.IsEnabled(LogLevel.Information))
         {
             AuditTrace.Refused(
-                logger, AclText.Visible(client.Principal.ToString()), client.Host.ToString(), client.ClientId is { } id ? AclText.Visible(id) : null, operation, AclText.Of(resource), client.Api, explanation.Text,
+                logger, AclText.Visible(client.Principal.ToString()), client.Host.ToString(), client.ClientId is { } id ? AclText.Visible(id) : null, operation, AclText.Of(resource), client.ApiName, explanation.Text,
                 AclText.CommandToAllow(client.Principal.ToString(), operation, resource, explanation));
         }
 

@@ -12,7 +12,7 @@ internal static class InternalTopics
     public const int MaxMemberBytes = 1_048_588;
 
     /// <summary>What members are told who say more, with UNKNOWN_SERVER_ERROR as by Kafka.</summary>
-    public const string MemberTooLarge = "The request is larger than a record of __consumer_offsets may be.";
+    public const string MemberTooLarge = "The request exceeds the maximum record size of __consumer_offsets.";
 
     private static readonly Dictionary<string, string> Nothing = [];
 

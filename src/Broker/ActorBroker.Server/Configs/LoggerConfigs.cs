@@ -21,7 +21,8 @@ internal static class LoggerConfigs
     };
 
     public static IEnumerable<DescribedConfig> Describe(LogLevels levels) => levels.All.Select(static logger => new DescribedConfig(
-        new ConfigDefinition(logger.Key, ConfigType.Unknown, null, "The least important events that it writes down."), NameOf(logger.Value), ConfigSource.DynamicBrokerLogger, IsReadOnly: false, []));
+        new ConfigDefinition(logger.Key, ConfigType.Unknown, null, "The minimum level of the events that this logger writes."),
+        NameOf(logger.Value), ConfigSource.DynamicBrokerLogger, IsReadOnly: false, []));
 
     /// <summary>Makes all of the edits, or none.</summary>
     public static (ErrorCode Error, string? Message) Alter(LogLevels levels, ImmutableArray<ConfigEdit> edits, bool validateOnly)

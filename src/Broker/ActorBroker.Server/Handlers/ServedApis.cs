@@ -21,6 +21,7 @@ public static class ServedApis
         var gate = new TransactionGate(leaders ?? transactions, () => broker.Options.Producers);
         return new HandlerTable([.. Common(broker, groups, transactions, shares, gate), .. OfTransactions(broker, groups, transactions, gate), .. OfShareGroups(broker, groups, shares),
             .. OfLogins(broker), new StreamsGroupHeartbeatHandler(broker, groups, new ApplicationTopics(broker)), new StreamsGroupDescribeHandler(broker, groups),
+            new StreamsGroupTopologyDescriptionUpdateHandler(broker, groups),
             .. clientMetrics is null ? [] : OfClientMetrics(broker, clientMetrics)]);
     }
 
@@ -77,7 +78,10 @@ public static class ServedApis
 
     private static IApiHandler[] Common(Broker broker, GroupCoordinators groups, NodeTransactions transactions, NodeShares shares, TransactionGate gate) =>
     [
-        new ApiVersionsHandler(() => ClusterFeatures.Of(broker.Cluster.Image)),
+        new ApiVersionsHandler(() => ClusterFeatures.Of(broker.Cluster.Image))
+        {
+            Identity = () => (broker.Cluster.ClusterId, broker.Options.Node.Id.Value),
+        },
         new MetadataHandler(broker),
         new ProduceHandler(broker, gate),
         new FetchHandler(broker, new FetchSessionCache(broker.Options.Limits.FetchSessionSlots, broker.Options.Limits.FetchSessionPartitions, TimeProvider.System)),
@@ -91,6 +95,7 @@ public static class ServedApis
         new ListPartitionReassignmentsHandler(broker),
         new ElectLeadersHandler(broker),
         new UnregisterBrokerHandler(broker),
+        new UnregisterControllerHandler(broker),
         new DescribeAclsHandler(broker),
         new CreateAclsHandler(broker),
         new DeleteAclsHandler(broker),

@@ -32,7 +32,9 @@ public sealed class DelegationTokens(DelegationTokenOptions options, ClusterStat
     public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <exception cref="InvalidOperationException">There is no key.</exception>
-    public byte[] SecretOf(string id) => HMACSHA512.HashData(key ?? throw new InvalidOperationException("there is no key for delegation tokens"), Encoding.UTF8.GetBytes(id));
+    public byte[] SecretOf(string id) =>
+        HMACSHA512.HashData(key ?? throw new InvalidOperationException("no secret key is configured for delegation tokens"),
+            Encoding.UTF8.GetBytes(id));
 
     /// <summary>The token of a secret, by what this node knows; null when there is none.</summary>
     public DelegationToken? Find(ReadOnlySpan<byte> secret)

@@ -143,6 +143,6 @@ internal sealed class IssuerKeys(Uri source, OAuthBearerOptions options, ILogger
     {
         var file = new FileInfo(source.LocalPath);
         return file.Length <= MostBytes ? await Task.Run(() => TextInput.ReadText(file.FullName)).ConfigureAwait(false)
-            : throw new IOException($"{file.FullName} is too long for a list of keys");
+            : throw new IOException($"{file.FullName} is too large to be a key set");
     }
 }

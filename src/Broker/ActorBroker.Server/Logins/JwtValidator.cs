@@ -40,12 +40,14 @@ internal sealed class JwtValidator : ITokenValidator, IDisposable
         }
         catch (Exception error) when (error is ArgumentException or SecurityTokenException)
         {
-            return Refuse("it is no JSON Web Token");
+            return Refuse("it is not a JSON Web Token");
         }
 
         if (keys is null || IsUnsigned(read))
         {
-            return IsUnsigned(read) && options.AllowsUnsecured ? Judge(read) : Refuse(keys is null ? "no keys are configured to check it with" : "it has no signature");
+            return IsUnsigned(read) && options.AllowsUnsecured
+                ? Judge(read)
+                : Refuse(keys is null ? "no keys are configured to verify it" : "it has no signature");
         }
 
         var rules = RulesFor(await keys.GetAsync(read.Kid, cancellation).ConfigureAwait(false));
@@ -57,7 +59,7 @@ internal sealed class JwtValidator : ITokenValidator, IDisposable
 
     private static bool IsUnsigned(JsonWebToken token) => token.Alg.Length == 0 || token.Alg.Equals(SecurityAlgorithms.None, StringComparison.OrdinalIgnoreCase);
 
-    private static TokenVerdict Refuse(string reason) => new(null, $"the token is refused: {reason}");
+    private static TokenVerdict Refuse(string reason) => new(null, $"the token was rejected: {reason}");
 
     /// <summary>The signature; what else there is, <see cref="Judge"/> looks at, for unsigned tokens too.</summary>
     private static TokenValidationParameters RulesFor(IReadOnlyList<SecurityKey> keys) => new()
@@ -76,7 +78,7 @@ internal sealed class JwtValidator : ITokenValidator, IDisposable
         var skew = TimeSpan.FromMilliseconds(options.ClockSkewMs);
         if (!token.TryGetPayloadValue<long>(JwtRegisteredClaimNames.Exp, out _) || !token.TryGetPayloadValue<long>(JwtRegisteredClaimNames.Iat, out _))
         {
-            return Refuse("it does not say when it was issued and when it expires");
+            return Refuse("its issue time or expiration time is missing");
         }
 
         // The other way round a token that is good from the beginning of time, or for ever, would be out of range.
@@ -87,21 +89,21 @@ internal sealed class JwtValidator : ITokenValidator, IDisposable
 
         if (token.ValidFrom > now + skew || token.IssuedAt > now + skew)
         {
-            return Refuse("it is of the future; the clocks may differ");
+            return Refuse("it is not valid yet; check for clock skew");
         }
 
         if (options.ExpectedIssuer is { } issuer && token.Issuer != issuer)
         {
-            return Refuse("it is of another issuer than expected");
+            return Refuse("its issuer does not match the expected issuer");
         }
 
         if (options.ExpectedAudience.Count > 0 && !options.ExpectedAudience.Intersect(token.Audiences).Any())
         {
-            return Refuse("it is for another audience than expected");
+            return Refuse("its audience does not match the expected audience");
         }
 
         // RFC 7519, 4.1.3: the issuer may have signed this token for another service.
-        if (options.ExpectedAudience.Count == 0 && !IsUnsigned(token) && token.Audiences.Any())
+        if (options is { ExpectedAudience.Count: 0, AllowsUnverifiedAudience: false } && !IsUnsigned(token) && token.Audiences.Any())
         {
             return Refuse("it has an audience, but the listener expects none; set sasl.oauthbearer.expected.audience");
         }
@@ -109,6 +111,6 @@ internal sealed class JwtValidator : ITokenValidator, IDisposable
         // Kafka cuts off spaces. Where users choose their names, one could become another so.
         return token.TryGetPayloadValue<string>(options.SubClaim, out var user) && user is { Length: > 0 } && user.Trim().Length == user.Length
             ? new TokenVerdict(new SaslIdentity(user, new DateTimeOffset(token.ValidTo, TimeSpan.Zero).ToUnixTimeMilliseconds()))
-            : Refuse($"it has no claim {options.SubClaim}, or one that begins or ends with a space");
+            : Refuse($"its claim {options.SubClaim} is missing, or starts or ends with a space");
     }
 }

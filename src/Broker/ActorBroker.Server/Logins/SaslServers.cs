@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using ActorBroker.Metadata;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Sasl;
@@ -29,6 +31,9 @@ public sealed class SaslServers
 
     public SaslOptions Options { get; }
 
+    /// <summary>Gets the token validator; null unless OAUTHBEARER is enabled.</summary>
+    internal ITokenValidator? TokenValidator => Options.EnabledMechanisms.Contains(SaslMechanisms.OAuthBearer) ? tokens.Value : null;
+
     /// <summary>The server's side of a new login; null when the mechanism is not enabled.</summary>
     public ISaslServer? Create(string mechanism) => !Options.EnabledMechanisms.Contains(mechanism) ? null : mechanism switch
     {
@@ -40,6 +45,14 @@ public sealed class SaslServers
         _ => null,
     };
 
+    /// <summary>Verifies a password against the enabled PLAIN and SCRAM mechanisms.</summary>
+    /// <returns>A check of whether the password is still valid in later metadata; null if it is rejected.</returns>
+    internal Func<ClusterImage, bool>? VerifyPassword(string user, string password) =>
+        Options.EnabledMechanisms.Contains(SaslMechanisms.Plain) && password.Length > 0 && plainUsers.Has(user, password)
+            ? static _ => true
+            : VerifyScram(SaslMechanisms.ScramSha512, ScramMechanism.Sha512, user, password)
+                ?? VerifyScram(SaslMechanisms.ScramSha256, ScramMechanism.Sha256, user, password);
+
     /// <summary>Stops reloading the token issuer's keys.</summary>
     internal void Stop()
     {
@@ -47,6 +60,22 @@ public sealed class SaslServers
         {
             (tokens.Value as IDisposable)?.Dispose();
         }
+    }
+
+    private Func<ClusterImage, bool>? VerifyScram(string name, ScramMechanism mechanism, string user, string password)
+    {
+        if (!Options.EnabledMechanisms.Contains(name))
+        {
+            return null;
+        }
+
+        // An unknown user costs the same hashing, so that the response time does not reveal which users exist.
+        var stored = scramUsers.Find(mechanism, user)?.Credential;
+        var (salt, iterations) = stored is null ? scramUsers.Decoy(mechanism, user, isToken: false) : (stored.Salt, stored.Iterations);
+        var given = ScramKeys.CredentialOf(mechanism, ScramKeys.SaltPassword(mechanism, password, salt, iterations), salt, iterations);
+        return stored is not null && CryptographicOperations.FixedTimeEquals(given.StoredKey, stored.StoredKey)
+            ? image => stored.Equals(image.Credentials.GetValueOrDefault((user, mechanism)))
+            : null;
     }
 
     /// <summary>By itself, so that libraries are only loaded for who uses them.</summary>

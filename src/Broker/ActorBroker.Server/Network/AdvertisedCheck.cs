@@ -18,7 +18,7 @@ internal static class AdvertisedCheck
         }
         catch (OperationCanceledException)
         {
-            return stopping.IsCancellationRequested ? null : $"no answer within {timeout.TotalSeconds:0.#} s";
+            return stopping.IsCancellationRequested ? null : $"no response within {timeout.TotalSeconds:0.#} s";
         }
         catch (SocketException exception)
         {

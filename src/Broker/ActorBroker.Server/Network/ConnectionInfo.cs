@@ -31,6 +31,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     /// <summary>The logins of the connection; null where clients do not log in.</summary>
     internal SaslConversation? Sasl { get; init; }
 
+    /// <summary>Gets whether a service acts as the node itself, which has no quotas.</summary>
+    internal bool IsNode { get; init; }
+
     /// <summary>What the client calls itself in ApiVersions (KIP-511); null before, or from older clients.</summary>
     public string? ClientSoftwareName { get; set; }
 

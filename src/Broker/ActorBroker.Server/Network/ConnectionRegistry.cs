@@ -35,7 +35,7 @@ internal sealed class ConnectionRegistry(Func<LimitOptions> current)
     public long NextId() => Interlocked.Increment(ref lastId);
 
     /// <summary>Counts a connection; false, with the limit and its setting, when there are already as many as allowed.</summary>
-    public bool TryAdmit(IPAddress address, string listener, out int limit, [NotNullWhen(false)] out string? setting)
+    public bool TryAdmit(IPAddress address, string listener, out int limit, [NotNullWhen(false)] out string? setting, bool isNode = false)
     {
         var limits = current();
         var exceptions = LimitsOfAddresses(limits);
@@ -43,14 +43,14 @@ internal sealed class ConnectionRegistry(Func<LimitOptions> current)
         {
             var fromAddress = byAddress.GetValueOrDefault(address);
             limit = limits.MaxConnections;
-            if (admitted >= limit)
+            if (admitted >= limit && !isNode)
             {
                 setting = "max.connections";
                 return false;
             }
 
             limit = exceptions.GetValueOrDefault(address, limits.MaxConnectionsPerIp);
-            if (fromAddress >= limit)
+            if (fromAddress >= limit && !isNode)
             {
                 setting = "max.connections.per.ip";
                 return false;

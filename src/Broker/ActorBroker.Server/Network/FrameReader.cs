@@ -173,18 +173,20 @@ internal sealed class FrameReader(BufferPool pool, int maxFrameBytes)
     {
         if (size < 0)
         {
-            throw new FrameException($"the request says that it has {size} bytes");
+            throw new FrameException($"the request declares a size of {size} bytes");
         }
 
         if (size < Limits.Min)
         {
-            throw new FrameException($"a request of {size} bytes has no room for its header");
+            throw new FrameException($"a request of {size} bytes is too short for its header");
         }
 
         return size <= Math.Min(Limits.Max, Array.MaxLength - SizeBytes) ? size
-            : (size >> 16) == TlsHandshakeBeginning ? throw new FrameException("it speaks TLS to a listener without TLS (security.protocol of the client)")
+            : (size >> 16) == TlsHandshakeBeginning
+                ? throw new FrameException("the client uses TLS on a listener without TLS (check the client's security.protocol)")
             : throw new FrameException(Limits.Max < maxFrameBytes
-                ? $"a request of {size} bytes is larger than sasl.server.max.receive.size allows before the client has logged in ({Limits.Max})"
+                ? $"a request of {size} bytes is larger than sasl.server.max.receive.size allows before the client has authenticated "
+                    + $"({Limits.Max})"
                 : $"a request of {size} bytes is larger than socket.request.max.bytes allows ({maxFrameBytes})");
     }
 

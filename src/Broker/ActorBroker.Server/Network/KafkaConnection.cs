@@ -86,7 +86,7 @@ internal sealed class KafkaConnection
     public async Task RunAsync()
     {
         NetworkTrace.Connected(services.Logger, Info);
-        var reason = "the client ended the connection";
+        var reason = "the client closed the connection";
         try
         {
             if (tls is null || await AdmitAsync(tls).ConfigureAwait(false))
@@ -121,7 +121,7 @@ internal sealed class KafkaConnection
     /// <summary>Starts no further request, and ends the connection when those in progress are answered.</summary>
     public void Drain()
     {
-        ending ??= "the node stops";
+        ending ??= "the node is stopping";
         if (pipeline.Count == 0)
         {
             OnAllAnswered();
@@ -162,7 +162,7 @@ internal sealed class KafkaConnection
         if (awaitedSince is { } since && services.Time.GetElapsedTime(since) is var elapsed && elapsed.TotalMilliseconds > Info.Sasl!.LoginTimeoutMs)
         {
             NetworkTrace.LoginTimedOut(services.Logger, Info, elapsed.TotalSeconds);
-            Close("it did not log in");
+            Close("it did not authenticate");
         }
     }
 
@@ -173,7 +173,7 @@ internal sealed class KafkaConnection
         if (receiver.IsStalled(look) && !Info.IsClosed)
         {
             NetworkTrace.Stalled(services.Logger, Info);
-            Close("it stopped in the middle of a request");
+            Close("it stalled in the middle of a request");
         }
     }
 
@@ -210,7 +210,7 @@ internal sealed class KafkaConnection
     public void OnRequestRefused(RequestContext context, string reason)
     {
         NetworkTrace.RequestRefused(services.Logger, Info, context.ApiKey, context.ApiVersion, context.CorrelationId, context.ClientId, reason);
-        Close("a request without an answer could not be served");
+        Close("a request that expects no response failed");
     }
 
     /// <inheritdoc cref="RequestContext.LogIn"/>
@@ -224,7 +224,7 @@ internal sealed class KafkaConnection
     /// <inheritdoc cref="RequestContext.EndLogin"/>
     public async Task EndLoginAsync(RequestContext context, IApiResponse? response, string reason)
     {
-        ending = "the login failed";
+        ending = "authentication failed";
         services.Metrics.LoginFailed();
         NetworkTrace.LoginFailed(services.Logger, Info, reason);
         await Task.Delay(TimeSpan.FromMilliseconds(Info.Sasl!.FailureDelayMs), services.Time, Info.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -412,7 +412,7 @@ internal sealed class KafkaConnection
             var context = new RequestContext(this, frame, prelude, bodyPosition, handler);
             pipeline.BeginStart(context);
             pipeline.EndStart();
-            context.EndLogin(RefusalOf(prelude), $"the client asks for {prelude.ApiKey} in the middle of it");
+            context.EndLogin(RefusalOf(prelude), $"the client sent {prelude.ApiKey} during authentication");
             return true;
         }
 
@@ -421,7 +421,7 @@ internal sealed class KafkaConnection
         {
             services.Metrics.SessionExpired();
             NetworkTrace.SessionExpired(services.Logger, Info, Info.Principal);
-            Close("its session ended");
+            Close("its session expired");
             return false;
         }
 
@@ -460,7 +460,7 @@ internal sealed class KafkaConnection
     private void Run(RequestContext context)
     {
         // Whose quota it is, is not known before the login.
-        if (services.Quotas.Clients is { } table && Info is not { Sasl: not null, Authentication: null })
+        if (services.Quotas.Clients is { } table && Info is not { Sasl: not null, Authentication: null } && !Info.IsNode)
         {
             context.BeginCounting(QuotasOf(table, context.ClientId), services.Time, services.QuotaTime);
         }

@@ -76,17 +76,18 @@ internal sealed class Listener
     private static string Explain(ListenerOptions options, SocketException exception)
     {
         var host = options.Host.Length == 0 ? "*" : options.Host;
-        var where = $"listener {options.Name} cannot listen at {host}:{options.Port}";
+        var where = $"listener {options.Name} cannot listen on {host}:{options.Port}";
         return exception.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse =>
                 $"{where}: the port is in use by another process; stop that process, or give this listener another port (--listener HOST:PORT, Kafka: listeners)",
             SocketError.AddressNotAvailable =>
-                $"{where}: this machine has no such address; listen at one of its own addresses or at all (empty host), and advertise the other one (Kafka: advertised.listeners)",
+                $"{where}: this machine has no such address; listen on a local address or on all interfaces (empty host), and "
+                + "advertise the external address (Kafka: advertised.listeners)",
             SocketError.AccessDenied =>
                 $"{where}: ports below 1024 need a privilege that this process does not have; choose a higher port",
             SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain =>
-                $"{where}: the name {host} has no address; correct the host of the listener (Kafka: listeners)",
+                $"{where}: the name {host} cannot be resolved; correct the host of the listener (Kafka: listeners)",
             _ => $"{where}: {exception.Message}",
         };
     }

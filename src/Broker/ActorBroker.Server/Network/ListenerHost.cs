@@ -4,6 +4,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Auditing;
@@ -85,7 +86,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         logins = rules.Logins;
         if (listeners.FirstOrDefault(listener => listener.Protocol.UsesSasl() && !logins.ContainsKey(listener.Name)) is { } open)
         {
-            throw new ArgumentException($"clients of the listener {open.Name} have to log in, and there is no mechanism for it", nameof(rules));
+            throw new ArgumentException($"listener {open.Name} requires authentication, but no SASL mechanism is enabled", nameof(rules));
         }
 
         options = listeners;
@@ -145,7 +146,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
                 }
                 else if (options.Protocol.UsesTls())
                 {
-                    throw new ListenerException($"listener {options.Name}: its connections are to be encrypted, and it has no settings for that");
+                    throw new ListenerException($"listener {options.Name} requires TLS, but has no TLS settings");
                 }
             }
         }
@@ -259,6 +260,56 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         metrics.Dispose();
         stopping.Dispose();
         handshakeTurns.Dispose();
+    }
+
+    /// <summary>Serves a caller that a service has already authenticated. Takes ownership of the transport.</summary>
+    /// <exception cref="IOException">The node is stopping, the listener is unknown, or a connection limit is reached.</exception>
+    internal void Serve(IByteTransport transport, CallerIdentity caller)
+    {
+        try
+        {
+            // StopAsync takes the same lock, so it cannot miss this connection.
+            lock (listeners)
+            {
+                BeginAs(caller, transport);
+            }
+        }
+        catch
+        {
+            transport.Dispose();
+            throw;
+        }
+    }
+
+    internal ListenerAccess AccessOf(string listener) => new(OptionsOf(listener), logins.GetValueOrDefault(listener), services);
+
+    private ListenerOptions OptionsOf(string listener) =>
+        options.FirstOrDefault(one => one.Name == listener) ?? throw new IOException($"this node has no listener named {listener}");
+
+    private void BeginAs(CallerIdentity caller, IByteTransport transport)
+    {
+        var listener = stopping.IsCancellationRequested ? throw new IOException("the node is stopping") : OptionsOf(caller.Listener!);
+        var remote = new IPEndPoint(AddressQuotas.Plain(caller.Address), 0);
+        if (!connections.TryAdmit(remote.Address, listener.Name, out var limit, out var setting, caller.IsNode))
+        {
+            metrics.Refused();
+            NetworkTrace.Refused(connectionLogger, listener.Name, remote.Address, limit, setting);
+            throw new IOException($"{limit} connections are open, the maximum that {setting} allows");
+        }
+
+        var info = new ConnectionInfo(connections.NextId(), listener, remote, stopping.Token) { IsNode = caller.IsNode };
+        if (Principal.Parse(caller.Principal) is var principal && principal != Principal.Anonymous)
+        {
+            info.Authenticate(principal, new Authentication("HTTP"));
+        }
+
+        var own = caller.IsNode && services.Authorizer is not null ? services with { Authorizer = new AllowAllAuthorizer() } : services;
+        var connection = new KafkaConnection(own, Wired(transport), info);
+        connections.Add(connection);
+        metrics.Accepted();
+
+        // The connection outlives the HTTP request that opened it, and must not inherit its execution context.
+        ThreadPool.UnsafeQueueUserWorkItem(started => _ = RunAsync(started), connection, preferLocal: false);
     }
 
     private async Task StopOnceAsync(TimeSpan timeout)

@@ -47,8 +47,10 @@ internal sealed class ListenerTls : IDisposable
     /// <summary>Why the listener cannot go on with other settings; null when it can.</summary>
     public string? ProblemOf(TlsOptions next) => next switch
     {
-        { KeyStore: { Location: null, Key: null } or { Location: null, Certificates: null } } => "ssl.keystore.key and ssl.keystore.certificate.chain belong together",
-        { ClientAuthentication: not ClientAuthentication.None, TrustStore.IsGiven: false } => "certificates of clients cannot be checked without ssl.truststore.location",
+        { KeyStore: { Location: null, Key: null } or { Location: null, Certificates: null } } =>
+            "ssl.keystore.key and ssl.keystore.certificate.chain must be set together",
+        { ClientAuthentication: not ClientAuthentication.None, TrustStore.IsGiven: false } =>
+            "client certificates cannot be verified without ssl.truststore.location",
         _ => credentials.ProblemOf(next),
     };
 
@@ -66,7 +68,9 @@ internal sealed class ListenerTls : IDisposable
         var name = await encrypted.AcceptAsync(credentials.Current, turns, time).ConfigureAwait(false);
         return name is null || listener.Protocol.UsesSasl() ? Principal.Anonymous
             : principals.Apply(name) is { Length: > 0 } user ? new Principal("User", user)
-            : throw new TlsHandshakeException($"no rule makes a user of the name in its certificate, {name} (tls.principal-mapping-rules, Kafka: ssl.principal.mapping.rules)");
+            : throw new TlsHandshakeException(
+                $"no rule maps the certificate name {name} to a principal (tls.principal-mapping-rules, Kafka: "
+                + "ssl.principal.mapping.rules)");
     }
 
     public void Dispose()

@@ -29,18 +29,23 @@ public sealed class NetworkMetrics : IDisposable
     {
         meter = meters.Create(MeterName);
         Requests = meters.AreCollected || meters.TracedShare > 0 ? new RequestMetrics(meter, meters.TracedShare) : null;
-        accepted = meter.CreateTally("actorbroker.network.connections.accepted", "{connection}", "Connections of clients that came in");
-        refused = meter.CreateTally("actorbroker.network.connections.refused", "{connection}", "Closed at once because of a limit");
-        closed = meter.CreateTally("actorbroker.network.connections.closed", "{connection}", "Connections that ended");
-        malformed = meter.CreateTally("actorbroker.network.requests.malformed", "{request}", "Requests that closed their connection");
-        handshakesFailed = meter.CreateTally("actorbroker.network.handshakes.failed", "{connection}", "Clients that TLS did not let in");
-        bytesIn = meter.CreateTally("actorbroker.network.received", "By", "Received from clients");
-        bytesOut = meter.CreateTally("actorbroker.network.sent", "By", "Sent to clients");
-        logins = meter.CreateTally("actorbroker.network.logins", "{login}", "Clients that logged in");
-        failedLogins = meter.CreateTally("actorbroker.network.logins.failed", "{login}", "Logins that were refused");
-        expiredSessions = meter.CreateTally("actorbroker.network.sessions.expired", "{connection}", "Closed since the client did not log in again in time");
-        throttled = meter.CreateHistogram<double>("actorbroker.network.requests.throttled", "s", "For how long clients were to pause because of a quota, by quota and what it is set for");
-        connectionsThrottled = meter.CreateHistogram<double>("actorbroker.network.connections.throttled", "s", "For how long connections had to wait because of a rate, by whose it is");
+        accepted = meter.CreateTally("actorbroker.network.connections.accepted", "{connection}", "Client connections accepted");
+        refused = meter.CreateTally("actorbroker.network.connections.refused", "{connection}",
+            "Connections rejected because of a connection limit");
+        closed = meter.CreateTally("actorbroker.network.connections.closed", "{connection}", "Connections closed");
+        malformed =
+            meter.CreateTally("actorbroker.network.requests.malformed", "{request}", "Requests that caused their connection to be closed");
+        handshakesFailed = meter.CreateTally("actorbroker.network.handshakes.failed", "{connection}", "Failed client TLS handshakes");
+        bytesIn = meter.CreateTally("actorbroker.network.received", "By", "Bytes received from clients");
+        bytesOut = meter.CreateTally("actorbroker.network.sent", "By", "Bytes sent to clients");
+        logins = meter.CreateTally("actorbroker.network.logins", "{login}", "Successful client authentications");
+        failedLogins = meter.CreateTally("actorbroker.network.logins.failed", "{login}", "Failed client authentications");
+        expiredSessions = meter.CreateTally("actorbroker.network.sessions.expired", "{connection}",
+            "Connections closed because the client did not re-authenticate in time");
+        throttled = meter.CreateHistogram<double>("actorbroker.network.requests.throttled", "s",
+            "Time that clients were throttled, by quota and quota entity");
+        connectionsThrottled = meter.CreateHistogram<double>("actorbroker.network.connections.throttled", "s",
+            "Time that connections were delayed by a connection rate limit, by the scope of the limit");
     }
 
     /// <summary>Null while nobody wants to know how long requests take.</summary>
@@ -50,13 +55,18 @@ public sealed class NetworkMetrics : IDisposable
     /// <param name="memoryLimit">Most bytes of requests in memory.</param>
     internal void Observe(Func<int> connections, Func<int> paused, Func<int> delayed, BufferPool buffers, long memoryLimit)
     {
-        meter.CreateObservableGauge("actorbroker.network.connections", connections, "{connection}", "Open connections of clients");
-        meter.CreateObservableGauge("actorbroker.network.connections.paused", paused, "{connection}", "Connections that are not read from because of a quota");
-        meter.CreateObservableGauge("actorbroker.network.connections.delayed", delayed, "{connection}", "Connections that wait to come in because of a rate");
-        meter.CreateObservableGauge("actorbroker.network.buffers.retained", () => buffers.RetainedBytes, "By", "Free memory kept for requests");
-        meter.CreateObservableGauge("actorbroker.network.buffers.waiting", () => buffers.Waiting, "{connection}", "Connections that wait for memory");
+        meter.CreateObservableGauge("actorbroker.network.connections", connections, "{connection}", "Open client connections");
+        meter.CreateObservableGauge("actorbroker.network.connections.paused", paused, "{connection}",
+            "Connections muted because of a quota");
+        meter.CreateObservableGauge("actorbroker.network.connections.delayed", delayed, "{connection}",
+            "Connections waiting to be accepted because of a connection rate limit");
+        meter.CreateObservableGauge("actorbroker.network.buffers.retained", () => buffers.RetainedBytes, "By",
+            "Free memory pooled for requests");
+        meter.CreateObservableGauge("actorbroker.network.buffers.waiting", () => buffers.Waiting, "{connection}",
+            "Connections waiting for memory");
         meter.CreateObservableGauge("kafka.network.socketserver.memorypoolused", () => buffers.UsedBytes, description: "Bytes of requests in progress");
-        meter.CreateObservableGauge("kafka.network.socketserver.memorypoolavailable", () => Math.Max(0, memoryLimit - buffers.UsedBytes), description: "Bytes that requests may still take");
+        meter.CreateObservableGauge("kafka.network.socketserver.memorypoolavailable", () => Math.Max(0, memoryLimit - buffers.UsedBytes),
+            description: "Bytes still available for requests");
     }
 
     public void Dispose() => meter.Dispose();

@@ -40,7 +40,8 @@ public sealed partial class RequestContext
 
     /// <summary>Whose quota counts for partitions that the request creates or deletes.</summary>
     /// <param name="firstStrictVersion">From this version on the client understands that it is refused (KIP-599).</param>
-    internal MutatingClient MutatingClient(short firstStrictVersion) => new(Connection.Principal.Name, ClientId ?? "", ApiVersion >= firstStrictVersion);
+    internal MutatingClient? MutatingClient(short firstStrictVersion) =>
+        Connection.IsNode ? null : new(Connection.Principal.Name, ClientId ?? "", ApiVersion >= firstStrictVersion);
 
     /// <summary>Says that the client should pause for so long at least.</summary>
     internal void Throttle(int ms) => ThrottleTimeMs = Math.Max(ThrottleTimeMs, ms);

@@ -105,6 +105,6 @@ public sealed partial class RequestContext
             }
         }
 
-        throw new InvalidOperationException($"the handler of {ApiKey} asks for {operation} on {type}, and does not declare it");
+        throw new InvalidOperationException($"the handler of {ApiKey} checks {operation} on {type} without declaring that permission");
     }
 }

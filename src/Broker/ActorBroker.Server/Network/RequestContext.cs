@@ -143,7 +143,9 @@ public sealed partial class RequestContext
             {
                 Finish(null);
                 // Not the client's fault: a ProtocolException as such would say that its request was malformed.
-                connection.OnRequestFailed(this, new InvalidOperationException($"the response does not fit version {ApiVersion}: {exception.Message}", exception));
+                connection.OnRequestFailed(this,
+                    new InvalidOperationException($"the response cannot be encoded in version {ApiVersion}: {exception.Message}",
+                        exception));
             }
 
             return;
@@ -159,7 +161,7 @@ public sealed partial class RequestContext
         if (proceed)
         {
             Finish(null);
-            connection.OnRequestRefused(this, "its answer is to be lost");
+            connection.OnRequestRefused(this, "its response was dropped on purpose");
         }
     }
 

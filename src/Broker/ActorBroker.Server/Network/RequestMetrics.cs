@@ -25,14 +25,20 @@ internal sealed class RequestMetrics
         meter.CreateObservableCounter(
             "kafka.network.requestmetrics.errors",
             () => errors.Select(static entry => new Measurement<long>(entry.Value.Total, new("request", entry.Key.Api.ToString()), new KeyValuePair<string, object?>("error", KafkaNameOf(entry.Key.Error)))),
-            description: "Answers with an error, by API (request) and error; of produce and fetch requests, partitions with one");
-        Phase("kafka.network.requestmetrics.requestqueuetimems", "Milliseconds for which requests waited for those before them on their connection, by API", static api => api.Queue);
-        Phase("kafka.network.requestmetrics.localtimems", "Milliseconds for which this node worked on requests, by API", static api => api.Local);
-        Phase("kafka.network.requestmetrics.remotetimems", "Milliseconds for which requests waited for other nodes, or for records, by API", static api => api.Remote);
-        Phase("kafka.network.requestmetrics.responsequeuetimems", "Milliseconds for which answers waited for those before them, by API", static api => api.ResponseQueue);
-        Phase("kafka.network.requestmetrics.responsesendtimems", "Milliseconds for which answers were being sent, by API", static api => api.Send);
-        Phase("kafka.network.requestmetrics.totaltimems", "Milliseconds from the whole request to the sent answer, by API", static api => api.Total);
-        Phase("kafka.network.requestmetrics.throttletimems", "Milliseconds for which clients were told to pause, by API", static api => api.Throttle);
+            description: "Error responses, by API (request) and error; for produce and fetch requests, partitions with an error");
+        Phase("kafka.network.requestmetrics.requestqueuetimems",
+            "Milliseconds that requests waited behind earlier requests on their connection, by API", static api => api.Queue);
+        Phase("kafka.network.requestmetrics.localtimems", "Milliseconds that this node spent processing requests, by API",
+            static api => api.Local);
+        Phase("kafka.network.requestmetrics.remotetimems", "Milliseconds that requests waited for other nodes or for records, by API",
+            static api => api.Remote);
+        Phase("kafka.network.requestmetrics.responsequeuetimems", "Milliseconds that responses waited behind earlier responses, by API",
+            static api => api.ResponseQueue);
+        Phase("kafka.network.requestmetrics.responsesendtimems", "Milliseconds spent sending responses, by API", static api => api.Send);
+        Phase("kafka.network.requestmetrics.totaltimems", "Milliseconds from receiving a complete request to sending its response, by API",
+            static api => api.Total);
+        Phase("kafka.network.requestmetrics.throttletimems", "Milliseconds that clients were throttled, by API",
+            static api => api.Throttle);
 
         void Phase(string name, string description, Func<OfApi, Durations> of) =>
             meter.CreateDurations(name, description, () => Named().Select(api => new TaggedDurations(of(api.Figures), new KeyValuePair<string, object?>("request", api.Name))));

@@ -154,7 +154,7 @@ internal sealed class SaslConversation(SaslServers servers, TimeProvider time)
     {
         if (server is not { } asked)
         {
-            return Refuse("the client wants to log in again with another mechanism", null);
+            return Refuse("the client tried to re-authenticate with a different mechanism", null);
         }
 
         var step = await asked.StepAsync(token, cancellation).ConfigureAwait(false);

@@ -44,7 +44,7 @@ internal sealed class PartitionAppend : Append
         partition.Traffic.Add(TopicCount.ProduceRequests);
         if (records is null || !records.TryGetMemory(out var memory) || memory.IsEmpty)
         {
-            refused = new ProduceError(ErrorCode.InvalidRecord, "The request holds no records for the partition.");
+            refused = new ProduceError(ErrorCode.InvalidRecord, "The request contains no records for the partition.");
             partition.Traffic.Add(TopicCount.FailedProduceRequests);
             return false;
         }

@@ -66,5 +66,5 @@ internal sealed class TransactionalAppends(TransactionGate gate, RequestContext 
     };
 
     private static ProduceError AskAgain(ErrorCode error) =>
-        new(ErrorCode.NotEnoughReplicas, $"It cannot be found out now whether the partition is in the transaction: {error}.");
+        new(ErrorCode.NotEnoughReplicas, $"Failed to verify that the partition is in the transaction: {error}.");
 }

@@ -40,9 +40,10 @@ public sealed class NodeQuotas
         var meter = meters.Create(MeterName);
         meter.CreateObservableGauge(
             "kafka.server.quota.byte_rate", () => Rates(QuotaKey.ProducerByteRate, "Produce").Concat(Rates(QuotaKey.ConsumerByteRate, "Fetch")),
-            description: "Bytes in a second of clients with quotas, by resource (Produce, Fetch), user and clientId: those of each that have most");
+            description: "Bytes per second of the busiest clients with quotas, by resource (Produce, Fetch), user and clientId");
         meter.CreateObservableGauge(
-            "kafka.server.quota.request_time", () => Rates(QuotaKey.RequestPercentage, "Request"), description: "Percent of a thread's time that clients with quotas take, by resource, user and clientId");
+            "kafka.server.quota.request_time", () => Rates(QuotaKey.RequestPercentage, "Request"),
+            description: "Percentage of one thread's time used by clients with quotas, by resource, user and clientId");
 
         IEnumerable<Measurement<double>> Rates(QuotaKey key, string resource) => Meters.Largest(key, MostShown, MonotonicTime.Of(time))
             .Select(one => new Measurement<double>(one.Rate, new("resource", resource), new("user", one.User), new KeyValuePair<string, object?>("clientId", one.ClientId)));

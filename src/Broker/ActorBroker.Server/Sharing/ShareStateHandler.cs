@@ -47,6 +47,14 @@ public abstract class ShareStateHandler<TRequest>(Broker broker, ShareStateCoord
     private async Task<ShareStateAnswer> AskAsync(RequestContext context, SharePartitionKey key, ShareStateRequest request)
     {
         var error = broker.HasShareGroups ? context.Check(AclOperation.ClusterAction, Resource.Cluster) : ErrorCode.UnsupportedVersion;
+        if (error == ErrorCode.None && request is ShareStateRequest.Initialize { StateEpoch: < 0 }
+            or ShareStateRequest.Read { LeaderEpoch.Value: < 0 }
+            or ShareStateRequest.Write { StateEpoch: < 0 } or ShareStateRequest.Write { LeaderEpoch.Value: < 0 })
+        {
+            return new ShareStateAnswer(
+                key.Partition.Partition, ErrorCode.InvalidRequest, "The leader epoch and the state epoch must not be negative.", null);
+        }
+
         var reply = new ShareStateReply(CoordinatorError.None);
         if (error == ErrorCode.None)
         {

@@ -15,6 +15,8 @@ internal static class StreamsRequests
     public static string? ProblemOf(Request request) => Unsupported(request)
         ?? (request.MemberId.Length == 0 ? "MemberId can't be empty."
         : request.GroupId.Length == 0 ? "GroupId can't be empty."
+        : request.InstanceId is { } instanceId && string.IsNullOrWhiteSpace(instanceId) ? "InstanceId can't be empty."
+        : (DuplicateIn(request.TaskOffsets) ?? DuplicateIn(request.TaskEndOffsets)) is { } duplicate ? duplicate
         : request.RackId?.Length == 0 ? "RackId can't be empty."
         : request.MemberEpoch switch
         {
@@ -23,7 +25,7 @@ internal static class StreamsRequests
             JoinEpoch when request.StandbyTasks is not { Count: 0 } => "StandbyTasks must be empty when (re-)joining.",
             JoinEpoch when request.WarmupTasks is not { Count: 0 } => "WarmupTasks must be empty when (re-)joining.",
             JoinEpoch when request.Topology is null => "Topology must be non-null when (re-)joining.",
-            LeaveForAWhileEpoch => "InstanceId can't be null.",
+            LeaveForAWhileEpoch when request.InstanceId is null => "InstanceId can't be null.",
             < LeaveForAWhileEpoch => $"MemberEpoch is {request.MemberEpoch}, but must be greater than or equal to -2.",
             _ when (request.ActiveTasks ?? request.StandbyTasks ?? request.WarmupTasks) is not null && (request.ActiveTasks is null || request.StandbyTasks is null || request.WarmupTasks is null) =>
                 "If one task-type is non-null, all must be non-null.",
@@ -53,12 +55,18 @@ internal static class StreamsRequests
     public static StreamsTasks? ToOwned(Request request) =>
         request is { ActiveTasks: { } active, StandbyTasks: { } standby, WarmupTasks: { } warmup } ? new StreamsTasks(ToTasks(active), ToTasks(standby), ToTasks(warmup)) : null;
 
+    /// <summary>Returns the offsets by task; null if the member did not report them.</summary>
+    public static Dictionary<TaskId, long>? ToOffsets(List<Request.TaskOffset>? offsets) =>
+        offsets?.ToDictionary(static task => new TaskId(task.SubtopologyId, task.Partition), static task => task.Offset);
+
+    private static string? DuplicateIn(List<Request.TaskOffset>? offsets) => offsets
+        ?.CountBy(static task => new TaskId(task.SubtopologyId, task.Partition))
+        .Where(static task => task.Value > 1)
+        .Select(static task => $"Task offsets contain a duplicate entry for subtopology {task.Key.Subtopology} and partition {task.Key.Partition}.")
+        .FirstOrDefault();
+
     private static string? Unsupported(Request request) =>
-        request.InstanceId is not null ? "Static membership is not yet supported."
-        : request.TaskOffsets is not null ? "TaskOffsets are not supported yet."
-        : request.TaskEndOffsets is not null ? "TaskEndOffsets are not supported yet."
-        : request.WarmupTasks is { Count: > 0 } ? "WarmupTasks are not supported yet."
-        : request.Topology?.Subtopologies.Exists(static part => part.SourceTopicRegex.Count > 0) is true ? "Regular expressions for source topics are not supported yet."
+        request.Topology?.Subtopologies.Exists(static part => part.SourceTopicRegex.Count > 0) is true ? "Regular expressions for source topics are not supported yet."
         : null;
 
     private static StreamsTopic ToTopic(Request.TopicInfo topic) =>

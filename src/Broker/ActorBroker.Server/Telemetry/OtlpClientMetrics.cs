@@ -37,9 +37,10 @@ public sealed class OtlpClientMetrics : IClientMetricsReceiver, IAsyncDisposable
     public OtlpClientMetrics(ClientMetricsOptions options, NodeId node, ILogger logger, TimeProvider time)
     {
         (this.options, this.node, this.logger, this.time) = (options, node, logger, time);
-        endpoint = options.OtlpEndpoint ?? throw new ArgumentException("there is no end point", nameof(options));
+        endpoint = options.OtlpEndpoint ?? throw new ArgumentException("no endpoint is configured", nameof(options));
         http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) }) { Timeout = TimeSpan.FromMilliseconds(options.OtlpTimeoutMs) };
-        droppedPushes = meter.CreateCounter<long>("actorbroker.client-metrics.dropped", "{push}", "Pushes of clients' metrics that their receiver did not take in time");
+        droppedPushes = meter.CreateCounter<long>("actorbroker.client-metrics.dropped", "{push}",
+            "Client metric pushes dropped because the receiver did not accept them in time");
         sending = Task.Run(SendAllAsync);
     }
 
@@ -141,11 +142,13 @@ public sealed class OtlpClientMetrics : IClientMetricsReceiver, IAsyncDisposable
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ending.Token).ConfigureAwait(false);
             return response.IsSuccessStatusCode ? (null, false)
-                : ($"it answered {(int)response.StatusCode} {response.ReasonPhrase}", response.StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError);
+                : ($"it returned {(int)response.StatusCode} {response.ReasonPhrase}",
+                    response.StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError);
         }
         catch (OperationCanceledException)
         {
-            return (ending.IsCancellationRequested ? "the node ends" : $"it did not answer within {options.OtlpTimeoutMs} ms", true);
+            return (ending.IsCancellationRequested ? "the node is stopping" : $"it did not respond within {options.OtlpTimeoutMs} ms",
+                true);
         }
         catch (HttpRequestException error)
         {

@@ -3,14 +3,17 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Who may do what: <see cref="KafkaAdmin.Acls"/>. A cluster without an authorizer answers with <see cref="ErrorCode.SecurityDisabled"/>.</summary>
+/// <summary>
+/// Manages ACLs; see <see cref="KafkaAdmin.Acls"/>. A cluster without an authorizer returns
+/// <see cref="ErrorCode.SecurityDisabled"/>.
+/// </summary>
 public sealed class AclAdmin
 {
     private readonly ClusterClient cluster;
 
     internal AclAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>The ACLs that fit the filter.</summary>
+    /// <summary>Returns the ACLs that match the filter.</summary>
     public async Task<IReadOnlyList<AclBinding>> DescribeAsync(AclFilter filter, CancellationToken cancellation = default)
     {
         var response = await cluster.AtAnyAsync<DescribeAclsResponse>(
@@ -34,7 +37,7 @@ public sealed class AclAdmin
         ];
     }
 
-    /// <summary>Adds ACLs; one that exists already is no failure.</summary>
+    /// <summary>Creates ACLs. Creating an existing ACL succeeds.</summary>
     public async Task<IReadOnlyList<OperationResult<AclBinding>>> CreateAsync(IReadOnlyList<AclBinding> acls, CancellationToken cancellation = default)
     {
         var request = new CreateAclsRequest
@@ -54,7 +57,7 @@ public sealed class AclAdmin
         return [.. acls.Zip(response.Results, static (acl, result) => new OperationResult<AclBinding>(acl, result.ErrorCode, result.ErrorMessage))];
     }
 
-    /// <summary>Removes all ACLs that fit one of the filters; the result has for each filter what it removed.</summary>
+    /// <summary>Deletes the ACLs that match any of the filters, and returns the deleted ACLs per filter.</summary>
     public async Task<IReadOnlyList<OperationResult<IReadOnlyList<AclBinding>>>> DeleteAsync(IReadOnlyList<AclFilter> filters, CancellationToken cancellation = default)
     {
         var request = new DeleteAclsRequest

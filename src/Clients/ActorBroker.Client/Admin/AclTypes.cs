@@ -1,12 +1,12 @@
 namespace ActorBroker.Client;
 
-/// <summary>What an ACL is about, with Kafka's numbers.</summary>
+/// <summary>The type of resource that an ACL applies to. The values match the Kafka protocol.</summary>
 public enum AclResourceType : sbyte
 {
-    /// <summary>Newer than this client.</summary>
+    /// <summary>A value that this client does not recognize.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: all.</summary>
+    /// <summary>In a filter, matches any resource type.</summary>
     Any = 1,
 
     /// <summary>A topic.</summary>
@@ -15,45 +15,45 @@ public enum AclResourceType : sbyte
     /// <summary>A group of any type.</summary>
     Group = 3,
 
-    /// <summary>What has no resource of its own.</summary>
+    /// <summary>The cluster as a whole.</summary>
     Cluster = 4,
 
     /// <summary>A transactional id.</summary>
     TransactionalId = 5,
 
-    /// <summary>A token, by its id.</summary>
+    /// <summary>A delegation token, identified by its id.</summary>
     DelegationToken = 6,
 
-    /// <summary>A user, whose tokens others may make and see.</summary>
+    /// <summary>A user for whom other users may create and describe delegation tokens.</summary>
     User = 7,
 }
 
-/// <summary>How the name of a resource is meant.</summary>
+/// <summary>Specifies how a resource name is matched.</summary>
 public enum AclPatternType : sbyte
 {
-    /// <summary>Newer than this client.</summary>
+    /// <summary>A value that this client does not recognize.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: this very name, literal or prefixed.</summary>
+    /// <summary>In a filter, matches literal and prefixed patterns with exactly this name.</summary>
     Any = 1,
 
-    /// <summary>In filters: all that concern a resource of this name.</summary>
+    /// <summary>In a filter, matches every pattern that applies to a resource with this name.</summary>
     Match = 2,
 
-    /// <summary>This name; <c>*</c> for every one.</summary>
+    /// <summary>Matches the exact name; <c>*</c> matches all names.</summary>
     Literal = 3,
 
-    /// <summary>All names that begin so.</summary>
+    /// <summary>Matches all names with this prefix.</summary>
     Prefixed = 4,
 }
 
-/// <summary>What is allowed or denied, with Kafka's numbers.</summary>
+/// <summary>The operation that an ACL allows or denies. The values match the Kafka protocol.</summary>
 public enum AclOperation : sbyte
 {
-    /// <summary>Newer than this client.</summary>
+    /// <summary>A value that this client does not recognize.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: whichever.</summary>
+    /// <summary>In a filter, matches any operation.</summary>
     Any = 1,
 
     /// <summary>Every operation.</summary>
@@ -68,90 +68,92 @@ public enum AclOperation : sbyte
     /// <summary>Creating topics.</summary>
     Create = 5,
 
-    /// <summary>Deleting.</summary>
+    /// <summary>Deleting topics, records and groups.</summary>
     Delete = 6,
 
     /// <summary>Changing partitions, users, ACLs and the like.</summary>
     Alter = 7,
 
-    /// <summary>Seeing that it is there, and how it is.</summary>
+    /// <summary>Listing and describing a resource.</summary>
     Describe = 8,
 
-    /// <summary>What nodes ask of each other.</summary>
+    /// <summary>Sending inter-broker requests.</summary>
     ClusterAction = 9,
 
-    /// <summary>Seeing settings.</summary>
+    /// <summary>Reading settings.</summary>
     DescribeConfigs = 10,
 
     /// <summary>Changing settings.</summary>
     AlterConfigs = 11,
 
-    /// <summary>Getting a producer id; whoever may write to some topic may do it as well.</summary>
+    /// <summary>Obtaining a producer id. Write permission on any topic also allows this.</summary>
     IdempotentWrite = 12,
 
-    /// <summary>Making delegation tokens for somebody.</summary>
+    /// <summary>Creating delegation tokens for another user.</summary>
     CreateTokens = 13,
 
-    /// <summary>Seeing the delegation tokens of somebody.</summary>
+    /// <summary>Describing another user's delegation tokens.</summary>
     DescribeTokens = 14,
 
-    /// <summary>Transactions that others decide about (KIP-939).</summary>
+    /// <summary>Taking part in an externally coordinated two-phase commit (KIP-939).</summary>
     TwoPhaseCommit = 15,
 }
 
-/// <summary>Whether something is allowed or denied.</summary>
+/// <summary>Specifies whether an ACL allows or denies an operation.</summary>
 public enum AclPermission : sbyte
 {
-    /// <summary>Newer than this client.</summary>
+    /// <summary>A value that this client does not recognize.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: both.</summary>
+    /// <summary>In a filter, matches both allow and deny ACLs.</summary>
     Any = 1,
 
-    /// <summary>It is denied, whatever else allows it.</summary>
+    /// <summary>Denies the operation, even if another ACL allows it.</summary>
     Deny = 2,
 
-    /// <summary>It is allowed.</summary>
+    /// <summary>Allows the operation.</summary>
     Allow = 3,
 }
 
-/// <summary>The resources that an ACL is about.</summary>
+/// <summary>The resource pattern that an ACL applies to.</summary>
 public readonly record struct AclResource(AclResourceType Type, string Name, AclPatternType Pattern = AclPatternType.Literal)
 {
-    /// <summary>The only resource of its type.</summary>
+    /// <summary>Gets the cluster resource.</summary>
     public static AclResource Cluster => new(AclResourceType.Cluster, "kafka-cluster");
 }
 
-/// <summary>One right that somebody has, or is denied. Denying counts more.</summary>
-/// <param name="Principal">As <c>User:alice</c>; <c>User:*</c> for everybody.</param>
-/// <param name="Host">An IP address, or <c>*</c> for all; ActorBroker also takes ranges as <c>10.0.0.0/8</c>.</param>
+/// <summary>An ACL that allows or denies an operation for a principal. Deny takes precedence.</summary>
+/// <param name="Principal">The principal, such as <c>User:alice</c>; <c>User:*</c> for all users.</param>
+/// <param name="Host">
+/// An IP address, or <c>*</c> for all hosts. ActorBroker also accepts CIDR ranges such as <c>10.0.0.0/8</c>.
+/// </param>
 public sealed record AclBinding(AclResource Resource, string Principal, AclOperation Operation, string Host = "*", AclPermission Permission = AclPermission.Allow);
 
-/// <summary>Which ACLs are meant: those that fit everything that is given.</summary>
+/// <summary>Selects the ACLs that match all specified criteria. An empty filter matches every ACL.</summary>
 public sealed record AclFilter
 {
-    /// <summary>The type of the resource.</summary>
+    /// <summary>Gets the resource type to match.</summary>
     public AclResourceType ResourceType { get; init; } = AclResourceType.Any;
 
-    /// <summary>The name of the resource; null for all.</summary>
+    /// <summary>Gets the resource name to match; null matches any name.</summary>
     public string? ResourceName { get; init; }
 
-    /// <summary>How the name is meant.</summary>
+    /// <summary>Gets the pattern type to match.</summary>
     public AclPatternType Pattern { get; init; } = AclPatternType.Any;
 
-    /// <summary>Whose; null for everybody's.</summary>
+    /// <summary>Gets the principal to match; null matches any principal.</summary>
     public string? Principal { get; init; }
 
-    /// <summary>From where; null for all.</summary>
+    /// <summary>Gets the host to match; null matches any host.</summary>
     public string? Host { get; init; }
 
-    /// <summary>What may be done.</summary>
+    /// <summary>Gets the operation to match.</summary>
     public AclOperation Operation { get; init; } = AclOperation.Any;
 
-    /// <summary>Allowed, denied, or both.</summary>
+    /// <summary>Gets the permission type to match.</summary>
     public AclPermission Permission { get; init; } = AclPermission.Any;
 
-    /// <summary>Exactly this one.</summary>
+    /// <summary>Creates a filter that matches exactly the given ACL.</summary>
     public static AclFilter Of(AclBinding acl) => new()
     {
         ResourceType = acl.Resource.Type,

@@ -4,13 +4,13 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>A group with its members, and how far it is.</summary>
-/// <param name="Offsets">What it has committed; of a share group where it begins.</param>
+/// <summary>A group with its members and offsets.</summary>
+/// <param name="Offsets">The committed offsets, or the start offsets of a share group.</param>
 public sealed record SurveyedGroup(GroupDescription Description, IReadOnlyList<CommittedOffset> Offsets);
 
 /// <summary>
-/// Looks at all groups, or all partitions, with a few requests to each broker, however many there are: <see cref="KafkaAdmin.Survey"/>. Brokers that do not answer are left out, with what only
-/// they know, and so is what the client has no right to see.
+/// Queries all groups or partitions with only a few requests per broker; see <see cref="KafkaAdmin.Survey"/>. The
+/// results omit data from unresponsive brokers and resources that the client is not authorized to describe.
 /// </summary>
 public sealed class ClusterSurvey
 {
@@ -21,8 +21,10 @@ public sealed class ClusterSurvey
 
     internal ClusterSurvey(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>The groups of all coordinators.</summary>
-    /// <param name="maxGroups">Of each broker; those beyond are only listed, with neither members nor offsets.</param>
+    /// <summary>Returns the groups of all coordinators.</summary>
+    /// <param name="maxGroups">
+    /// The maximum number of groups to describe per broker. Further groups are listed without members or offsets.
+    /// </param>
     public async Task<IReadOnlyList<SurveyedGroup>> GroupsAsync(int maxGroups = 10_000, CancellationToken cancellation = default)
     {
         var found = await AskAllAsync(connection => GroupsAsync(connection, maxGroups, cancellation), cancellation).ConfigureAwait(false);
@@ -32,9 +34,9 @@ public sealed class ClusterSurvey
             .OrderBy(static group => group.Description.GroupId, StringComparer.Ordinal)];
     }
 
-    /// <summary>An offset of each partition that has a leader.</summary>
-    /// <param name="topics">As <see cref="KafkaAdmin.ListTopicsAsync"/> returned them.</param>
-    /// <param name="readCommitted">Whether the end is where the first open transaction begins.</param>
+    /// <summary>Returns the requested offset of each partition that has a leader.</summary>
+    /// <param name="topics">The topics, from <see cref="KafkaAdmin.ListTopicsAsync"/>.</param>
+    /// <param name="readCommitted">Whether to use the last stable offset as the end offset.</param>
     public async Task<IReadOnlyDictionary<TopicPartition, long>> OffsetsAsync(
         IEnumerable<TopicDescription> topics, OffsetSpec spec, bool readCommitted = false, CancellationToken cancellation = default)
     {

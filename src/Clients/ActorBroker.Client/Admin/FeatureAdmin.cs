@@ -3,20 +3,23 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>The levels of features, which decide what a cluster of several versions may do (KIP-584): <see cref="KafkaAdmin.Features"/>.</summary>
+/// <summary>
+/// Manages feature levels, which control what a mixed-version cluster may use (KIP-584); see
+/// <see cref="KafkaAdmin.Features"/>.
+/// </summary>
 public sealed class FeatureAdmin
 {
     private readonly ClusterClient cluster;
 
     internal FeatureAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>What a node knows of features.</summary>
-    /// <returns>In the order of their names.</returns>
+    /// <summary>Returns the supported and finalized feature levels, as one node reports them.</summary>
+    /// <returns>The features, sorted by name.</returns>
     public Task<IReadOnlyList<FeatureDescription>> DescribeAsync(CancellationToken cancellation = default) => cluster.RetryAsync(
         async token => (await cluster.ConnectAnyAsync(token).ConfigureAwait(false)).Versions.Features, cancellation);
 
-    /// <summary>Changes levels: all of them, or none.</summary>
-    /// <exception cref="KafkaException">The cluster refuses a change.</exception>
+    /// <summary>Updates feature levels atomically.</summary>
+    /// <exception cref="KafkaException">The cluster rejected the change.</exception>
     public async Task UpdateAsync(IReadOnlyCollection<FeatureLevelUpdate> updates, bool validateOnly = false, CancellationToken cancellation = default)
     {
         var response = await cluster.AtControllerAsync<UpdateFeaturesResponse>(
@@ -42,25 +45,25 @@ public sealed class FeatureAdmin
     }
 }
 
-/// <summary>A feature.</summary>
-/// <param name="MinLevel">The lowest level that the node that was asked can run with.</param>
-/// <param name="MaxLevel">The highest one.</param>
-/// <param name="Level">The cluster's; 0 where the feature is off.</param>
-/// <param name="Epoch">Of all levels together; -1 while there are none.</param>
+/// <summary>The supported and finalized levels of a feature.</summary>
+/// <param name="MinLevel">The lowest level that the responding node supports.</param>
+/// <param name="MaxLevel">The highest level that the responding node supports.</param>
+/// <param name="Level">The cluster's finalized level; 0 if the feature is disabled.</param>
+/// <param name="Epoch">The epoch of the finalized features; -1 if there are none.</param>
 public sealed record FeatureDescription(string Name, short MinLevel, short MaxLevel, short Level, long Epoch);
 
-/// <summary>Which way a level may go.</summary>
+/// <summary>The permitted direction of a feature level change.</summary>
 public enum FeatureUpdateKind : sbyte
 {
-    /// <summary>Up.</summary>
+    /// <summary>Raises the level.</summary>
     Upgrade = 1,
 
-    /// <summary>Down, when nothing is lost by it.</summary>
+    /// <summary>Lowers the level only if no metadata is lost.</summary>
     SafeDowngrade = 2,
 
-    /// <summary>Down, whatever is lost.</summary>
+    /// <summary>Lowers the level even if metadata is lost.</summary>
     UnsafeDowngrade = 3,
 }
 
-/// <summary>A feature's next level; 0 switches it off.</summary>
+/// <summary>A new level for a feature; 0 disables the feature.</summary>
 public readonly record struct FeatureLevelUpdate(string Feature, short Level, FeatureUpdateKind Kind);

@@ -108,7 +108,7 @@ internal static class GroupDescriber
         var sources = (group.Topology?.Subtopologies ?? []).ToDictionary(
             static part => part.SubtopologyId, static part => part.SourceTopics.Concat(part.RepartitionSourceTopics.Select(static topic => topic.Name)).ToList());
         string[] subscribed = [.. sources.Values.SelectMany(static topics => topics).Distinct()];
-        return new GroupDescription(group.GroupId, group.ErrorCode, group.GroupState, "streams", "sticky", coordinator,
+        return new GroupDescription(group.GroupId, group.ErrorCode, group.GroupState, "streams", group.AssignorName ?? "sticky", coordinator,
         [
             .. group.Members.Select(member => new GroupMember(member.MemberId, member.InstanceId, member.ClientId, member.ClientHost, Partitions(member.Assignment))
             {
@@ -116,6 +116,9 @@ internal static class GroupDescriber
                 Target = Partitions(member.TargetAssignment),
                 Tasks = Tasks(member.Assignment.ActiveTasks),
                 StandbyTasks = Tasks(member.Assignment.StandbyTasks),
+                WarmupTasks = Tasks(member.Assignment.WarmupTasks),
+                TaskOffsets = Offsets(member.TaskOffsets),
+                TaskEndOffsets = Offsets(member.TaskEndOffsets),
                 Subscribed = subscribed,
             }),
         ])
@@ -132,6 +135,9 @@ internal static class GroupDescriber
 
     private static List<string> Tasks(IEnumerable<StreamsGroupDescribeResponse.TaskIds> tasks) =>
         [.. tasks.SelectMany(static task => task.Partitions.Select(partition => $"{task.SubtopologyId}_{partition}"))];
+
+    private static Dictionary<string, long> Offsets(List<StreamsGroupDescribeResponse.TaskOffset> offsets) =>
+        offsets.ToDictionary(static task => $"{task.SubtopologyId}_{task.Partition}", static task => task.Offset);
 
     private static bool IsOfOtherType(ErrorCode error) => error is ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion;
 }

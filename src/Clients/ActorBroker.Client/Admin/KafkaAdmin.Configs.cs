@@ -6,7 +6,7 @@ namespace ActorBroker.Client;
 
 public sealed partial class KafkaAdmin
 {
-    /// <summary>The settings of topics and brokers, all of them or only those named.</summary>
+    /// <summary>Returns all settings of the given resources, or only the named settings.</summary>
     public async Task<IReadOnlyList<ConfigDescription>> DescribeConfigsAsync(
         IEnumerable<ConfigResource> resources, IReadOnlyCollection<string>? names = null, bool includeDocumentation = false, CancellationToken cancellation = default)
     {
@@ -39,7 +39,9 @@ public sealed partial class KafkaAdmin
         return found;
     }
 
-    /// <summary>The names of all resources of a type that have settings of their own (KIP-1142; subscriptions of client metrics since KIP-714).</summary>
+    /// <summary>
+    /// Returns the names of the resources of a type that have their own settings (KIP-1142, KIP-714).
+    /// </summary>
     public async Task<IReadOnlyList<string>> ListConfigResourcesAsync(ConfigResourceType type, CancellationToken cancellation = default)
     {
         var response = await cluster.RetryAsync(
@@ -54,7 +56,7 @@ public sealed partial class KafkaAdmin
         return [.. response.ConfigResources.Where(found => found.ResourceType == (sbyte)type).Select(static found => found.ResourceName).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Changes single settings and leaves the others as they are (KIP-339).</summary>
+    /// <summary>Changes the given settings and leaves all other settings unchanged (KIP-339).</summary>
     public async Task<IReadOnlyList<OperationResult<ConfigResource>>> AlterConfigsAsync(
         IReadOnlyDictionary<ConfigResource, IReadOnlyList<ConfigChange>> changes, bool validateOnly = false, CancellationToken cancellation = default)
     {

@@ -6,12 +6,17 @@ namespace ActorBroker.Client;
 
 public sealed partial class KafkaAdmin
 {
-    /// <summary>The groups of all brokers, optionally only those in some states, or of some types (<c>classic</c>, <c>consumer</c>, <c>share</c>, <c>streams</c>).</summary>
+    /// <summary>
+    /// Returns the groups of all brokers, optionally filtered by state or by type (<c>classic</c>, <c>consumer</c>,
+    /// <c>share</c>, <c>streams</c>).
+    /// </summary>
     public Task<IReadOnlyList<GroupListing>> ListGroupsAsync(
         IReadOnlyCollection<string>? states = null, IReadOnlyCollection<string>? types = null, CancellationToken cancellation = default) =>
         cluster.AtAllAsync((connections, token) => GroupLister.ListAsync(connections, states, types, token), cancellation);
 
-    /// <summary>State and members of groups of all types. A group that does not exist is described as "Dead", as Kafka does.</summary>
+    /// <summary>
+    /// Returns the state and members of groups of any type. As in Kafka, an unknown group has the state "Dead".
+    /// </summary>
     public async Task<IReadOnlyList<GroupDescription>> DescribeGroupsAsync(IEnumerable<string> groupIds, CancellationToken cancellation = default)
     {
         var found = new List<GroupDescription>();
@@ -26,9 +31,14 @@ public sealed partial class KafkaAdmin
         return found;
     }
 
-    /// <summary>Takes members out of a classic group, whether they are still there or not. Those that are will join again.</summary>
-    /// <param name="members">As <see cref="DescribeGroupsAsync"/> tells of them.</param>
-    /// <param name="reason">For the broker's log.</param>
+    /// <summary>Returns the topology of a streams group, or null if the broker has no description of it (KIP-1331).</summary>
+    /// <exception cref="KafkaException">The group is not a streams group, or the caller may not describe it.</exception>
+    public Task<TopologyDescription?> DescribeTopologyAsync(string groupId, CancellationToken cancellation = default) =>
+        AtCoordinatorAsync(groupId, (connection, token) => TopologyDescriber.DescribeAsync(connection, groupId, token), cancellation);
+
+    /// <summary>Removes members from a classic group. Members that are still running will rejoin.</summary>
+    /// <param name="members">The members, from <see cref="DescribeGroupsAsync"/>.</param>
+    /// <param name="reason">The reason to write to the broker's log.</param>
     public Task<IReadOnlyList<OperationResult<GroupMember>>> RemoveMembersAsync(
         string groupId, IReadOnlyCollection<GroupMember> members, string? reason = null, CancellationToken cancellation = default) => AtCoordinatorAsync<IReadOnlyList<OperationResult<GroupMember>>>(
         groupId,
@@ -55,7 +65,7 @@ public sealed partial class KafkaAdmin
                     var response = await connection.SendAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [groupId] }, token).ConfigureAwait(false);
                     var result = response.Results.Single();
                     ThrowIfMoved(result.ErrorCode);
-                    return new OperationResult<string>(groupId, result.ErrorCode, null);
+                    return new OperationResult<string>(groupId, result.ErrorCode, result.ErrorMessage);
                 },
                 cancellation).ConfigureAwait(false));
         }
@@ -63,17 +73,20 @@ public sealed partial class KafkaAdmin
         return results;
     }
 
-    /// <summary>Committed offsets of a group, for some partitions or for all that have one.</summary>
+    /// <summary>Returns a group's committed offsets for the given partitions, or for all partitions.</summary>
     public Task<IReadOnlyList<CommittedOffset>> ListGroupOffsetsAsync(
         string groupId, IReadOnlyCollection<TopicPartition>? partitions = null, bool requireStable = false, CancellationToken cancellation = default) =>
         AtCoordinatorAsync(groupId, (connection, token) => GroupOffsets.FetchAsync(connection, groupId, partitions, requireStable, token), cancellation);
 
-    /// <summary>Sets committed offsets of a group without members, for example to read again.</summary>
+    /// <summary>Sets the committed offsets of an empty group, for example to reprocess records.</summary>
     public Task<IReadOnlyList<OperationResult<TopicPartition>>> AlterGroupOffsetsAsync(
         string groupId, IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation = default) =>
         AtCoordinatorAsync(groupId, (connection, token) => GroupOffsets.CommitAsync(connection, groupId, GroupIdentity.None, offsets, token), cancellation);
 
-    /// <summary>How far a share group is in each partition: the first record that is not done with. -1 where it has not begun.</summary>
+    /// <summary>
+    /// Returns a share group's start offset in each partition: the first unfinished record, or -1 if the group has not
+    /// started.
+    /// </summary>
     public Task<IReadOnlyList<ShareGroupOffset>> ListShareGroupOffsetsAsync(string groupId, CancellationToken cancellation = default) => AtCoordinatorAsync<IReadOnlyList<ShareGroupOffset>>(
         groupId,
         async (connection, token) =>
@@ -88,7 +101,7 @@ public sealed partial class KafkaAdmin
         },
         cancellation);
 
-    /// <summary>Forgets committed offsets of a group; topics that it subscribes to are refused.</summary>
+    /// <summary>Deletes committed offsets of a group. The broker rejects topics that the group subscribes to.</summary>
     public Task<IReadOnlyList<OperationResult<TopicPartition>>> DeleteGroupOffsetsAsync(
         string groupId, IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default) => AtCoordinatorAsync<IReadOnlyList<OperationResult<TopicPartition>>>(
         groupId,

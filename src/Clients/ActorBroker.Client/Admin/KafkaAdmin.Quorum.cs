@@ -3,16 +3,23 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>A copy of the metadata journal.</summary>
-/// <param name="DirectoryId">The disk that it writes to; all zero where it keeps no journal, or the broker does not say (before version 2 of DescribeQuorum).</param>
-/// <param name="LogEndOffset">-1 while unknown.</param>
-/// <param name="LastFetchTimestamp">When the controller last heard of it, milliseconds since 1970; -1 for never.</param>
-/// <param name="LastCaughtUpTimestamp">When it last had all that the controller had, milliseconds since 1970; -1 for never.</param>
+/// <summary>A replica of the metadata journal.</summary>
+/// <param name="DirectoryId">
+/// The id of the replica's directory; all zeros if the node stores no journal or the broker does not report it (before
+/// DescribeQuorum version 2).
+/// </param>
+/// <param name="LogEndOffset">The replica's log end offset; -1 if unknown.</param>
+/// <param name="LastFetchTimestamp">
+/// The time of the replica's last contact with the controller, in Unix milliseconds; -1 for never.
+/// </param>
+/// <param name="LastCaughtUpTimestamp">
+/// The time when the replica was last caught up, in Unix milliseconds; -1 for never.
+/// </param>
 public sealed record QuorumReplica(int NodeId, Guid DirectoryId, long LogEndOffset, long LastFetchTimestamp, long LastCaughtUpTimestamp);
 
 /// <summary>The metadata quorum.</summary>
-/// <param name="LeaderId">The node that is the controller; -1 while there is none.</param>
-/// <param name="HighWatermark">What a majority of the voters has on disk.</param>
+/// <param name="LeaderId">The id of the active controller; -1 if there is none.</param>
+/// <param name="HighWatermark">The offset up to which a majority of voters has stored the journal on disk.</param>
 public sealed record QuorumDescription(
     int LeaderId, int LeaderEpoch, long HighWatermark, IReadOnlyList<QuorumReplica> Voters, IReadOnlyList<QuorumReplica> Observers);
 
@@ -20,7 +27,7 @@ public sealed partial class KafkaAdmin
 {
     private const string MetadataTopic = "__cluster_metadata";
 
-    /// <summary>The state of the metadata quorum (KIP-595).</summary>
+    /// <summary>Returns the state of the metadata quorum (KIP-595).</summary>
     public Task<QuorumDescription> DescribeQuorumAsync(CancellationToken cancellation = default) => cluster.RetryAsync(
         async token =>
         {
@@ -38,8 +45,13 @@ public sealed partial class KafkaAdmin
         },
         cancellation);
 
-    /// <summary>Gives a controller a vote (KIP-853), as soon as its copy of the journal is complete. It has to be configured as a controller on all nodes.</summary>
-    /// <exception cref="KafkaException">DUPLICATE_VOTER, or REQUEST_TIMED_OUT while its copy is not complete.</exception>
+    /// <summary>
+    /// Adds a controller as a voter once it has caught up (KIP-853). It must be configured as a controller on all
+    /// nodes.
+    /// </summary>
+    /// <exception cref="KafkaException">
+    /// The node is already a voter (DUPLICATE_VOTER) or has not caught up (REQUEST_TIMED_OUT).
+    /// </exception>
     public Task AddVoterAsync(QuorumReplica replica, CancellationToken cancellation = default) => cluster.RetryAsync(
         async token =>
         {
@@ -51,8 +63,8 @@ public sealed partial class KafkaAdmin
         },
         cancellation);
 
-    /// <summary>Takes a controller's vote away (KIP-853). The node itself goes on until it is stopped.</summary>
-    /// <exception cref="KafkaException">VOTER_NOT_FOUND.</exception>
+    /// <summary>Removes a voter from the quorum (KIP-853). The node keeps running until it is stopped.</summary>
+    /// <exception cref="KafkaException">The node is not a voter (VOTER_NOT_FOUND).</exception>
     public Task RemoveVoterAsync(QuorumReplica replica, CancellationToken cancellation = default) => cluster.RetryAsync(
         async token =>
         {
@@ -64,11 +76,24 @@ public sealed partial class KafkaAdmin
         },
         cancellation);
 
-    /// <summary>Forgets a broker that will not come back.</summary>
-    /// <exception cref="KafkaException">BROKER_ID_NOT_REGISTERED.</exception>
+    /// <summary>Unregisters a broker that was permanently removed.</summary>
+    /// <exception cref="KafkaException">The broker is not registered (BROKER_ID_NOT_REGISTERED).</exception>
     public async Task UnregisterBrokerAsync(int broker, CancellationToken cancellation = default)
     {
         var response = await cluster.AtControllerAsync<UnregisterBrokerResponse>(_ => new UnregisterBrokerRequest { BrokerId = broker }, static answer => [answer.ErrorCode], cancellation).ConfigureAwait(false);
+        KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
+    }
+
+    /// <summary>Unregisters a controller that was permanently removed (KIP-1312). The voters do not change.</summary>
+    /// <exception cref="KafkaException">
+    /// The id is unknown (CONTROLLER_ID_NOT_REGISTERED) or belongs to the active controller (INVALID_REQUEST).
+    /// </exception>
+    public async Task UnregisterControllerAsync(int controller, CancellationToken cancellation = default)
+    {
+        var request = new UnregisterControllerRequest { ControllerId = controller };
+        var response = await cluster
+            .AtControllerAsync<UnregisterControllerResponse>(_ => request, static result => [result.ErrorCode], cancellation)
+            .ConfigureAwait(false);
         KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
     }
 

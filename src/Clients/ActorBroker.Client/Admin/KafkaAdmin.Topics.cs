@@ -7,7 +7,7 @@ namespace ActorBroker.Client;
 public sealed partial class KafkaAdmin
 {
     /// <summary>Creates topics.</summary>
-    /// <param name="validateOnly">Only check whether it would succeed.</param>
+    /// <param name="validateOnly">Whether to validate the request without creating the topics.</param>
     public async Task<IReadOnlyList<OperationResult<CreatedTopic>>> CreateTopicsAsync(
         IEnumerable<NewTopic> topics, bool validateOnly = false, CancellationToken cancellation = default)
     {
@@ -30,7 +30,7 @@ public sealed partial class KafkaAdmin
         return [.. response.Responses.Select(topic => new OperationResult<string>(topic.Name ?? "", topic.ErrorCode, topic.ErrorMessage))];
     }
 
-    /// <summary>Raises the number of partitions of topics to new totals.</summary>
+    /// <summary>Increases the partition counts of topics.</summary>
     public async Task<IReadOnlyList<OperationResult<string>>> CreatePartitionsAsync(
         IEnumerable<NewPartitions> topics, bool validateOnly = false, CancellationToken cancellation = default)
     {
@@ -52,7 +52,7 @@ public sealed partial class KafkaAdmin
         return [.. response.Results.Select(topic => new OperationResult<string>(topic.Name, topic.ErrorCode, topic.ErrorMessage))];
     }
 
-    /// <summary>All topics.</summary>
+    /// <summary>Returns all topics. Internal topics are excluded by default.</summary>
     public Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(bool includeInternal = false, CancellationToken cancellation = default) => cluster.RetryAsync<IReadOnlyList<TopicDescription>>(
         async token =>
         {
@@ -61,7 +61,10 @@ public sealed partial class KafkaAdmin
         },
         cancellation);
 
-    /// <summary>The given topics in their order; one that does not exist has <see cref="ErrorCode.UnknownTopicOrPartition"/> in its description.</summary>
+    /// <summary>
+    /// Describes topics in the given order. An unknown topic has the error
+    /// <see cref="ErrorCode.UnknownTopicOrPartition"/>.
+    /// </summary>
     public Task<IReadOnlyList<TopicDescription>> DescribeTopicsAsync(IEnumerable<string> names, CancellationToken cancellation = default)
     {
         var list = names.ToList();

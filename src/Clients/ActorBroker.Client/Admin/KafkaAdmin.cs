@@ -5,42 +5,46 @@ using ActorBroker.Protocol.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Administers a cluster: topics, settings, groups, records. Safe for several threads. Failures of the whole operation are
-/// <see cref="KafkaException"/>s; failures of single items are in the results. Retriable failures are repeated within <see cref="ClientOptions.ApiTimeoutMs"/>.
+/// A thread-safe admin client for topics, settings, groups and records. If a whole operation fails, it throws
+/// <see cref="KafkaException"/>; per-item errors are returned in the results. Retriable errors are retried for up to
+/// <see cref="ClientOptions.ApiTimeoutMs"/>.
 /// </summary>
 public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
 {
     private readonly ClusterClient cluster;
 
-    /// <param name="inTurn">For programs that ask a little and end, as commands do: each request waits for its answer on the thread that asks, which saves a third of such a program's time.
-    /// Methods then return when they are done. Without effect where connections are secured.</param>
+    /// <summary>Creates an admin client. It connects on first use.</summary>
+    /// <param name="inTurn">
+    /// Whether requests block the calling thread, so that methods complete synchronously. This saves about a third of
+    /// the run time of short-lived programs such as command-line tools. It has no effect with TLS or SASL.
+    /// </param>
     public KafkaAdmin(ClientOptions options, bool inTurn = false) => cluster = new ClusterClient(options, autoCreateTopics: false, inTurn);
 
-    /// <summary>Who may do what.</summary>
+    /// <summary>Gets the ACL operations.</summary>
     public AclAdmin Acls => new(cluster);
 
-    /// <summary>How much users, clients and addresses may do.</summary>
+    /// <summary>Gets the quota operations for users, client ids and IP addresses.</summary>
     public QuotaAdmin Quotas => new(cluster);
 
-    /// <summary>Who may log in with a password.</summary>
+    /// <summary>Gets the SCRAM user operations.</summary>
     public UserAdmin Users => new(cluster);
 
-    /// <summary>Delegation tokens.</summary>
+    /// <summary>Gets the delegation token operations.</summary>
     public TokenAdmin Tokens => new(cluster);
 
-    /// <summary>Where replicas are, and which of them lead.</summary>
+    /// <summary>Gets the partition reassignment and leader election operations.</summary>
     public PartitionAdmin Partitions => new(cluster);
 
-    /// <summary>The levels of features.</summary>
+    /// <summary>Gets the feature level operations.</summary>
     public FeatureAdmin Features => new(cluster);
 
-    /// <summary>Where share groups begin to read.</summary>
+    /// <summary>Gets the share group offset operations.</summary>
     public ShareGroupAdmin ShareGroups => new(cluster);
 
-    /// <summary>Transactions: who has one open, what holds readers back, and how to end it.</summary>
+    /// <summary>Gets the operations that list, describe and abort transactions.</summary>
     public TransactionAdmin Transactions => new(cluster);
 
-    /// <summary>What is to be known of everything in the cluster at once.</summary>
+    /// <summary>Gets the bulk queries for all groups and partitions.</summary>
     public ClusterSurvey Survey => new(cluster);
 
     /// <summary>Closes the connections.</summary>
@@ -53,7 +57,7 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Nodes, cluster id and controller.</summary>
+    /// <summary>Returns the cluster id, controller and brokers.</summary>
     public Task<ClusterDescription> DescribeClusterAsync(CancellationToken cancellation = default) => cluster.RetryAsync(
         async token =>
         {
@@ -73,7 +77,7 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
         },
         cancellation);
 
-    /// <summary>The API versions that each broker offers.</summary>
+    /// <summary>Returns the API versions that each broker supports.</summary>
     public async Task<IReadOnlyDictionary<BrokerAddress, IReadOnlyList<ApiVersionListing>>> DescribeApiVersionsAsync(CancellationToken cancellation = default)
     {
         var found = new Dictionary<BrokerAddress, IReadOnlyList<ApiVersionListing>>();
@@ -85,8 +89,8 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
         return found;
     }
 
-    /// <summary>Log directories with the replicas in them, of the given brokers or of all.</summary>
-    /// <param name="partitions">Whose replicas are told; null for all.</param>
+    /// <summary>Returns the log directories and their replicas for the given brokers, or for all brokers.</summary>
+    /// <param name="partitions">The partitions to include; null for all.</param>
     public async Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(
         IReadOnlyCollection<int>? brokers = null, IReadOnlyCollection<TopicPartition>? partitions = null, CancellationToken cancellation = default)
     {
@@ -118,7 +122,9 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
         return found;
     }
 
-    /// <summary>Deletes the records below the given offsets (-1: all up to the high watermark); the result is the new first offset.</summary>
+    /// <summary>
+    /// Deletes the records before the given offsets (-1 for the high watermark), and returns the new log start offsets.
+    /// </summary>
     public async Task<IReadOnlyList<OperationResult<(TopicPartition Partition, long LowWatermark)>>> DeleteRecordsAsync(
         IReadOnlyDictionary<TopicPartition, long> beforeOffsets, CancellationToken cancellation = default)
     {
@@ -169,7 +175,7 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
         return beforeOffsets.Keys.Any(Remains) ? throw new KafkaException(ErrorCode.LeaderNotAvailable) : true;
     }
 
-    /// <summary>Offsets by position or time.</summary>
+    /// <summary>Looks up offsets by position or timestamp.</summary>
     public Task<IReadOnlyList<OffsetListing>> ListOffsetsAsync(IReadOnlyDictionary<TopicPartition, OffsetSpec> specs, bool readCommitted = false, CancellationToken cancellation = default) =>
         OffsetLookup.ListAsync(cluster, specs, readCommitted, cancellation);
 }

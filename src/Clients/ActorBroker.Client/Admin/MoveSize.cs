@@ -3,11 +3,12 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>How much of a partition that moves has been copied to the brokers that are new to it.</summary>
-/// <param name="TotalBytes">What all of them have to get.</param>
+/// <summary>The progress of a partition reassignment, in bytes copied to the new replicas.</summary>
+/// <param name="TotalBytes">The total number of bytes to copy to all new replicas.</param>
 public sealed record MoveSize(PartitionReassignment Move, long DoneBytes, long TotalBytes)
 {
-    /// <param name="moves">As <see cref="PartitionAdmin.ListReassignmentsAsync"/> returned them.</param>
+    /// <summary>Returns the progress of the given reassignments.</summary>
+    /// <param name="moves">The reassignments, from <see cref="PartitionAdmin.ListReassignmentsAsync"/>.</param>
     public static async Task<IReadOnlyList<MoveSize>> OfAsync(KafkaAdmin admin, IReadOnlyCollection<PartitionReassignment> moves, CancellationToken cancellation = default)
     {
         if (moves.Count == 0)

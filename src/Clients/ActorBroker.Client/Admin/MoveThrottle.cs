@@ -3,7 +3,10 @@ using ActorBroker.Model;
 
 namespace ActorBroker.Client;
 
-/// <summary>Limits how fast replicas that move are copied, and lifts the limits again. They are settings of the brokers (the rates) and of the topics (which replicas).</summary>
+/// <summary>
+/// Sets and clears reassignment throttles. The rates are broker settings, and the throttled replicas are topic
+/// settings.
+/// </summary>
 public sealed class MoveThrottle(KafkaAdmin admin)
 {
     private const string LeaderRate = "leader.replication.throttled.rate";
@@ -12,9 +15,12 @@ public sealed class MoveThrottle(KafkaAdmin admin)
     private const string LeaderReplicas = "leader.replication.throttled.replicas";
     private const string FollowerReplicas = "follower.replication.throttled.replicas";
 
-    /// <param name="moves">The partitions with those who have them, and those who are to have them.</param>
-    /// <param name="bytesPerSecond">Between brokers; null for no limit.</param>
-    /// <param name="directoryBytesPerSecond">Between the directories of a broker; null for no limit.</param>
+    /// <summary>Throttles the given reassignments.</summary>
+    /// <param name="moves">The partitions, with their current and target replicas.</param>
+    /// <param name="bytesPerSecond">The maximum rate between brokers; null for no limit.</param>
+    /// <param name="directoryBytesPerSecond">
+    /// The maximum rate between the log directories of a broker; null for no limit.
+    /// </param>
     public async Task SetAsync(
         IReadOnlyCollection<(TopicPartition Partition, IReadOnlyList<int> From, IReadOnlyList<int> To)> moves, long? bytesPerSecond, long? directoryBytesPerSecond, CancellationToken cancellation)
     {
@@ -42,7 +48,7 @@ public sealed class MoveThrottle(KafkaAdmin admin)
         await ChangeAsync(changes, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Takes the limits away again.</summary>
+    /// <summary>Removes the throttles from the given brokers and topics.</summary>
     public async Task ClearAsync(IReadOnlyCollection<int> brokers, IReadOnlyCollection<string> topics, CancellationToken cancellation)
     {
         var resources = brokers.Select(static broker => ConfigResource.Broker(broker)).Concat(topics.Select(ConfigResource.Topic));

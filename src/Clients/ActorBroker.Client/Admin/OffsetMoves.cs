@@ -3,7 +3,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>Where a group is to go on reading.</summary>
+/// <summary>The target of a group offset reset.</summary>
 public readonly record struct OffsetTarget
 {
     internal enum Kind
@@ -18,39 +18,50 @@ public readonly record struct OffsetTarget
 
     internal long Number { get; private init; }
 
-    /// <summary>At the first record.</summary>
+    /// <summary>Gets the target for the earliest available record.</summary>
     public static OffsetTarget Earliest => new() { Number = OffsetSpec.Earliest.Timestamp };
 
-    /// <summary>At the end.</summary>
+    /// <summary>Gets the target for the end of the partition.</summary>
     public static OffsetTarget Latest => new() { Number = OffsetSpec.Latest.Timestamp };
 
-    /// <summary>Where it is; at the end of partitions of which it has nothing.</summary>
+    /// <summary>
+    /// Gets the target that keeps the committed offset, or uses the end of a partition that has no committed offset.
+    /// </summary>
     public static OffsetTarget Current => new() { Way = Kind.Current };
 
-    /// <summary>This offset.</summary>
+    /// <summary>Returns the target for an absolute offset.</summary>
     public static OffsetTarget At(long offset) => new() { Way = Kind.Offset, Number = offset };
 
-    /// <summary>So many records further, or back when negative.</summary>
+    /// <summary>
+    /// Returns the target that shifts the committed offset forward, or backward if the count is negative.
+    /// </summary>
     public static OffsetTarget By(long records) => new() { Way = Kind.Shift, Number = records };
 
-    /// <summary>At the first record at or after a time, milliseconds since 1970; at the end where there is none.</summary>
+    /// <summary>
+    /// Returns the target for the first record at or after a timestamp, in Unix milliseconds. If no record matches, the
+    /// target is the end of the partition.
+    /// </summary>
     public static OffsetTarget Time(long timestampMs) => new() { Number = Math.Max(0, timestampMs) };
 }
 
-/// <summary>What moving a group would do in a partition.</summary>
-/// <param name="From">What it has committed; null when nothing.</param>
-/// <param name="To">Never outside of what the partition has.</param>
-/// <param name="Wanted">What was asked for, perhaps outside.</param>
+/// <summary>A planned offset reset for one partition.</summary>
+/// <param name="From">The committed offset; null if there is none.</param>
+/// <param name="To">The new offset, clamped to the partition's range.</param>
+/// <param name="Wanted">The requested offset, which may be out of range.</param>
 public sealed record OffsetMove(TopicPartition Partition, long? From, long To, long Wanted);
 
-/// <summary>Moves groups without members to other offsets, of whatever type they are.</summary>
+/// <summary>Resets the offsets of empty groups of any type.</summary>
 public sealed class OffsetMoves(KafkaAdmin admin)
 {
     private const string ShareType = "share";
 
-    /// <summary>Says what would become of a group. Changes nothing.</summary>
-    /// <param name="partitions">Null for all of which it has offsets.</param>
-    /// <exception cref="KafkaException">A partition does not exist, or there is nothing to shift from: <see cref="ErrorCode.InvalidRequest"/>.</exception>
+    /// <summary>Computes an offset reset without applying it.</summary>
+    /// <param name="partitions">
+    /// The partitions to reset; null for all partitions in which the group has offsets.
+    /// </param>
+    /// <exception cref="KafkaException">
+    /// A partition does not exist, or has no committed offset to shift (<see cref="ErrorCode.InvalidRequest"/>).
+    /// </exception>
     public async Task<IReadOnlyList<OffsetMove>> PlanAsync(GroupDescription group, IReadOnlyCollection<TopicPartition>? partitions, OffsetTarget target, CancellationToken cancellation = default)
     {
         var committed = group.Type == ShareType

@@ -4,15 +4,18 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Where the replicas of partitions are, and which of them lead: <see cref="KafkaAdmin.Partitions"/>.</summary>
+/// <summary>Manages replica placement and partition leadership; see <see cref="KafkaAdmin.Partitions"/>.</summary>
 public sealed class PartitionAdmin
 {
     private readonly ClusterClient cluster;
 
     internal PartitionAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>Starts moves of partitions to other brokers (KIP-455), or ends moves that are under way.</summary>
-    /// <param name="replicas">The brokers of each partition, the preferred leader first; null ends the partition's move and goes back.</param>
+    /// <summary>Starts or cancels partition reassignments (KIP-455).</summary>
+    /// <param name="replicas">
+    /// The target brokers of each partition, preferred leader first; null cancels and reverts the partition's
+    /// reassignment.
+    /// </param>
     public async Task<IReadOnlyList<OperationResult<TopicPartition>>> ReassignAsync(
         IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>?> replicas, CancellationToken cancellation = default)
     {
@@ -35,7 +38,7 @@ public sealed class PartitionAdmin
             new OperationResult<TopicPartition>(new TopicPartition(topic.Name, partition.PartitionIndex), partition.ErrorCode, partition.ErrorMessage)))];
     }
 
-    /// <summary>The moves that are under way.</summary>
+    /// <summary>Returns the reassignments in progress.</summary>
     public async Task<IReadOnlyList<PartitionReassignment>> ListReassignmentsAsync(CancellationToken cancellation = default)
     {
         var request = new ListPartitionReassignmentsRequest { TimeoutMs = cluster.Options.RequestTimeoutMs, Topics = null };
@@ -47,10 +50,16 @@ public sealed class PartitionAdmin
             .Sorted(static (one, other) => one.Partition.CompareTo(other.Partition));
     }
 
-    /// <summary>Lets partitions have a leader elected (KIP-460).</summary>
-    /// <param name="partitions">Null for all partitions of the cluster.</param>
-    /// <param name="unclean">Also replicas that are not in sync may lead, where no other is there: records may be lost. Otherwise the preferred replica is to lead.</param>
-    /// <returns>Partitions whose leader was the right one have <see cref="ErrorCode.ElectionNotNeeded"/>; when all were asked for, they are left out.</returns>
+    /// <summary>Triggers leader elections (KIP-460).</summary>
+    /// <param name="partitions">The partitions; null for all partitions in the cluster.</param>
+    /// <param name="unclean">
+    /// True to elect an out-of-sync replica if no in-sync replica is available, which may lose records; false to elect
+    /// the preferred replica.
+    /// </param>
+    /// <returns>
+    /// The result per partition. Partitions that need no election have <see cref="ErrorCode.ElectionNotNeeded"/>, or
+    /// are omitted if all partitions were requested.
+    /// </returns>
     public async Task<IReadOnlyList<OperationResult<TopicPartition>>> ElectLeadersAsync(
         IReadOnlyCollection<TopicPartition>? partitions, bool unclean = false, CancellationToken cancellation = default)
     {
@@ -68,7 +77,7 @@ public sealed class PartitionAdmin
     }
 
     /// <summary>Moves replicas of a broker to other log directories of the same broker (KIP-113).</summary>
-    /// <param name="directories">The path that each partition's replica is to be in.</param>
+    /// <param name="directories">The target directory of each partition's replica.</param>
     public async Task<IReadOnlyList<OperationResult<TopicPartition>>> MoveToDirectoriesAsync(
         int broker, IReadOnlyDictionary<TopicPartition, string> directories, CancellationToken cancellation = default)
     {
@@ -91,8 +100,8 @@ public sealed class PartitionAdmin
     }
 }
 
-/// <summary>A partition that moves.</summary>
-/// <param name="Replicas">All brokers that have a replica now, with those that come and those that go.</param>
-/// <param name="Adding">Those that come.</param>
-/// <param name="Removing">Those that go when the others have everything.</param>
+/// <summary>A partition reassignment in progress.</summary>
+/// <param name="Replicas">All current replicas, including replicas being added or removed.</param>
+/// <param name="Adding">The replicas being added.</param>
+/// <param name="Removing">The replicas to remove once the new replicas have caught up.</param>
 public sealed record PartitionReassignment(TopicPartition Partition, IReadOnlyList<int> Replicas, IReadOnlyList<int> Adding, IReadOnlyList<int> Removing);

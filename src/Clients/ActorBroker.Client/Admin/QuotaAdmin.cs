@@ -2,15 +2,17 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>How much users, clients and addresses may do: <see cref="KafkaAdmin.Quotas"/>.</summary>
+/// <summary>Manages quotas for users, client ids and IP addresses; see <see cref="KafkaAdmin.Quotas"/>.</summary>
 public sealed class QuotaAdmin
 {
     private readonly ClusterClient cluster;
 
     internal QuotaAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>The quotas of those that have all of these subjects; of all when there is none.</summary>
-    /// <param name="strict">Leaves out those that have another subject as well.</param>
+    /// <summary>
+    /// Returns the quotas of the entities that match all given subjects. An empty list matches every entity.
+    /// </summary>
+    /// <param name="strict">Whether to exclude entities that have additional subjects.</param>
     public async Task<IReadOnlyList<QuotaDescription>> DescribeAsync(IReadOnlyList<QuotaSubject> subjects, bool strict = false, CancellationToken cancellation = default)
     {
         const sbyte Exact = 0;
@@ -34,8 +36,8 @@ public sealed class QuotaAdmin
         ];
     }
 
-    /// <summary>Changes the quotas of one: all of the changes, or none.</summary>
-    /// <exception cref="KafkaException">The cluster refuses a change.</exception>
+    /// <summary>Changes the quotas of one entity atomically.</summary>
+    /// <exception cref="KafkaException">The cluster rejected the change.</exception>
     public async Task AlterAsync(IReadOnlyList<QuotaSubject> subjects, IReadOnlyList<QuotaChange> changes, bool validateOnly = false, CancellationToken cancellation = default)
     {
         var request = new AlterClientQuotasRequest

@@ -4,14 +4,14 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Where share groups without members begin to read: <see cref="KafkaAdmin.ShareGroups"/>.</summary>
+/// <summary>Manages the start offsets of empty share groups; see <see cref="KafkaAdmin.ShareGroups"/>.</summary>
 public sealed class ShareGroupAdmin
 {
     private readonly ClusterClient cluster;
 
     internal ShareGroupAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>Sets the first record that is not done with.</summary>
+    /// <summary>Sets the start offsets of an empty share group.</summary>
     public Task<IReadOnlyList<OperationResult<TopicPartition>>> AlterOffsetsAsync(
         string groupId, IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken cancellation = default) => cluster.AtCoordinatorAsync<IReadOnlyList<OperationResult<TopicPartition>>>(
         groupId,
@@ -34,7 +34,7 @@ public sealed class ShareGroupAdmin
         },
         cancellation);
 
-    /// <summary>Forgets topics of a group.</summary>
+    /// <summary>Deletes a share group's offsets for the given topics.</summary>
     public Task<IReadOnlyList<OperationResult<string>>> DeleteOffsetsAsync(string groupId, IEnumerable<string> topics, CancellationToken cancellation = default) =>
         cluster.AtCoordinatorAsync<IReadOnlyList<OperationResult<string>>>(
             groupId,
@@ -52,7 +52,10 @@ public sealed class ShareGroupAdmin
             },
             cancellation);
 
-    /// <summary>What is stored of the records that a share group has begun with (KIP-932). Records that members have at the moment count as available there.</summary>
+    /// <summary>
+    /// Returns the persisted delivery state of a share group's records (KIP-932). Acquired records are reported as
+    /// available.
+    /// </summary>
     public async Task<IReadOnlyList<SharePartitionState>> DescribeStatesAsync(string groupId, IReadOnlyCollection<TopicIdPartition> partitions, CancellationToken cancellation = default) =>
         await Task.WhenAll(partitions.Select(partition => cluster.AtCoordinatorAsync(
             $"{groupId}:{partition.TopicId}:{partition.Partition}",
@@ -74,16 +77,17 @@ public sealed class ShareGroupAdmin
             cancellation))).ConfigureAwait(false);
 }
 
-/// <param name="StartOffset">Everything below is done with.</param>
+/// <summary>The persisted state of a share group in one partition.</summary>
+/// <param name="StartOffset">The offset of the first unfinished record.</param>
 public sealed record SharePartitionState(TopicIdPartition Partition, ErrorCode Error, long StartOffset, IReadOnlyList<DeliveredRecords> Records);
 
-/// <summary>Records next to each other that have the same state.</summary>
-/// <param name="DeliveryState">0 available, 2 acknowledged, 3 and 4 given up.</param>
+/// <summary>A range of consecutive records with the same delivery state.</summary>
+/// <param name="DeliveryState">0 for available, 2 for acknowledged, and 3 or 4 for archiving or archived.</param>
 public readonly record struct DeliveredRecords(long FirstOffset, long LastOffset, sbyte DeliveryState, short DeliveryCount)
 {
-    /// <summary>How many offsets it has.</summary>
+    /// <summary>Gets the number of offsets in the range.</summary>
     public long Count => LastOffset - FirstOffset + 1;
 
-    /// <summary>Nobody gets them any more, though nobody has accepted them.</summary>
+    /// <summary>Gets whether the records were archived without being accepted. They are not delivered again.</summary>
     public bool IsGivenUp => DeliveryState is 3 or 4;
 }

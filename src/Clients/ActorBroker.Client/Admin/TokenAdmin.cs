@@ -3,43 +3,49 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>A delegation token (KIP-48): a password for a while, for work that is done in somebody's name. Log in with <see cref="ClientSasl.IsDelegationToken"/>.</summary>
+/// <summary>
+/// A delegation token (KIP-48): a temporary credential for acting on behalf of a user. To authenticate with it, set
+/// <see cref="ClientSasl.IsDelegationToken"/>.
+/// </summary>
 public sealed class DelegationToken
 {
-    /// <summary>The user name with which it logs in.</summary>
+    /// <summary>Gets the token id, which is the SCRAM user name.</summary>
     public required string Id { get; init; }
 
-    /// <summary>The secret; in base64 it is the password.</summary>
+    /// <summary>Gets the token's secret. Its base64 form is the SCRAM password.</summary>
     public required ReadOnlyMemory<byte> Hmac { get; init; }
 
-    /// <summary>Who the one that logs in with it is, as <c>User:alice</c>.</summary>
+    /// <summary>Gets the principal that the token authenticates as, such as <c>User:alice</c>.</summary>
     public required string Owner { get; init; }
 
-    /// <summary>Who had it made; empty when the broker does not say.</summary>
+    /// <summary>Gets the principal that requested the token; empty if the broker does not report it.</summary>
     public string Requester { get; init; } = "";
 
-    /// <summary>Who else may prolong it.</summary>
+    /// <summary>Gets the other principals that may renew the token.</summary>
     public IReadOnlyList<string> Renewers { get; init; } = [];
 
-    /// <summary>When it was made.</summary>
+    /// <summary>Gets the time when the token was issued.</summary>
     public DateTimeOffset IssuedAt { get; init; }
 
-    /// <summary>It is worth nothing from then on, unless it is prolonged.</summary>
+    /// <summary>Gets the time when the token expires unless it is renewed.</summary>
     public DateTimeOffset ExpiresAt { get; init; }
 
-    /// <summary>It cannot be prolonged beyond this.</summary>
+    /// <summary>Gets the time beyond which the token cannot be renewed.</summary>
     public DateTimeOffset LastsUntil { get; init; }
 }
 
-/// <summary>Delegation tokens: <see cref="KafkaAdmin.Tokens"/>. Brokers take these requests only from clients that have logged in, and not with a token.</summary>
+/// <summary>
+/// Manages delegation tokens; see <see cref="KafkaAdmin.Tokens"/>. The client must be authenticated, but not with a
+/// delegation token.
+/// </summary>
 public sealed class TokenAdmin
 {
     private readonly ClusterClient cluster;
 
     internal TokenAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>The tokens that the client may see.</summary>
-    /// <param name="owners">Only those of these principals; null for all.</param>
+    /// <summary>Returns the tokens that the client is authorized to describe.</summary>
+    /// <param name="owners">The owners to filter by; null for all.</param>
     public async Task<IReadOnlyList<DelegationToken>> DescribeAsync(IReadOnlyCollection<string>? owners = null, CancellationToken cancellation = default)
     {
         var request = new DescribeDelegationTokenRequest
@@ -61,10 +67,12 @@ public sealed class TokenAdmin
         })];
     }
 
-    /// <summary>Makes a token.</summary>
-    /// <param name="renewers">Who may prolong it besides the owner, as <c>User:alice</c>.</param>
-    /// <param name="owner">Null for the one who asks.</param>
-    /// <param name="maxLifetimeMs">-1 for the broker's limit.</param>
+    /// <summary>Creates a delegation token.</summary>
+    /// <param name="renewers">
+    /// The principals besides the owner that may renew the token, such as <c>User:alice</c>.
+    /// </param>
+    /// <param name="owner">The token's owner; null for the caller.</param>
+    /// <param name="maxLifetimeMs">The maximum lifetime in milliseconds; -1 for the broker's limit.</param>
     public async Task<DelegationToken> CreateAsync(IReadOnlyCollection<string>? renewers = null, string? owner = null, long maxLifetimeMs = -1, CancellationToken cancellation = default)
     {
         var request = new CreateDelegationTokenRequest
@@ -92,8 +100,8 @@ public sealed class TokenAdmin
         };
     }
 
-    /// <summary>Prolongs a token from now on; the result is when it expires.</summary>
-    /// <param name="periodMs">-1 for the broker's period.</param>
+    /// <summary>Renews a token and returns its new expiry time.</summary>
+    /// <param name="periodMs">The renewal period in milliseconds from now; -1 for the broker's default.</param>
     public async Task<DateTimeOffset> RenewAsync(ReadOnlyMemory<byte> hmac, long periodMs = -1, CancellationToken cancellation = default)
     {
         var request = new RenewDelegationTokenRequest { Hmac = hmac, RenewPeriodMs = periodMs };
@@ -102,8 +110,8 @@ public sealed class TokenAdmin
         return ToTime(response.ExpiryTimestampMs);
     }
 
-    /// <summary>Lets a token expire; the result is when.</summary>
-    /// <param name="periodMs">From now on; -1 for at once.</param>
+    /// <summary>Expires a token and returns its expiry time.</summary>
+    /// <param name="periodMs">The time until expiry in milliseconds; -1 expires the token immediately.</param>
     public async Task<DateTimeOffset> ExpireAsync(ReadOnlyMemory<byte> hmac, long periodMs = -1, CancellationToken cancellation = default)
     {
         var request = new ExpireDelegationTokenRequest { Hmac = hmac, ExpiryTimePeriodMs = periodMs };
@@ -115,7 +123,9 @@ public sealed class TokenAdmin
     private static (string Type, string Name) Split(string principal)
     {
         var colon = principal.IndexOf(':', StringComparison.Ordinal);
-        return colon > 0 ? (principal[..colon], principal[(colon + 1)..]) : throw new FormatException($"'{principal}' is no principal as User:alice");
+        return colon > 0
+            ? (principal[..colon], principal[(colon + 1)..])
+            : throw new FormatException($"'{principal}' is not a valid principal. Use the form User:alice.");
     }
 
     private static string Join(string type, string name) => name.Length == 0 ? "" : $"{type}:{name}";

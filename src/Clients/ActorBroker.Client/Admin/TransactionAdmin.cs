@@ -4,15 +4,15 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Transactions and the producers behind them: <see cref="KafkaAdmin.Transactions"/>.</summary>
+/// <summary>Inspects and aborts transactions; see <see cref="KafkaAdmin.Transactions"/>.</summary>
 public sealed class TransactionAdmin
 {
     private readonly ClusterClient cluster;
 
     internal TransactionAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>The transactional ids of all coordinators.</summary>
-    /// <exception cref="ArgumentException">The filter has a state that no broker knows.</exception>
+    /// <summary>Returns the transactional ids of all coordinators.</summary>
+    /// <exception cref="ArgumentException">The filter contains an unknown transaction state.</exception>
     public Task<IReadOnlyList<TransactionListing>> ListAsync(TransactionFilter? filter = null, CancellationToken cancellation = default)
     {
         var request = (filter ?? new TransactionFilter()).ToRequest();
@@ -26,7 +26,7 @@ public sealed class TransactionAdmin
                     KafkaException.ThrowIf(response.ErrorCode);
                     if (response.UnknownStateFilters.Count > 0)
                     {
-                        throw new ArgumentException($"transactions have no state {string.Join(", ", response.UnknownStateFilters)}");
+                        throw new ArgumentException($"Unknown transaction state: {string.Join(", ", response.UnknownStateFilters)}");
                     }
 
                     found.AddRange(response.TransactionStates.Select(one => new TransactionListing(one.TransactionalId, one.ProducerId, one.TransactionState, node.NodeId)));
@@ -37,7 +37,7 @@ public sealed class TransactionAdmin
             cancellation);
     }
 
-    /// <summary>What its coordinator knows of a transactional id.</summary>
+    /// <summary>Returns the coordinator's state for a transactional id.</summary>
     public Task<TransactionDescription> DescribeAsync(string transactionalId, CancellationToken cancellation = default) => cluster.AtCoordinatorAsync(
         transactionalId,
         CoordinatorKind.Transaction,
@@ -50,8 +50,8 @@ public sealed class TransactionAdmin
         },
         cancellation);
 
-    /// <summary>The producers that partitions remember.</summary>
-    /// <param name="brokerId">Whose replicas are asked; null for the leaders.</param>
+    /// <summary>Returns the active producers of the given partitions.</summary>
+    /// <param name="brokerId">The broker to query; null for the partition leaders.</param>
     public Task<IReadOnlyList<PartitionProducers>> DescribeProducersAsync(
         IReadOnlyCollection<TopicPartition> partitions, int? brokerId = null, CancellationToken cancellation = default) => cluster.RetryAsync<IReadOnlyList<PartitionProducers>>(
         async token =>
@@ -68,7 +68,10 @@ public sealed class TransactionAdmin
         },
         cancellation);
 
-    /// <summary>Fences whoever produces under a transactional id, and aborts the transaction that is open: for a producer that is gone or must not go on. The next one that begins under this id is not held up.</summary>
+    /// <summary>
+    /// Fences the producer of a transactional id and aborts its open transaction. Use it for a producer that has died
+    /// or must be stopped. A new producer can then use the id without delay.
+    /// </summary>
     public Task FenceAsync(string transactionalId, CancellationToken cancellation = default) => cluster.AtCoordinatorAsync(
         transactionalId,
         CoordinatorKind.Transaction,
@@ -82,10 +85,10 @@ public sealed class TransactionAdmin
         cancellation);
 
     /// <summary>
-    /// Ends a producer's open transaction in one partition as aborted, without its coordinator: for transactions that no coordinator will end. One that its coordinator still
-    /// knows would be torn apart.
+    /// Aborts a hanging transaction in one partition, bypassing the coordinator. Using it on a transaction that the
+    /// coordinator still tracks breaks that transaction's atomicity.
     /// </summary>
-    /// <param name="producer">As <see cref="DescribeProducersAsync"/> tells of it.</param>
+    /// <param name="producer">The producer, from <see cref="DescribeProducersAsync"/>.</param>
     public Task AbortAsync(TopicPartition partition, ActiveProducer producer, CancellationToken cancellation = default) => cluster.RetryAsync(
         async token =>
         {

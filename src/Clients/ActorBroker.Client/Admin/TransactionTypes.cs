@@ -4,19 +4,25 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>Which transactions are listed: those to which everything applies that is given.</summary>
+/// <summary>Selects the transactions that match all specified criteria.</summary>
 public sealed record TransactionFilter
 {
-    /// <summary>As <see cref="TransactionListing.State"/>; empty for all.</summary>
+    /// <summary>Gets the states to match (see <see cref="TransactionListing.State"/>); empty for all.</summary>
     public IReadOnlyCollection<string> States { get; init; } = [];
 
-    /// <summary>Empty for all.</summary>
+    /// <summary>Gets the producer ids to match; empty for all.</summary>
     public IReadOnlyCollection<long> ProducerIds { get; init; } = [];
 
-    /// <summary>Only transactions that have been open for longer, in milliseconds; -1 for all. Needs Apache Kafka 3.8.</summary>
+    /// <summary>
+    /// Gets the duration in milliseconds that an open transaction must exceed; -1 for all. Requires Apache Kafka 3.8 or
+    /// later.
+    /// </summary>
     public long DurationMs { get; init; } = -1;
 
-    /// <summary>A regular expression for the whole transactional id; null for all. Needs Apache Kafka 4.1.</summary>
+    /// <summary>
+    /// Gets the regular expression that the whole transactional id must match; null for all. Requires Apache Kafka 4.1
+    /// or later.
+    /// </summary>
     public string? TransactionalIdPattern { get; init; }
 
     internal ListTransactionsRequest ToRequest() => new()
@@ -28,16 +34,18 @@ public sealed record TransactionFilter
     };
 }
 
-/// <summary>A transactional id as its list shows it.</summary>
+/// <summary>A summary of a transactional id.</summary>
 /// <param name="State">Kafka's name of the state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort.</param>
-/// <param name="Coordinator">The broker that coordinates it.</param>
+/// <param name="Coordinator">The broker id of the transaction coordinator.</param>
 public sealed record TransactionListing(string TransactionalId, long ProducerId, string State, int Coordinator);
 
-/// <summary>What the coordinator knows of a transactional id.</summary>
-/// <param name="Error"><see cref="ErrorCode.TransactionalIdNotFound"/> when there is none; the rest says nothing then.</param>
-/// <param name="TimeoutMs">After this time the coordinator aborts an open transaction.</param>
-/// <param name="StartTimeMs">When the open transaction began, milliseconds since 1970; -1 when none is open.</param>
-/// <param name="Partitions">Those with records or offsets of the open transaction.</param>
+/// <summary>The coordinator's state for a transactional id.</summary>
+/// <param name="Error">
+/// <see cref="ErrorCode.TransactionalIdNotFound"/> if the id is unknown, in which case the other values are undefined.
+/// </param>
+/// <param name="TimeoutMs">The time in milliseconds after which the coordinator aborts an open transaction.</param>
+/// <param name="StartTimeMs">The start time of the open transaction, in Unix milliseconds; -1 if none is open.</param>
+/// <param name="Partitions">The partitions that contain records or offsets of the open transaction.</param>
 public sealed record TransactionDescription(
     string TransactionalId, ErrorCode Error, int Coordinator, string State, long ProducerId, int ProducerEpoch, int TimeoutMs, long StartTimeMs, IReadOnlyList<TopicPartition> Partitions)
 {
@@ -53,7 +61,7 @@ public sealed record TransactionDescription(
         [.. state.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition)))]);
 }
 
-/// <summary>The producers that a replica of a partition remembers.</summary>
+/// <summary>The active producers of a partition replica.</summary>
 public sealed record PartitionProducers(TopicPartition Partition, ErrorCode Error, string? Message, IReadOnlyList<ActiveProducer> Producers)
 {
     internal static DescribeProducersRequest Request(IEnumerable<TopicPartition> partitions) => new()
@@ -73,11 +81,13 @@ public sealed record PartitionProducers(TopicPartition Partition, ErrorCode Erro
             producer.ProducerId, producer.ProducerEpoch, producer.LastSequence, producer.LastTimestamp, producer.CoordinatorEpoch, producer.CurrentTxnStartOffset))])));
 }
 
-/// <summary>A producer with sequence numbers, or with a transaction, as a partition remembers it.</summary>
-/// <param name="LastSequence">-1 when it has written none.</param>
-/// <param name="LastTimestampMs">Of its last record, milliseconds since 1970; -1 when there is none.</param>
-/// <param name="CoordinatorEpoch">Of the coordinator that ended its last transaction; -1 when there was none.</param>
-/// <param name="TransactionStartOffset">Where its open transaction begins; -1 when none is open.</param>
+/// <summary>The state of an idempotent or transactional producer in a partition.</summary>
+/// <param name="LastSequence">The last sequence number written; -1 if there is none.</param>
+/// <param name="LastTimestampMs">The timestamp of the last record, in Unix milliseconds; -1 if there is none.</param>
+/// <param name="CoordinatorEpoch">
+/// The epoch of the coordinator that completed the last transaction; -1 if there is none.
+/// </param>
+/// <param name="TransactionStartOffset">The first offset of the open transaction; -1 if none is open.</param>
 public sealed record ActiveProducer(long ProducerId, int ProducerEpoch, int LastSequence, long LastTimestampMs, int CoordinatorEpoch, long TransactionStartOffset)
 {
     internal WriteTxnMarkersRequest ToAbortMarker(TopicPartition partition) => new()

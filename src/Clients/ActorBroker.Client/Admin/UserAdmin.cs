@@ -6,14 +6,17 @@ using ActorBroker.Sasl;
 
 namespace ActorBroker.Client;
 
-/// <summary>A user who can log in with a password.</summary>
-/// <param name="Credentials">One for each mechanism that the user can log in with.</param>
+/// <summary>A user with SCRAM credentials.</summary>
+/// <param name="Credentials">The user's credentials, one per mechanism.</param>
 public sealed record UserDescription(string Name, IReadOnlyList<PasswordCredential> Credentials);
 
-/// <summary>What may be known of a stored password.</summary>
+/// <summary>The non-secret parameters of a SCRAM credential.</summary>
 public readonly record struct PasswordCredential(ScramMechanism Mechanism, int Iterations);
 
-/// <summary>Users with passwords, for SCRAM: <see cref="KafkaAdmin.Users"/>. Passwords never leave the client, only what is derived from them (RFC 5802).</summary>
+/// <summary>
+/// Manages SCRAM users; see <see cref="KafkaAdmin.Users"/>. The client sends only salted hashes, never passwords (RFC
+/// 5802).
+/// </summary>
 public sealed class UserAdmin
 {
     private const int SaltBytes = 24;
@@ -22,7 +25,7 @@ public sealed class UserAdmin
 
     internal UserAdmin(ClusterClient cluster) => this.cluster = cluster;
 
-    /// <summary>The users of these names that there are, or all.</summary>
+    /// <summary>Returns the named users, or all users. Unknown names are omitted.</summary>
     public async Task<IReadOnlyList<UserDescription>> DescribeAsync(IReadOnlyCollection<string>? names = null, CancellationToken cancellation = default)
     {
         // Empty stands for all, like null; but Kafka 4.3 never answers null to those who lack the right.
@@ -39,9 +42,11 @@ public sealed class UserAdmin
         return users;
     }
 
-    /// <summary>Gives a user a password for one mechanism, and makes the user if there is none.</summary>
-    /// <param name="iterations">How much each guess at a stolen credential costs, and each login of the client.</param>
-    /// <exception cref="KafkaException">The cluster refuses it.</exception>
+    /// <summary>Sets a user's password for one mechanism, and creates the user if necessary.</summary>
+    /// <param name="iterations">
+    /// The hash iteration count. A higher count slows down both password guessing and client authentication.
+    /// </param>
+    /// <exception cref="KafkaException">The cluster rejected the change.</exception>
     public Task SetPasswordAsync(
         string name, string password, ScramMechanism mechanism = ScramMechanism.Sha512, int iterations = ScramCredential.LeastIterations, CancellationToken cancellation = default)
     {
@@ -66,8 +71,13 @@ public sealed class UserAdmin
             cancellation);
     }
 
-    /// <summary>Takes the password for one mechanism from a user. A user without any is gone; ACLs and quotas stay.</summary>
-    /// <exception cref="KafkaException">The cluster refuses it, or there is none: <see cref="ErrorCode.ResourceNotFound"/>.</exception>
+    /// <summary>
+    /// Removes a user's password for one mechanism. Removing the last password deletes the user, but not the user's
+    /// ACLs or quotas.
+    /// </summary>
+    /// <exception cref="KafkaException">
+    /// The cluster rejected the change, or the credential does not exist (<see cref="ErrorCode.ResourceNotFound"/>).
+    /// </exception>
     public Task RemovePasswordAsync(string name, ScramMechanism mechanism, CancellationToken cancellation = default) => AlterAsync(
         new AlterUserScramCredentialsRequest { Deletions = [new AlterUserScramCredentialsRequest.ScramCredentialDeletion { Name = name, Mechanism = (sbyte)mechanism }] }, cancellation);
 

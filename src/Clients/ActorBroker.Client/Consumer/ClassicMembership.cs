@@ -36,7 +36,9 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
             }
             catch (ProtocolException problem)
             {
-                owner.Fail(new KafkaException(ErrorCode.InconsistentGroupProtocol, $"another member sent what is no consumer protocol: {problem.Message}", problem));
+                owner.Fail(
+                    new KafkaException(ErrorCode.InconsistentGroupProtocol,
+                        $"another member sent invalid consumer protocol data: {problem.Message}", problem));
                 break;
             }
         }

@@ -35,7 +35,7 @@ internal sealed class ClassicSession(ClusterClient cluster, ConsumerOptions opti
         }
 
         var response = await connection.SendAsync<SyncGroupResponse>(sync, connection.Versions.Choose(ApiKey.SyncGroup), cancellation, options.MaxPollIntervalMs).ConfigureAwait(false);
-        KafkaException.ThrowIf(response.ErrorCode, "sync of group " + GroupId);
+        KafkaException.ThrowIf(response.ErrorCode, "failed to sync group " + GroupId);
         Become(joined.MemberId, joined.GenerationId);
         return ConsumerProtocol.ReadAssignment(response.Assignment);
     }
@@ -45,7 +45,7 @@ internal sealed class ClassicSession(ClusterClient cluster, ConsumerOptions opti
         var connection = await ConnectAsync(ConnectionPurpose.Coordinator, cancellation).ConfigureAwait(false);
         var request = new HeartbeatRequest { GroupId = GroupId, GenerationId = Generation, MemberId = MemberId, GroupInstanceId = options.GroupInstanceId };
         var response = await connection.SendAsync<HeartbeatResponse>(request, cancellation).ConfigureAwait(false);
-        KafkaException.ThrowIf(response.ErrorCode, "heartbeat of group " + GroupId);
+        KafkaException.ThrowIf(response.ErrorCode, "heartbeat failed for group " + GroupId);
     }
 
     /// <summary>Leaves the group; static members stay until their session ends.</summary>
@@ -96,7 +96,7 @@ internal sealed class ClassicSession(ClusterClient cluster, ConsumerOptions opti
                 continue;
             }
 
-            KafkaException.ThrowIf(response.ErrorCode, "join of group " + GroupId);
+            KafkaException.ThrowIf(response.ErrorCode, "failed to join group " + GroupId);
             Become(response.MemberId, Generation);
             return response;
         }

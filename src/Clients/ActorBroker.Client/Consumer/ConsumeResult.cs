@@ -8,18 +8,24 @@ namespace ActorBroker.Client;
 public sealed record ConsumeResult(
     TopicPartition Partition, long Offset, long TimestampMs, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, IReadOnlyList<RecordHeader> Headers, int LeaderEpoch)
 {
-    /// <summary>The producer's clock or the broker's.</summary>
+    /// <summary>Gets whether the producer or the broker set the timestamp.</summary>
     public TimestampType TimestampType { get; init; }
 
-    /// <summary>How often its share group has delivered the record, with this time; null for readers of other kinds.</summary>
+    /// <summary>
+    /// Gets the number of times the share group has delivered the record, including this delivery; null outside share
+    /// groups.
+    /// </summary>
     public short? DeliveryCount { get; init; }
 
-    /// <summary>For a member of a share group: nobody else gets the record before, while its partition keeps its leader. In milliseconds, as <see cref="Environment.TickCount64"/> counts them.</summary>
+    /// <summary>
+    /// Gets the time when a share consumer's lock on the record expires, in <see cref="Environment.TickCount64"/>
+    /// milliseconds. No other member receives the record before then unless the partition leader changes.
+    /// </summary>
     public long? LockedUntil { get; init; }
 
-    /// <summary>The key as UTF-8; null when there is none.</summary>
+    /// <summary>Gets the key decoded as UTF-8, or null if the key is null.</summary>
     public string? KeyText => Key is { } key ? Encoding.UTF8.GetString(key.Span) : null;
 
-    /// <summary>The value as UTF-8; null when there is none.</summary>
+    /// <summary>Gets the value decoded as UTF-8, or null if the value is null.</summary>
     public string? ValueText => Value is { } value ? Encoding.UTF8.GetString(value.Span) : null;
 }

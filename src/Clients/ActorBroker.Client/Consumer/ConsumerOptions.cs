@@ -3,36 +3,40 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>Where to start in a partition without a committed offset, or when that offset is gone.</summary>
+/// <summary>Specifies where to start when a partition has no committed offset or the offset is out of range.</summary>
 public enum AutoOffsetReset
 {
-    /// <summary>With records that come from now on.</summary>
+    /// <summary>Starts at the end of the partition.</summary>
     Latest,
 
-    /// <summary>With the first record that is there.</summary>
+    /// <summary>Starts at the earliest available record.</summary>
     Earliest,
 
-    /// <summary>Consuming fails.</summary>
+    /// <summary>Throws a <see cref="KafkaException"/> when consuming.</summary>
     None,
 }
 
-/// <summary>How the group's leader shares out the partitions.</summary>
+/// <summary>The strategy that the group leader uses to assign partitions.</summary>
 public enum PartitionAssignor
 {
-    /// <summary>Neighbouring partitions of each topic.</summary>
+    /// <summary>Assigns each member a contiguous range of each topic's partitions.</summary>
     Range,
 
-    /// <summary>One partition after the other in turn.</summary>
+    /// <summary>Assigns partitions to members in rotation.</summary>
     RoundRobin,
 
-    /// <summary>As even as possible with as few moves as possible, and without stopping partitions that stay (KIP-429).</summary>
+    /// <summary>
+    /// Balances partitions with as few moves as possible, without pausing partitions that do not move (KIP-429).
+    /// </summary>
     CooperativeSticky,
 }
 
-/// <summary>Settings of a consumer; names and defaults follow Kafka's.</summary>
+/// <summary>The options of a <see cref="KafkaConsumer"/>. Names and defaults follow Kafka's.</summary>
 public sealed class ConsumerOptions : ReadingOptions
 {
-    /// <summary>Typed options; <see cref="FromProperties"/> takes names.</summary>
+    /// <summary>
+    /// Creates options with default values. To use Kafka property names, call <see cref="FromProperties"/>.
+    /// </summary>
     public ConsumerOptions()
     {
     }
@@ -58,43 +62,71 @@ public sealed class ConsumerOptions : ReadingOptions
         ReadCommitted = values.OneOf("isolation.level", ReadCommitted, ("read_uncommitted", false), ("read_committed", true));
     }
 
-    /// <summary>Needed to subscribe and to commit.</summary>
+    /// <summary>Gets the consumer group id, which is required to subscribe and to commit offsets.</summary>
     public string? GroupId { get; init; }
 
-    /// <summary>A static member keeps its partitions through a restart within the session timeout (KIP-345).</summary>
+    /// <summary>
+    /// Gets the static member id (KIP-345). A static member keeps its partitions if it restarts within the session
+    /// timeout. The default, null, uses dynamic membership.
+    /// </summary>
     public string? GroupInstanceId { get; init; }
 
-    /// <summary>Who shares out the partitions.</summary>
+    /// <summary>Gets the rebalance protocol. The default is <see cref="GroupProtocol.Classic"/>.</summary>
     public GroupProtocol GroupProtocol { get; init; } = GroupProtocol.Classic;
 
-    /// <summary>With <see cref="GroupProtocol.Consumer"/>: how the coordinator shares out, as <c>uniform</c> or <c>range</c>; null leaves it to the broker (<c>group.remote.assignor</c>).</summary>
+    /// <summary>
+    /// Gets the server-side assignor for <see cref="GroupProtocol.Consumer"/>, such as <c>uniform</c> or <c>range</c>
+    /// (<c>group.remote.assignor</c>). The default, null, lets the broker choose.
+    /// </summary>
     public string? GroupRemoteAssignor { get; init; }
 
-    /// <summary>Where to start in a partition without a committed offset.</summary>
+    /// <summary>
+    /// Gets the position to start from when a partition has no valid committed offset. The default is
+    /// <see cref="AutoOffsetReset.Latest"/>.
+    /// </summary>
     public AutoOffsetReset AutoOffsetReset { get; init; } = AutoOffsetReset.Latest;
 
-    /// <summary>Whether positions are committed now and then. A record counts once the next one is asked for.</summary>
+    /// <summary>
+    /// Gets whether offsets are committed periodically. A record is considered processed when the application requests
+    /// the next record. The default is true.
+    /// </summary>
     public bool EnableAutoCommit { get; init; } = true;
 
-    /// <summary>How often, with <see cref="EnableAutoCommit"/>.</summary>
+    /// <summary>Gets the commit interval for <see cref="EnableAutoCommit"/>. The default is 5,000 ms.</summary>
     public int AutoCommitIntervalMs { get; init; } = 5_000;
 
-    /// <summary>With <see cref="GroupProtocol.Classic"/>; otherwise the broker says it, as the interval of heartbeats.</summary>
+    /// <summary>
+    /// Gets the session timeout for <see cref="GroupProtocol.Classic"/>. With the consumer protocol, the broker sets
+    /// it. The default is 45,000 ms.
+    /// </summary>
     public int SessionTimeoutMs { get; init; } = 45_000;
 
-    /// <summary>With <see cref="GroupProtocol.Classic"/>: how often the member says that it is there.</summary>
+    /// <summary>
+    /// Gets the heartbeat interval for <see cref="GroupProtocol.Classic"/>. With the consumer protocol, the broker sets
+    /// it. The default is 3,000 ms.
+    /// </summary>
     public int HeartbeatIntervalMs { get; init; } = 3_000;
 
-    /// <summary>With <see cref="GroupProtocol.Classic"/>, in order of preference; all members must have one in common, and cooperative and eager ones do not mix.</summary>
+    /// <summary>
+    /// Gets the assignors for <see cref="GroupProtocol.Classic"/>, in order of preference. All members must have an
+    /// assignor in common, and cooperative and eager assignors cannot be mixed. The default is
+    /// <see cref="PartitionAssignor.Range"/>.
+    /// </summary>
     public IReadOnlyList<PartitionAssignor> Assignors { get; init; } = [PartitionAssignor.Range];
 
-    /// <summary>The most that one fetch brings of a partition; a larger batch comes alone.</summary>
+    /// <summary>
+    /// Gets the maximum amount of data per partition in a fetch. A single larger batch is still returned. The default
+    /// is 1,048,576 bytes (1 MiB).
+    /// </summary>
     public int MaxPartitionFetchBytes { get; init; } = 1_048_576;
 
-    /// <summary>Fetched bytes that were not consumed yet; above it nothing more is fetched.</summary>
+    /// <summary>
+    /// Gets the amount of fetched but unconsumed data above which fetching pauses. The default is 16,777,216 bytes (16
+    /// MiB).
+    /// </summary>
     public long QueuedMaxBytes { get; init; } = 16_777_216;
 
-    /// <summary>Whether records of open and aborted transactions are left out.</summary>
+    /// <summary>Gets whether records of open and aborted transactions are excluded. The default is false.</summary>
     public bool ReadCommitted { get; init; }
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
@@ -109,7 +141,7 @@ public sealed class ConsumerOptions : ReadingOptions
             "range" or "org.apache.kafka.clients.consumer.rangeassignor" => PartitionAssignor.Range,
             "roundrobin" or "org.apache.kafka.clients.consumer.roundrobinassignor" => PartitionAssignor.RoundRobin,
             "cooperative-sticky" or "org.apache.kafka.clients.consumer.cooperativestickyassignor" => PartitionAssignor.CooperativeSticky,
-            _ => throw values.Wrong(name, $"may have range, roundrobin and cooperative-sticky, found \"{word}\"."),
+            _ => throw values.Wrong(name, $"supports only range, roundrobin and cooperative-sticky, found \"{word}\"."),
         }).ToList();
     }
 
@@ -127,7 +159,7 @@ public sealed class ConsumerOptions : ReadingOptions
 
         if (Assignors.Count == 0 || (Assignors.Contains(PartitionAssignor.CooperativeSticky) && Assignors.Count > 1))
         {
-            throw new ArgumentException("Assignors must be one cooperative or some eager ones");
+            throw new ArgumentException("Assignors must contain either one cooperative assignor or one or more eager assignors");
         }
     }
 }

@@ -50,7 +50,7 @@ internal sealed class ConsumerSession(ClusterClient cluster, ConsumerOptions opt
         unansweredHeartbeats++;
         var response = await connection.SendAsync<ConsumerGroupHeartbeatResponse>(request, version, cancellation).ConfigureAwait(false);
         unansweredHeartbeats--;
-        KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage ?? "heartbeat of group " + GroupId);
+        KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage ?? "heartbeat failed for group " + GroupId);
         told = owned;
         Become(response.MemberId ?? memberId, response.MemberEpoch);
         return new HeartbeatAnswer(
@@ -85,7 +85,9 @@ internal sealed class ConsumerSession(ClusterClient cluster, ConsumerOptions opt
         request.SubscribedTopicNames = [.. subscription.Topics];
         if (subscription.Pattern is { } pattern)
         {
-            request.SubscribedTopicRegex = version >= 1 ? pattern : throw new KafkaException(ErrorCode.UnsupportedVersion, "the broker does not know subscriptions by regular expressions");
+            request.SubscribedTopicRegex = version >= 1
+                ? pattern
+                : throw new KafkaException(ErrorCode.UnsupportedVersion, "the broker does not support regular expression subscriptions");
         }
     }
 }

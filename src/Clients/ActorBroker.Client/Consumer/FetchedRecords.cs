@@ -92,7 +92,7 @@ internal sealed class FetchedRecords
         {
             if (!entry.TryGetBatch(out var batch, out var problem) || (options.CheckCrcs && !batch.IsCrcValid))
             {
-                throw new KafkaException(ErrorCode.CorruptMessage, $"the batch at offset {entry.OffsetField} of {Partition} is damaged");
+                throw new KafkaException(ErrorCode.CorruptMessage, $"the batch at offset {entry.OffsetField} of {Partition} is corrupt");
             }
 
             PositionLeaderEpoch = batch.LeaderEpoch;
@@ -123,7 +123,8 @@ internal sealed class FetchedRecords
         var problem = BatchRecords.TryOpen(entry, options.MaxDecompressedBatchBytes, out var records);
         if (problem != RecordsProblem.None)
         {
-            throw new KafkaException(ErrorCode.CorruptMessage, $"the batch at offset {entry.OffsetField} of {Partition} cannot be opened: {problem}");
+            throw new KafkaException(ErrorCode.CorruptMessage,
+                $"the batch at offset {entry.OffsetField} of {Partition} cannot be decoded: {problem}");
         }
 
         using (records)
@@ -140,7 +141,8 @@ internal sealed class FetchedRecords
 
             if (records.Problem != RecordsProblem.None)
             {
-                throw new KafkaException(ErrorCode.CorruptMessage, $"the batch at offset {entry.OffsetField} of {Partition} is damaged: {records.Problem}");
+                throw new KafkaException(ErrorCode.CorruptMessage,
+                    $"the batch at offset {entry.OffsetField} of {Partition} is corrupt: {records.Problem}");
             }
         }
     }

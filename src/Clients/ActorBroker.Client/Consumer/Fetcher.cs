@@ -159,7 +159,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
                 states.Invalidate(target, options.AutoOffsetReset == AutoOffsetReset.Earliest ? OffsetSpec.Earliest : OffsetSpec.Latest);
                 break;
             case var _ when FetchErrors.IsReported(error):
-                states.Fail(new KafkaException(error, $"fetching {target.Partition} at offset {target.Offset}"), target);
+                states.Fail(new KafkaException(error, $"failed to fetch {target.Partition} at offset {target.Offset}"), target);
                 break;
             default:
                 FetchErrors.LogRetry(options, target.Partition, error);

@@ -7,8 +7,10 @@ namespace ActorBroker.Client;
 /// <summary>A position to commit: the offset of the next record to read.</summary>
 public readonly record struct OffsetAndMetadata(long Offset, int LeaderEpoch = -1, string? Metadata = null);
 
-/// <summary>A member of a group at one moment.</summary>
-/// <param name="GenerationId">-1 for somebody who is no member, who may commit while the group has none.</param>
+/// <summary>A snapshot of a consumer's group membership.</summary>
+/// <param name="GenerationId">
+/// The group generation; -1 for a non-member, which may commit only while the group is empty.
+/// </param>
 public sealed record ConsumerGroupMetadata(string GroupId, int GenerationId = -1, string MemberId = "", string? GroupInstanceId = null);
 
 /// <summary>As whom offsets are committed.</summary>
@@ -85,47 +87,15 @@ internal static class GroupOffsets
             new OperationResult<TopicPartition>(new TopicPartition(topic.Name, partition.PartitionIndex), partition.ErrorCode, null))).ToList();
         foreach (var result in results.Where(result => result.Error.IsRetriable() && result.Error != ErrorCode.UnknownTopicOrPartition))
         {
-            throw new KafkaException(result.Error, $"commit of {result.Item}");
+            throw new KafkaException(result.Error, $"failed to commit {result.Item}");
         }
 
         return results;
     }
 
-    /// <summary>Commits offsets as part of a producer's transaction (KIP-447).</summary>
-    public static async Task CommitAsync(
-        BrokerConnection connection, string transactionalId, ProducerIdentity producer, ConsumerGroupMetadata group, IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
-    {
-        var request = new TxnOffsetCommitRequest
-        {
-            TransactionalId = transactionalId,
-            ProducerId = producer.ProducerId,
-            ProducerEpoch = producer.Epoch,
-            GroupId = group.GroupId,
-            GenerationId = group.GenerationId,
-            MemberId = group.MemberId,
-            GroupInstanceId = group.GroupInstanceId,
-            Topics = [.. offsets.GroupBy(offset => offset.Key.Topic).Select(topic => new TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic
-            {
-                Name = topic.Key,
-                Partitions = [.. topic.Select(offset => new TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition
-                {
-                    PartitionIndex = offset.Key.Partition,
-                    CommittedOffset = offset.Value.Offset,
-                    CommittedLeaderEpoch = offset.Value.LeaderEpoch,
-                    CommittedMetadata = offset.Value.Metadata ?? "",
-                })],
-            })],
-        };
-        var response = await connection.SendAsync<TxnOffsetCommitResponse>(request, cancellation).ConfigureAwait(false);
-        foreach (var topic in response.Topics)
-        {
-            topic.Partitions.ForEach(partition => KafkaException.ThrowIf(partition.ErrorCode, $"offset of {topic.Name}-{partition.PartitionIndex} for group {group.GroupId}"));
-        }
-    }
-
     /// <summary>Unstable offsets (of an open transaction) pass; the whole question is asked again.</summary>
     private static List<CommittedOffset> Checked(List<CommittedOffset> offsets) =>
         offsets.Find(offset => offset.Error == ErrorCode.UnstableOffsetCommit) is { } unstable
-            ? throw new KafkaException(unstable.Error, $"the offset of {unstable.Partition}")
+            ? throw new KafkaException(unstable.Error, $"failed to fetch the committed offset of {unstable.Partition}")
             : offsets;
 }

@@ -1,11 +1,13 @@
 namespace ActorBroker.Client;
 
-/// <summary>How members and the coordinator of a group speak (<c>group.protocol</c>).</summary>
+/// <summary>The rebalance protocol of a consumer group (<c>group.protocol</c>).</summary>
 public enum GroupProtocol
 {
-    /// <summary>One member shares the partitions out, and all stop for it.</summary>
+    /// <summary>The group leader assigns the partitions, and all members synchronize for each rebalance.</summary>
     Classic,
 
-    /// <summary>The coordinator shares the partitions out, and members go on with what they keep (KIP-848).</summary>
+    /// <summary>
+    /// The coordinator assigns the partitions, and members keep consuming the partitions that they retain (KIP-848).
+    /// </summary>
     Consumer,
 }

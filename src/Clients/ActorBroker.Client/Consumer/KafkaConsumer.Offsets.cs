@@ -5,13 +5,15 @@ namespace ActorBroker.Client;
 
 public sealed partial class KafkaConsumer
 {
-    /// <summary>The offset of the next record of a partition; null until it is found out.</summary>
+    /// <summary>Returns the offset of the next record to consume, or null if the position is not known yet.</summary>
     public long? PositionOf(TopicPartition partition) => states.With(partition, state => state.Position >= 0 ? state.Position : (long?)null);
 
-    /// <summary>Continues at another offset.</summary>
+    /// <summary>Sets the next offset to consume from a partition.</summary>
     public void Seek(TopicPartition partition, long offset) => Seek(partition, new OffsetAndMetadata(offset));
 
-    /// <summary>Continues at another offset, and detects a log truncation below it by its leader epoch (KIP-320).</summary>
+    /// <summary>
+    /// Sets the next offset to consume, and uses its leader epoch to detect log truncation (KIP-320).
+    /// </summary>
     /// <param name="offset">The next offset to read, with the <see cref="ConsumeResult.LeaderEpoch"/> of the last record read.</param>
     public void Seek(TopicPartition partition, OffsetAndMetadata offset)
     {
@@ -20,31 +22,38 @@ public sealed partial class KafkaConsumer
         Wake();
     }
 
-    /// <summary>Continues with the first records that are there.</summary>
+    /// <summary>Seeks to the earliest available record of each partition.</summary>
     public void SeekToBeginning(IEnumerable<TopicPartition> partitions) => SeekTo(partitions, OffsetSpec.Earliest);
 
-    /// <summary>Continues with records that come from now on.</summary>
+    /// <summary>Seeks to the end of each partition.</summary>
     public void SeekToEnd(IEnumerable<TopicPartition> partitions) => SeekTo(partitions, OffsetSpec.Latest);
 
-    /// <summary>Hands out no records of these partitions until <see cref="Resume"/>; membership and positions stay.</summary>
+    /// <summary>
+    /// Stops returning records from these partitions until <see cref="Resume"/> is called. Group membership and
+    /// positions are unaffected.
+    /// </summary>
     public void Pause(IEnumerable<TopicPartition> partitions) => SetPaused(partitions, paused: true);
 
-    /// <summary>Ends <see cref="Pause"/>.</summary>
+    /// <summary>Resumes partitions that were paused with <see cref="Pause"/>.</summary>
     public void Resume(IEnumerable<TopicPartition> partitions) => SetPaused(partitions, paused: false);
 
-    /// <summary>Commits the positions of all partitions; the last record consumed counts as processed.</summary>
-    /// <exception cref="KafkaException">The commit was refused.</exception>
+    /// <summary>
+    /// Commits the positions of all assigned partitions. The last consumed record is considered processed.
+    /// </summary>
+    /// <exception cref="KafkaException">The commit was rejected.</exception>
     public Task CommitAsync(CancellationToken cancellation = default)
     {
         states.FinishInHand();
         return CommitPositionsAsync(null, cancellation);
     }
 
-    /// <summary>Commits these offsets: each the offset of the next record to read.</summary>
-    /// <exception cref="KafkaException">The commit was refused, for example because the partitions were shared out anew since the call.</exception>
+    /// <summary>Commits the given offsets. Each is the offset of the next record to read.</summary>
+    /// <exception cref="KafkaException">
+    /// The commit was rejected, for example because the group rebalanced during the call.
+    /// </exception>
     public Task CommitAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation = default) => CommitAsync(Session.Identity, offsets, cancellation);
 
-    /// <summary>The group's committed offsets; partitions without one are absent.</summary>
+    /// <summary>Returns the group's committed offsets. Partitions without a committed offset are omitted.</summary>
     public async Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>> CommittedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default)
     {
         var offsets = await AtCoordinatorAsync(
@@ -54,7 +63,7 @@ public sealed partial class KafkaConsumer
         var found = new Dictionary<TopicPartition, OffsetAndMetadata>();
         foreach (var offset in offsets)
         {
-            KafkaException.ThrowIf(offset.Error, $"committed offset of {offset.Partition}");
+            KafkaException.ThrowIf(offset.Error, $"failed to fetch the committed offset of {offset.Partition}");
             if (offset.Offset >= 0)
             {
                 found.Add(offset.Partition, new OffsetAndMetadata(offset.Offset, offset.LeaderEpoch, offset.Metadata));
@@ -64,19 +73,24 @@ public sealed partial class KafkaConsumer
         return found;
     }
 
-    /// <summary>The first record at or after a time, milliseconds since 1970, by partition; -1 where there is none.</summary>
+    /// <summary>
+    /// Returns the offset of the first record at or after each timestamp, in Unix milliseconds; -1 if no record
+    /// matches.
+    /// </summary>
     public Task<IReadOnlyDictionary<TopicPartition, long>> OffsetsForTimesAsync(IReadOnlyDictionary<TopicPartition, long> timestamps, CancellationToken cancellation = default) =>
         ListAsync(timestamps.ToDictionary(item => item.Key, item => OffsetSpec.ForTimestamp(item.Value)), cancellation);
 
-    /// <summary>The offsets of the first records that are there.</summary>
+    /// <summary>Returns the earliest available offset of each partition.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, long>> BeginningOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken cancellation = default) =>
         ListAsync(partitions.ToDictionary(partition => partition, _ => OffsetSpec.Earliest), cancellation);
 
-    /// <summary>High watermarks, or last stable offsets when reading committed records only.</summary>
+    /// <summary>
+    /// Returns the high watermarks, or the last stable offsets with <see cref="ConsumerOptions.ReadCommitted"/>.
+    /// </summary>
     public Task<IReadOnlyDictionary<TopicPartition, long>> EndOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken cancellation = default) =>
         ListAsync(partitions.ToDictionary(partition => partition, _ => OffsetSpec.Latest), cancellation);
 
-    /// <summary>The partitions of a topic.</summary>
+    /// <summary>Returns the partitions of a topic.</summary>
     public async Task<IReadOnlyList<PartitionDescription>> PartitionsOfAsync(string topic, CancellationToken cancellation = default) =>
         (await Cluster.GetTopicAsync(topic, cancellation).ConfigureAwait(false)).Partitions;
 
@@ -109,7 +123,7 @@ public sealed partial class KafkaConsumer
         var results = await AtCoordinatorAsync((connection, token) => GroupOffsets.CommitAsync(connection, options.GroupId!, member, offsets, token), cancellation).ConfigureAwait(false);
         foreach (var result in results)
         {
-            KafkaException.ThrowIf(result.Error, $"commit of {result.Item}");
+            KafkaException.ThrowIf(result.Error, $"failed to commit {result.Item}");
             states.MarkCommitted(result.Item, offsets[result.Item]);
         }
     }
@@ -139,7 +153,7 @@ public sealed partial class KafkaConsumer
         var found = await OffsetLookup.ListAsync(Cluster, specs, options.ReadCommitted, cancellation).ConfigureAwait(false);
         foreach (var listing in found)
         {
-            KafkaException.ThrowIf(listing.Error, $"offset of {listing.Partition}");
+            KafkaException.ThrowIf(listing.Error, $"failed to look up the offset of {listing.Partition}");
         }
 
         return found.ToDictionary(listing => listing.Partition, listing => listing.Offset);
@@ -201,7 +215,7 @@ public sealed partial class KafkaConsumer
         {
             foreach (var found in await OffsetLookup.ListAsync(Cluster, specs, options.ReadCommitted, cancellation, Resolve).ConfigureAwait(false))
             {
-                KafkaException.ThrowIf(found.Error, $"offset of {found.Partition}");
+                KafkaException.ThrowIf(found.Error, $"failed to look up the offset of {found.Partition}");
             }
         }
 

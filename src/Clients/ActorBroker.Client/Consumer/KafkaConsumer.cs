@@ -4,8 +4,10 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Reads records of partitions that a group shares out (<see cref="SubscribeAsync(IEnumerable{string}, IRebalanceListener?, CancellationToken)"/>) or that are named (<see cref="Assign(IEnumerable{TopicPartition})"/>).
-/// One task consumes; everything else is safe for several threads. Fetching, heartbeats and automatic commits run in the background.
+/// Consumes records from partitions that are assigned by a group
+/// (<see cref="SubscribeAsync(IEnumerable{string}, IRebalanceListener?, CancellationToken)"/>) or manually
+/// (<see cref="Assign(IEnumerable{TopicPartition})"/>). Only one task may consume at a time; all other members are
+/// thread-safe. Fetches, heartbeats and automatic commits run in the background.
 /// </summary>
 public sealed partial class KafkaConsumer : RecordConsumer
 {
@@ -18,7 +20,7 @@ public sealed partial class KafkaConsumer : RecordConsumer
     private Task resolving = Task.CompletedTask;
     private Task committing = Task.CompletedTask;
 
-    /// <summary>Connects when there is something to read.</summary>
+    /// <summary>Creates a consumer. It connects on first use.</summary>
     public KafkaConsumer(ConsumerOptions options)
         : base(options, options.GroupId)
     {
@@ -34,17 +36,18 @@ public sealed partial class KafkaConsumer : RecordConsumer
         });
     }
 
-    /// <summary>The partitions that are read at the moment.</summary>
+    /// <summary>Gets the currently assigned partitions.</summary>
     public IReadOnlyList<TopicPartition> Assignment => states.Assigned;
 
-    /// <summary>This member's id in its group; empty before it joined.</summary>
+    /// <summary>Gets the group member id; empty until the consumer has joined.</summary>
     public string MemberId => session?.MemberId ?? "";
 
     /// <summary>
-    /// This member as its group knew it when the last record was handed out, for offsets that a producer commits in a transaction: they are refused when the partitions were shared
-    /// out anew since then. Records from before and behind a rebalance do not belong into one transaction; an <see cref="IRebalanceListener"/> is told of each.
+    /// Gets the group membership as of the last returned record, for committing offsets in a transaction. The commit is
+    /// rejected if the group has rebalanced since then. Do not mix records from before and after a rebalance in one
+    /// transaction; use an <see cref="IRebalanceListener"/> to detect rebalances.
     /// </summary>
-    /// <exception cref="InvalidOperationException">There is no <see cref="ConsumerOptions.GroupId"/>.</exception>
+    /// <exception cref="InvalidOperationException"><see cref="ConsumerOptions.GroupId"/> is not set.</exception>
     public ConsumerGroupMetadata GroupMetadata
     {
         get
@@ -61,25 +64,32 @@ public sealed partial class KafkaConsumer : RecordConsumer
     private protected override IEnumerable<string> GroupTopics =>
         IsMember && session is ClassicSession classic ? classic.SharedCounts.Keys : [];
 
-    private GroupSession Session => session ?? throw new InvalidOperationException("this needs a GroupId");
+    private GroupSession Session => session ?? throw new InvalidOperationException("This operation requires a GroupId.");
 
-    /// <summary>Joins the group and reads the partitions that it gets. Replaces an earlier subscription or assignment.</summary>
-    /// <param name="cancellation">For leaving what was subscribed to before.</param>
-    /// <exception cref="InvalidOperationException">There is no <see cref="ConsumerOptions.GroupId"/>.</exception>
+    /// <summary>Subscribes to topics and joins the group. Replaces any previous subscription or assignment.</summary>
+    /// <param name="cancellation">Cancels the wait for the previous subscription to end.</param>
+    /// <exception cref="InvalidOperationException"><see cref="ConsumerOptions.GroupId"/> is not set.</exception>
     public Task SubscribeAsync(IEnumerable<string> topics, IRebalanceListener? listener = null, CancellationToken cancellation = default) =>
         SubscribeAsync(new TopicSubscription([.. topics.Distinct()]), listener, cancellation);
 
-    /// <summary>Joins the group and reads the partitions of these topics that it gets.</summary>
+    /// <summary>Subscribes to topics and joins the group. Replaces any previous subscription or assignment.</summary>
     public Task SubscribeAsync(params string[] topics) => SubscribeAsync(topics, null, CancellationToken.None);
 
-    /// <summary>Joins the group and reads the partitions that it gets of all topics whose name matches as a whole, also of those that are created later. Needs <see cref="GroupProtocol.Consumer"/>.</summary>
-    /// <param name="pattern">A regular expression in the syntax of RE2, which the broker reads.</param>
-    /// <exception cref="InvalidOperationException">There is no <see cref="ConsumerOptions.GroupId"/>, or the group's protocol is the classic one.</exception>
+    /// <summary>
+    /// Subscribes to all current and future topics whose whole name matches a pattern. Requires
+    /// <see cref="GroupProtocol.Consumer"/>.
+    /// </summary>
+    /// <param name="pattern">A regular expression in RE2 syntax, which the broker evaluates.</param>
+    /// <exception cref="InvalidOperationException">
+    /// <see cref="ConsumerOptions.GroupId"/> is not set, or the consumer uses the classic protocol.
+    /// </exception>
     public Task SubscribeToPatternAsync(string pattern, IRebalanceListener? listener = null, CancellationToken cancellation = default) => Session is ConsumerSession
         ? SubscribeAsync(new TopicSubscription([], pattern), listener, cancellation)
-        : throw new InvalidOperationException("patterns need GroupProtocol.Consumer");
+        : throw new InvalidOperationException("Pattern subscriptions require GroupProtocol.Consumer.");
 
-    /// <summary>Leaves the group, if any, and reads nothing more. When it is cancelled, leaving goes on in the background.</summary>
+    /// <summary>
+    /// Stops consuming and leaves the group, if any. If the call is cancelled, the consumer leaves in the background.
+    /// </summary>
     public async Task UnsubscribeAsync(CancellationToken cancellation = default)
     {
         await LeaveAsync().WaitAsync(cancellation).ConfigureAwait(false);
@@ -87,10 +97,13 @@ public sealed partial class KafkaConsumer : RecordConsumer
         reader = null;
     }
 
-    /// <summary>Reads these partitions, from their committed offsets or as <see cref="ConsumerOptions.AutoOffsetReset"/> says.</summary>
+    /// <summary>
+    /// Assigns partitions manually, starting at their committed offsets or according to
+    /// <see cref="ConsumerOptions.AutoOffsetReset"/>.
+    /// </summary>
     public void Assign(IEnumerable<TopicPartition> partitions) => Assign(partitions.Select(partition => (partition, (long?)null)));
 
-    /// <summary>Reads these partitions from these offsets.</summary>
+    /// <summary>Assigns partitions manually, starting at the given offsets.</summary>
     public void Assign(IEnumerable<KeyValuePair<TopicPartition, long>> offsets) => Assign(offsets.Select(offset => (offset.Key, (long?)offset.Value)));
 
     /// <summary>Notes first in whose name: a record that came with a rebalance meanwhile is refused under the older one.</summary>
@@ -145,7 +158,9 @@ public sealed partial class KafkaConsumer : RecordConsumer
             catch (Exception problem)
             {
                 // A listener's, most likely: whoever consumes has to hear of it, since nothing more will come.
-                Fail(new KafkaException(ErrorCode.UnknownServerError, $"the member of group {options.GroupId} cannot go on: {problem.Message}", problem));
+                Fail(
+                    new KafkaException(ErrorCode.UnknownServerError,
+                        $"the member of group {options.GroupId} cannot continue: {problem.Message}", problem));
             }
         });
     }

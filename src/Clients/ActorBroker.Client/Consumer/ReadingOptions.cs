@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ActorBroker.Client;
 
-/// <summary>Settings of everybody who reads, alone or in a group of whatever type.</summary>
+/// <summary>The options common to consumers and share consumers.</summary>
 public abstract class ReadingOptions : ClientOptions
 {
     private protected ReadingOptions()
@@ -22,28 +22,43 @@ public abstract class ReadingOptions : ClientOptions
         AllowAutoCreateTopics = values.Flag("allow.auto.create.topics", AllowAutoCreateTopics);
     }
 
-    /// <summary>Where this consumer is, for whoever assigns partitions (<c>client.rack</c>).</summary>
+    /// <summary>
+    /// Gets the consumer's rack, for rack-aware assignment (<c>client.rack</c>). The default is null.
+    /// </summary>
     public string? ClientRack { get; init; }
 
-    /// <summary>How long a member may be without asking for records before it leaves its group; a rebalance of a classic group waits for it as long.</summary>
+    /// <summary>
+    /// Gets the maximum time between consume calls before the member leaves its group. It is also the rebalance timeout
+    /// of a classic group. The default is 300,000 ms.
+    /// </summary>
     public int MaxPollIntervalMs { get; init; } = 300_000;
 
-    /// <summary>The broker answers when it has so much, or after <see cref="FetchMaxWaitMs"/>.</summary>
+    /// <summary>
+    /// Gets the minimum amount of data for a fetch response. The broker waits up to <see cref="FetchMaxWaitMs"/> for
+    /// it. The default is 1 byte.
+    /// </summary>
     public int FetchMinBytes { get; init; } = 1;
 
-    /// <summary>The most that one fetch brings; a larger batch comes alone.</summary>
+    /// <summary>
+    /// Gets the maximum amount of data in a fetch. A single larger batch is still returned. The default is 52,428,800
+    /// bytes (50 MiB).
+    /// </summary>
     public int FetchMaxBytes { get; init; } = 52_428_800;
 
-    /// <summary>How long the broker waits for <see cref="FetchMinBytes"/>.</summary>
+    /// <summary>
+    /// Gets the maximum time that the broker waits for <see cref="FetchMinBytes"/>. The default is 500 ms.
+    /// </summary>
     public int FetchMaxWaitMs { get; init; } = 500;
 
-    /// <summary>The largest batch after decompression.</summary>
+    /// <summary>
+    /// Gets the maximum size of a batch after decompression. The default is 268,435,456 bytes (256 MiB).
+    /// </summary>
     public int MaxDecompressedBatchBytes { get; init; } = 268_435_456;
 
-    /// <summary>Whether the checksum of each batch is checked.</summary>
+    /// <summary>Gets whether the checksum of each batch is verified. The default is true.</summary>
     public bool CheckCrcs { get; init; } = true;
 
-    /// <summary>Whether unknown topics may be created by the broker.</summary>
+    /// <summary>Gets whether the broker may create unknown topics automatically. The default is true.</summary>
     public bool AllowAutoCreateTopics { get; init; } = true;
 
     internal virtual void ValidateReading()

@@ -2,15 +2,20 @@ using ActorBroker.Model;
 
 namespace ActorBroker.Client;
 
-/// <summary>Is told when a group shares its partitions out anew. Called on a background thread; the rebalance waits for it.</summary>
+/// <summary>
+/// Receives rebalance notifications. The methods run on a background thread, and the rebalance waits for them.
+/// </summary>
 public interface IRebalanceListener
 {
-    /// <summary>These partitions are this consumer's now; reading starts afterwards.</summary>
+    /// <summary>Called when partitions are assigned, before they are consumed.</summary>
     Task OnAssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 
-    /// <summary>These partitions go to others; their positions may still be committed.</summary>
+    /// <summary>Called before partitions are revoked. Their offsets can still be committed.</summary>
     Task OnRevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 
-    /// <summary>These partitions were taken away already, for example after a session timeout; commits would be refused.</summary>
+    /// <summary>
+    /// Called after partitions were lost, for example after a session timeout. Their offsets can no longer be
+    /// committed.
+    /// </summary>
     Task OnLostAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 }

@@ -2,7 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace ActorBroker.Client;
 
-/// <summary>Hands records to one task that consumes, while fetches and heartbeats run in the background.</summary>
+/// <summary>
+/// The base class of consumers. It returns records to one consuming task while fetches and heartbeats run in the
+/// background.
+/// </summary>
 public abstract class RecordConsumer : IAsyncDisposable
 {
     /// <summary>How long the background sleeps at most when nobody wakes it.</summary>
@@ -25,7 +28,10 @@ public abstract class RecordConsumer : IAsyncDisposable
         Cluster.Listener = new MetadataListener(this);
     }
 
-    /// <summary>By which the cluster knows this client; null unless an operator's subscription asked for its metrics.</summary>
+    /// <summary>
+    /// Gets the client instance id (KIP-714); null unless a client metrics subscription has requested this client's
+    /// metrics.
+    /// </summary>
     public Guid? ClientInstanceId => Cluster.InstanceId;
 
     private protected ClusterClient Cluster { get; }
@@ -56,8 +62,8 @@ public abstract class RecordConsumer : IAsyncDisposable
 
     private protected TimeSpan SinceLastPoll => IsPolling ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref lastPoll));
 
-    /// <summary>The next record; waits for one.</summary>
-    /// <exception cref="KafkaException">An error that no retry can mend.</exception>
+    /// <summary>Waits for the next record and returns it.</summary>
+    /// <exception cref="KafkaException">A non-retriable error occurred.</exception>
     public async ValueTask<ConsumeResult> ConsumeAsync(CancellationToken cancellation = default)
     {
         while (true)
@@ -69,9 +75,9 @@ public abstract class RecordConsumer : IAsyncDisposable
         }
     }
 
-    /// <summary>The next record, or null when none comes in time.</summary>
-    /// <exception cref="KafkaException">An error that no retry can mend.</exception>
-    /// <exception cref="ObjectDisposedException">The consumer was closed, before or meanwhile.</exception>
+    /// <summary>Returns the next record, or null if the timeout expires first.</summary>
+    /// <exception cref="KafkaException">A non-retriable error occurred.</exception>
+    /// <exception cref="ObjectDisposedException">The consumer was disposed before or during the call.</exception>
     public ValueTask<ConsumeResult?> ConsumeAsync(TimeSpan timeout, CancellationToken cancellation = default)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref closed) == 1, this);
@@ -79,7 +85,7 @@ public abstract class RecordConsumer : IAsyncDisposable
         return TryConsume(out var record) ? new ValueTask<ConsumeResult?>(record) : WaitAndConsumeAsync(timeout, cancellation);
     }
 
-    /// <summary>All records as they come, until cancelled.</summary>
+    /// <summary>Returns records as they arrive, until cancelled.</summary>
     public async IAsyncEnumerable<ConsumeResult> ConsumeAllAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
         while (!cancellation.IsCancellationRequested)
@@ -98,7 +104,10 @@ public abstract class RecordConsumer : IAsyncDisposable
         }
     }
 
-    /// <summary>Commits or acknowledges what was consumed, leaves the group and closes the connections. The last record counts as processed, unless each has to be acknowledged by hand.</summary>
+    /// <summary>
+    /// Commits or acknowledges the consumed records, leaves the group and closes the connections. The last record is
+    /// considered processed unless acknowledgement is explicit.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref closed, 1) == 1)

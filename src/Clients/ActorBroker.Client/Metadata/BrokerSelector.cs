@@ -4,7 +4,7 @@ namespace ActorBroker.Client;
 /// Orders the brokers for a request that any broker can serve. A broker that is cut off from the controller still
 /// responds, so a working connection does not make it a good choice. Thread-safe.
 /// </summary>
-internal sealed class BrokerSelector(IReadOnlyList<BrokerAddress> bootstrap, Random random)
+internal sealed class BrokerSelector(IReadOnlyList<BrokerAddress> bootstrap, Random random, bool routesByNodeId = false)
 {
     /// <summary>How long a failure counts against a broker.</summary>
     private const int PenaltyMs = 60_000;
@@ -50,7 +50,8 @@ internal sealed class BrokerSelector(IReadOnlyList<BrokerAddress> bootstrap, Ran
         return all.Any(IsAvoided) ? all.OrderBy(RankOf) : all;
     }
 
-    private static bool HaveSameEndpoint(BrokerAddress left, BrokerAddress right) => left.Port == right.Port && left.Host == right.Host;
+    private bool HaveSameEndpoint(BrokerAddress left, BrokerAddress right) =>
+        left.Port == right.Port && left.Host == right.Host && (!routesByNodeId || left.NodeId == right.NodeId);
 
     private int RankOf(BrokerAddress broker)
     {

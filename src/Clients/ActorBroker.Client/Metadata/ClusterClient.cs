@@ -10,6 +10,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     private const int IdleLeaderMaxAgeMs = 10_000;
 
     private readonly ConnectionPool pool;
+    private readonly BootstrapResolution resolution;
     private readonly MetricsPusher? pusher;
     private readonly bool inTurn;
     private readonly Dictionary<string, TopicUse> topicsInUse = [];
@@ -29,8 +30,12 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         options.Validate();
         Options = options;
         AutoCreateTopics = autoCreateTopics;
-        Selector = new BrokerSelector(options.Bootstrap, options.Random);
-        pool = new ConnectionPool(options, inTurn, figures) { Selector = Selector };
+        resolution = new BootstrapResolution(options);
+        Selector = new BrokerSelector(options.Bootstrap, options.Random, Dialer.RoutesByNodeId(options));
+
+        // A synchronous client has no background refresh: its retry loads the metadata.
+        var check = options.EnableClusterCheck ? new ClusterCheck(inTurn ? static () => { } : () => RequestRefresh()) : null;
+        pool = new ConnectionPool(options, inTurn, figures) { Selector = Selector, Check = check };
         pusher = figures is not null && options.PushMetrics ? new MetricsPusher(this, figures) : null;
         this.inTurn = inTurn;
     }
@@ -87,23 +92,28 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
     /// <exception cref="KafkaAuthenticationException">One refused the client: the others are not bothered with the same login.</exception>
     public async Task<BrokerConnection> ConnectAnyAsync(CancellationToken cancellation, BrokerAddress? previous = null)
     {
+        resolution.ThrowIfExpired();
         KafkaException? last = null;
-        foreach (var node in Selector.Order(snapshot, previous))
+        var nodes = Selector.Order(snapshot, previous);
+        foreach (var node in pool.Check is { NeedsBootstrap: true } ? nodes.OrderBy(static node => node.NodeId >= 0) : nodes)
         {
             try
             {
                 var connection = await pool.GetAsync(node, ConnectionPurpose.General, cancellation).ConfigureAwait(false);
                 wasConnected = true;
+                resolution.OnResolved();
                 pusher?.Start();
                 return connection;
             }
             catch (KafkaException problem) when (problem is not KafkaAuthenticationException)
             {
                 Selector.Avoid(node, isUnresponsive: true);
+                resolution.OnFailed(problem);
                 last = problem;
             }
         }
 
+        resolution.OnAllFailed(last!);
         throw last!;
     }
 
@@ -237,7 +247,9 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
                 }
 
                 var pause = Options.RetryPause(attempt);
-                var limitMs = wasConnected ? Options.ApiTimeoutMs : Math.Min(Options.ApiTimeoutMs, Options.BootstrapTimeoutMs);
+                var limitMs = wasConnected || resolution.IsPending
+                    ? Options.ApiTimeoutMs
+                    : Math.Min(Options.ApiTimeoutMs, Options.BootstrapTimeoutMs);
                 if (Environment.TickCount64 + pause.TotalMilliseconds > start + limitMs)
                 {
                     throw;
@@ -269,7 +281,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         }
 
         var coordinator = response.Coordinators.Find(found => found.Key == key)
-            ?? throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"no coordinator was named for {key}");
+            ?? throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"no coordinator was found for {key}");
         KafkaException.ThrowIf(coordinator.ErrorCode, coordinator.ErrorMessage);
         return new BrokerAddress(coordinator.NodeId, coordinator.Host, coordinator.Port);
     }
@@ -349,6 +361,12 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         }
 
         snapshot = merged;
+        if (pool.Check?.Adopt(merged.ClusterId) == true)
+        {
+            // Open connections, for example to a coordinator, may still lead to the previous cluster.
+            pool.CloseAll();
+        }
+
         Volatile.Write(ref loadedAt, Environment.TickCount64);
         lock (gate)
         {

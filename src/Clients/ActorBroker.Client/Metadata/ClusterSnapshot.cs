@@ -4,11 +4,11 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
 
-/// <summary>One partition as metadata describes it.</summary>
-/// <param name="Leader">-1 when there is none.</param>
+/// <summary>The metadata of a partition.</summary>
+/// <param name="Leader">The leader's broker id; -1 if there is no leader.</param>
 public sealed record PartitionDescription(int Partition, int Leader, int LeaderEpoch, IReadOnlyList<int> Replicas, IReadOnlyList<int> Isr, IReadOnlyList<int> OfflineReplicas, ErrorCode Error);
 
-/// <summary>One topic as metadata describes it.</summary>
+/// <summary>The metadata of a topic.</summary>
 public sealed record TopicDescription(string Name, Guid TopicId, bool IsInternal, IReadOnlyList<PartitionDescription> Partitions, ErrorCode Error);
 
 /// <summary>Nodes and topics at one moment.</summary>

@@ -30,7 +30,9 @@ internal static class OffsetLookup
                 }
 
                 left.RemoveAll(static one => one.IsFound);
-                return left.Count == 0 ? found : throw new KafkaException(ErrorCode.LeaderNotAvailable, $"no offset of {left[0].Partition} could be found");
+                return left.Count == 0
+                    ? found
+                    : throw new KafkaException(ErrorCode.LeaderNotAvailable, $"failed to look up the offset of {left[0].Partition}");
             },
             cancellation).ConfigureAwait(false);
         return found;

@@ -128,7 +128,7 @@ internal sealed class AnswerReceiver(ByteStream stream, int maxBytes, Action<byt
             var received = stream.TryReceive(reader.Free);
             if (received == 0)
             {
-                throw new IOException("the peer closed it");
+                throw new IOException("closed by the peer");
             }
 
             reader.Advance(Math.Max(0, received));
@@ -225,7 +225,7 @@ internal sealed class AnswerReceiver(ByteStream stream, int maxBytes, Action<byt
     {
         if (reader.HasPartialFrame)
         {
-            throw new IOException("the connection ended inside a frame");
+            throw new IOException("the connection closed in the middle of a frame");
         }
     }
 }

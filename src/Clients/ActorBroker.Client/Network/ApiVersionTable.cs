@@ -35,7 +35,7 @@ internal sealed class ApiVersionTable(ApiVersionsResponse response)
             }
         }
 
-        throw new KafkaException(ErrorCode.UnsupportedVersion, $"the broker has no version of {info.Name} that this client knows");
+        throw new KafkaException(ErrorCode.UnsupportedVersion, $"the broker and this client have no version of {info.Name} in common");
     }
 
     /// <summary>There are less than a hundred, and the first ones are asked for most.</summary>

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActorBroker.Client;
 
-/// <summary>Where a node listens. Nodes that are known only from the bootstrap list have negative ids.</summary>
+/// <summary>The address of a broker. Brokers known only from the bootstrap list have negative ids.</summary>
 public sealed record BrokerAddress(int NodeId, string Host, int Port, string? Rack = null)
 {
     /// <summary>Reads <c>host:port</c>, <c>[ipv6]:port</c> or <c>host</c> (port 9092).</summary>

@@ -15,6 +15,7 @@ namespace ActorBroker.Client;
 internal sealed class BrokerConnection : IDisposable
 {
     private const int OutgoingLimit = 64;
+    private const short FirstVersionWithClusterCheck = 5;
 
     /// <summary>How long a thread may wait for an answer that it needs at once. A broker that is near has it by then.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(1);
@@ -70,9 +71,11 @@ internal sealed class BrokerConnection : IDisposable
 
     /// <summary>Connects, asks for the node's API versions, and logs in.</summary>
     /// <param name="inTurn">Whether the thread that asks does all the work itself (<see cref="TurnSocket"/>). Connections with TLS, with a login or without a socket are as others.</param>
+    /// <param name="clusterId">The cluster that the node must belong to (KIP-1242); null to skip the check.</param>
     /// <exception cref="KafkaException">The node cannot be reached or does not speak the protocol.</exception>
     /// <exception cref="KafkaAuthenticationException">One side does not accept who the other is.</exception>
-    public static async Task<BrokerConnection> OpenAsync(BrokerAddress address, ClientOptions options, CancellationToken cancellation, bool inTurn = false)
+    public static async Task<BrokerConnection> OpenAsync(
+        BrokerAddress address, ClientOptions options, CancellationToken cancellation, bool inTurn = false, string? clusterId = null)
     {
         var connection = inTurn && options is { Security: null, Connect: null }
             ? ConnectInTurn(address, options, cancellation)
@@ -84,10 +87,15 @@ internal sealed class BrokerConnection : IDisposable
 
         try
         {
-            await connection.NegotiateAsync(cancellation).ConfigureAwait(false);
+            await connection.NegotiateAsync(clusterId, cancellation).ConfigureAwait(false);
             if (connection.login is { } login)
             {
                 await login.RunAsync(connection, cancellation).ConfigureAwait(false);
+                if (clusterId is not null && connection.Versions.Choose(ApiKey.ApiVersions) >= FirstVersionWithClusterCheck)
+                {
+                    // A broker compares the ids only after authentication.
+                    await connection.NegotiateAsync(clusterId, cancellation).ConfigureAwait(false);
+                }
             }
 
             if (connection.turns is null)
@@ -156,9 +164,10 @@ internal sealed class BrokerConnection : IDisposable
     private static Channel<OutgoingRequest> NewQueue() =>
         Channel.CreateBounded<OutgoingRequest>(new BoundedChannelOptions(OutgoingLimit) { SingleReader = true, AllowSynchronousContinuations = true });
 
-    private async Task NegotiateAsync(CancellationToken cancellation)
+    private async Task NegotiateAsync(string? clusterId, CancellationToken cancellation)
     {
         var request = new ApiVersionsRequest { ClientSoftwareName = "actorbroker-client", ClientSoftwareVersion = SoftwareVersion };
+        (request.ClusterId, request.NodeId) = (clusterId, clusterId is null ? -1 : Address.NodeId);
         var version = ApiVersionsRequest.MaxVersion;
         var frame = await CallAheadAsync(request, version, cancellation).ConfigureAwait(false);
 
@@ -171,9 +180,18 @@ internal sealed class BrokerConnection : IDisposable
         }
 
         var response = Parse<ApiVersionsResponse>(frame, version);
+        if (response.ErrorCode == ErrorCode.RebootstrapRequired)
+        {
+            // To callers the node is unreachable, so they retry after a metadata refresh.
+            throw new KafkaException(
+                ErrorCode.NetworkException,
+                $"{Address} does not lead to that node of cluster {clusterId}. If this persists, check advertised.listeners.",
+                new KafkaException(response.ErrorCode));
+        }
+
         if (response.ErrorCode != ErrorCode.None)
         {
-            throw new KafkaException(response.ErrorCode, $"{Address} refused to tell its API versions");
+            throw new KafkaException(response.ErrorCode, $"{Address} rejected the ApiVersions request");
         }
 
         Versions = new ApiVersionTable(response);
@@ -199,7 +217,8 @@ internal sealed class BrokerConnection : IDisposable
         }
         catch (ProtocolException problem)
         {
-            var failure = new KafkaException(ErrorCode.NetworkException, $"{Address} sent a response that cannot be read: {problem.Message}", problem);
+            var failure = new KafkaException(ErrorCode.NetworkException,
+                $"{Address} sent a malformed response: {problem.Message}", problem);
             Fail(failure);
             throw failure;
         }
@@ -335,7 +354,7 @@ internal sealed class BrokerConnection : IDisposable
     }
 
     private KafkaException Silence(ApiKey key, Exception problem) =>
-        new(ErrorCode.RequestTimedOut, $"{Address} did not answer {key} in time", problem) { UnresponsiveBroker = Address };
+        new(ErrorCode.RequestTimedOut, $"{Address} did not respond to {key} in time", problem) { UnresponsiveBroker = Address };
 
     private ProtocolWriter Serialize(IApiRequest request, short version, int correlationId)
     {
@@ -348,7 +367,7 @@ internal sealed class BrokerConnection : IDisposable
         catch (ProtocolException problem)
         {
             writer.Dispose();
-            throw new KafkaException(ErrorCode.UnsupportedVersion, $"{Address} cannot be asked for this: {problem.Reason}", problem);
+            throw new KafkaException(ErrorCode.UnsupportedVersion, $"{Address} does not support this request: {problem.Reason}", problem);
         }
     }
 
@@ -472,7 +491,10 @@ internal sealed class BrokerConnection : IDisposable
     private static bool IsLoss(Exception problem) => problem is SocketException or ObjectDisposedException or IOException;
 
     private KafkaException Lost(Exception? problem) => IsRefusal(problem)
-        ? new KafkaAuthenticationException($"{Address} ended TLS{(options.Security?.Tls?.KeyStore is null ? "; it may want the client to have a certificate" : "")}: {problem!.GetBaseException().Message}", problem)
+        ? new KafkaAuthenticationException(
+            $"{Address} closed the TLS "
+            + $"session{(options.Security?.Tls?.KeyStore is null ? "; it may require a client certificate" : "")}: "
+            + $"{problem!.GetBaseException().Message}", problem)
         : new KafkaException(ErrorCode.NetworkException, $"the connection to {Address} was lost{(problem is null ? "" : ": " + problem.GetBaseException().Message)}{Hint}", problem);
 
     /// <summary>Since TLS 1.3 a client hears only after the handshake that its certificate was not accepted, or is missing: what it reads then is an alert.</summary>
@@ -481,8 +503,8 @@ internal sealed class BrokerConnection : IDisposable
 
     /// <summary>Listeners that want to be spoken to in another way say nothing that can be read, and close the connection.</summary>
     private string Hint =>
-        answers == 0 && options.Security?.Tls is null ? "; its listener may want TLS"
-        : answers == 1 && login is null ? "; its listener may want a login (SASL)"
+        answers == 0 && options.Security?.Tls is null ? "; its listener may require TLS"
+        : answers == 1 && login is null ? "; its listener may require SASL authentication"
         : "";
 
     private void Fail(Exception failure, bool isClosed = false)

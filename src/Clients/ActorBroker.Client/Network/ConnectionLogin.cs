@@ -29,16 +29,17 @@ internal sealed class ConnectionLogin(ClientSasl sasl, int requestTimeoutMs)
         catch (Exception problem) when (problem is KafkaAuthenticationException or SaslException && Environment.TickCount64 > staleAt)
         {
             // A token or ticket can expire while the process is paused. The next attempt gets a new one.
-            var message = $"the login at {connection.Address} failed after more than {requestTimeoutMs} ms: {problem.Message}";
+            var message = $"authentication with {connection.Address} failed after more than {requestTimeoutMs} ms: {problem.Message}";
             throw new KafkaException(ErrorCode.NetworkException, message, problem);
         }
         catch (SaslException problem) when (problem.IsTransient)
         {
-            throw new KafkaException(ErrorCode.NetworkException, $"no login at {connection.Address}: {problem.Message}", problem);
+            throw new KafkaException(ErrorCode.NetworkException,
+                $"authentication with {connection.Address} failed: {problem.Message}", problem);
         }
         catch (SaslException problem)
         {
-            throw new KafkaAuthenticationException($"no login at {connection.Address}: {problem.Message}", problem);
+            throw new KafkaAuthenticationException($"authentication with {connection.Address} failed: {problem.Message}", problem);
         }
     }
 
@@ -51,7 +52,7 @@ internal sealed class ConnectionLogin(ClientSasl sasl, int requestTimeoutMs)
         catch (Exception problem) when (problem is not (KafkaException or SaslException) && !cancellation.IsCancellationRequested)
         {
             // Of the user's own code that gets tokens.
-            throw new KafkaAuthenticationException($"there is no token to log in with: {problem.Message}", problem);
+            throw new KafkaAuthenticationException($"failed to obtain an authentication token: {problem.Message}", problem);
         }
     }
 
@@ -61,10 +62,12 @@ internal sealed class ConnectionLogin(ClientSasl sasl, int requestTimeoutMs)
         var response = await connection.SendAheadAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = sasl.Mechanism }, 1, cancellation).ConfigureAwait(false);
         if (response.ErrorCode == ErrorCode.UnsupportedSaslMechanism)
         {
-            throw new KafkaAuthenticationException($"{connection.Address} lets nobody log in with {sasl.Mechanism}; it offers {(response.Mechanisms.Count == 0 ? "nothing" : string.Join(", ", response.Mechanisms))}");
+            throw new KafkaAuthenticationException(
+                $"{connection.Address} does not support the SASL mechanism {sasl.Mechanism}; it offers "
+                + $"{(response.Mechanisms.Count == 0 ? "none" : string.Join(", ", response.Mechanisms))}");
         }
 
-        KafkaException.ThrowIf(response.ErrorCode, $"{connection.Address} does not let {sasl.Who} log in now");
+        KafkaException.ThrowIf(response.ErrorCode, $"{connection.Address} cannot authenticate {sasl.Who} at the moment");
     }
 
     /// <returns>How many milliseconds the session lasts; 0 for as long as the connection.</returns>
@@ -78,7 +81,9 @@ internal sealed class ConnectionLogin(ClientSasl sasl, int requestTimeoutMs)
             var response = await connection.SendAheadAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = token }, version, cancellation).ConfigureAwait(false);
             if (response.ErrorCode != ErrorCode.None)
             {
-                throw new KafkaAuthenticationException($"{connection.Address} refused {sasl.Who}: {(response.ErrorMessage is { Length: > 0 } reason ? reason : response.ErrorCode.Message())}");
+                throw new KafkaAuthenticationException(
+                    $"{connection.Address} rejected {sasl.Who}: "
+                    + $"{(response.ErrorMessage is { Length: > 0 } reason ? reason : response.ErrorCode.Message())}");
             }
 
             lifetimeMs = response.SessionLifetimeMs;

@@ -21,6 +21,9 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     /// <inheritdoc cref="BrokerConnection.Selector"/>
     public BrokerSelector? Selector { get; init; }
 
+    /// <summary>Gets the check for new connections; null if it is disabled.</summary>
+    public ClusterCheck? Check { get; init; }
+
     /// <summary>Gets a token that is cancelled when the pool is disposed.</summary>
     public CancellationToken Stopping => stopping.Token;
 
@@ -80,6 +83,12 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     public void Dispose()
     {
         stopping.Cancel();
+        CloseAll();
+    }
+
+    /// <summary>Closes all connections. Later calls open new connections.</summary>
+    public void CloseAll()
+    {
         List<Slot> closed;
         lock (gate)
         {
@@ -106,7 +115,8 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
         {
             foreach (var slot in ofHost)
             {
-                if (slot.Port == address.Port && slot.Purpose == purpose)
+                if (slot.Port == address.Port && slot.Purpose == purpose
+                    && (slot.NodeId == address.NodeId || !Dialer.RoutesByNodeId(options)))
                 {
                     return slot;
                 }
@@ -123,7 +133,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
             slots.Add(address.Host, ofHost = []);
         }
 
-        var slot = new Slot(address.Port, purpose);
+        var slot = new Slot(address.NodeId, address.Port, purpose);
         ofHost.Add(slot);
         return slot;
     }
@@ -153,7 +163,8 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
 
         try
         {
-            var connection = await BrokerConnection.OpenAsync(address, options, stopping.Token, inTurn).ConfigureAwait(false);
+            var connection = await BrokerConnection.OpenAsync(address, options, stopping.Token, inTurn, Check?.ExpectedAt(address))
+                .ConfigureAwait(false);
             slot.Failures = 0;
             connection.Figures = figures;
             connection.Selector = Selector;
@@ -171,12 +182,19 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
             var pauseMs = (long)options.ReconnectPause(slot.Failures).TotalMilliseconds;
             slot.NotBeforeTicks = Environment.TickCount64 + pauseMs;
             ClientTrace.Unreachable(options.Log, address, pauseMs, problem.Message);
+            if (problem.InnerException is KafkaException { Error: Protocol.ErrorCode.RebootstrapRequired })
+            {
+                Check?.OnMismatch();
+            }
+
             throw;
         }
     }
 
-    private sealed class Slot(int port, ConnectionPurpose purpose)
+    private sealed class Slot(int nodeId, int port, ConnectionPurpose purpose)
     {
+        public int NodeId => nodeId;
+
         public int Port => port;
 
         public ConnectionPurpose Purpose => purpose;

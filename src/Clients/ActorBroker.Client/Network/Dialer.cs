@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Protocol;
 
@@ -27,6 +28,9 @@ internal static class Dialer
             ? await EncryptAsync(new NetworkStream(socket, ownsSocket: true), address, tls, options.RequestTimeoutMs, cancellation).ConfigureAwait(false)
             : new SocketByteStream(socket, options.EnableBusyPolling);
     }
+
+    /// <summary>Returns whether brokers with the same advertised address are still distinct endpoints.</summary>
+    public static bool RoutesByNodeId(ClientOptions options) => options.Connect?.Target is GatewayConnector;
 
     /// <summary>Connects on the calling thread, without encryption.</summary>
     /// <exception cref="KafkaException">The node cannot be reached.</exception>
@@ -63,7 +67,9 @@ internal static class Dialer
     {
         try
         {
-            var stream = await connect(address.Host, address.Port, cancellation).ConfigureAwait(false);
+            var stream = connect.Target is GatewayConnector gateway && address.NodeId >= 0
+                ? await gateway.ConnectToNodeAsync(address.NodeId, cancellation).ConfigureAwait(false)
+                : await connect(address.Host, address.Port, cancellation).ConfigureAwait(false);
             return options.Security?.Tls is { } tls ? await EncryptAsync(stream, address, tls, options.RequestTimeoutMs, cancellation).ConfigureAwait(false) : new GatheringByteStream(stream);
         }
         catch (Exception problem) when (problem is IOException or SocketException)
@@ -124,7 +130,7 @@ internal static class Dialer
         catch (AuthenticationException problem)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw new KafkaAuthenticationException($"no TLS with {address}: {check.Refusal ?? Innermost(problem)}", problem);
+            throw new KafkaAuthenticationException($"TLS handshake with {address} failed: {check.Refusal ?? Innermost(problem)}", problem);
         }
         catch (Exception problem) when (problem is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
@@ -132,7 +138,8 @@ internal static class Dialer
             cancellation.ThrowIfCancellationRequested();
             throw new KafkaException(
                 ErrorCode.NetworkException,
-                $"{address} {(problem is OperationCanceledException ? "did not answer in time" : "closed the connection")} when it was to begin with TLS; its listener may be one for plain text",
+                $"{address} {(problem is OperationCanceledException ? "timed out" : "closed the connection")} during the TLS handshake; "
+                + "its listener may be plaintext",
                 problem);
         }
     }

@@ -44,7 +44,7 @@ internal sealed class TurnSocket(Socket socket, int maxBytes)
             var received = socket.Receive(bytes);
             if (received == 0)
             {
-                throw new IOException("the peer closed it");
+                throw new IOException("closed by the peer");
             }
 
             bytes = bytes[received..];

@@ -48,7 +48,8 @@ internal sealed class BufferMemory
     {
         if (bytes > limit)
         {
-            throw new KafkaException(ErrorCode.MessageTooLarge, $"a record of {bytes} bytes is larger than the buffer of {limit}");
+            throw new KafkaException(ErrorCode.MessageTooLarge,
+                $"a record of {bytes} bytes is larger than the buffer of {limit} bytes (buffer.memory)");
         }
 
         LinkedListNode<(long Bytes, TaskCompletionSource Granted)> waiter;

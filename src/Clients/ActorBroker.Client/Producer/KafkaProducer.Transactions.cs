@@ -3,32 +3,54 @@ using ActorBroker.Model;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Transactions, for producers with a <see cref="ProducerOptions.TransactionalId"/>: records of several partitions, and offsets of a group, of which consumers that read committed records see all or
-/// none. After a failure in a transaction it can only be aborted, and the next one may succeed.
+/// A producer with a <see cref="ProducerOptions.TransactionalId"/> can write records and group offsets atomically:
+/// read-committed consumers see all of them or none. A failed transaction must be aborted before the next transaction
+/// starts.
 /// </summary>
 public sealed partial class KafkaProducer
 {
-    private ProducerTransactions Transactions => transactions ?? throw new InvalidOperationException("transactions need a TransactionalId");
+    private ProducerTransactions Transactions =>
+        transactions ?? throw new InvalidOperationException("Transactions require a TransactionalId.");
 
-    /// <summary>Has to be called once, before the first transaction. Aborts what an earlier producer of the same transactional id left open, and fences that producer.</summary>
-    /// <exception cref="KafkaException">The coordinator refused, or the cluster's transaction.version is below 2 (<see cref="Protocol.ErrorCode.UnsupportedVersion"/>).</exception>
+    /// <summary>
+    /// Initializes transactions. Call it once, before the first transaction. It fences any previous producer with the
+    /// same transactional id and aborts that producer's open transaction.
+    /// </summary>
+    /// <exception cref="KafkaException">
+    /// The coordinator rejected the request, or the cluster's transaction.version is below 2
+    /// (<see cref="Protocol.ErrorCode.UnsupportedVersion"/>).
+    /// </exception>
     public Task InitTransactionsAsync(CancellationToken cancellation = default) => Transactions.InitAsync(cancellation);
 
-    /// <summary>Opens a transaction: what is produced from now on belongs to it.</summary>
-    /// <exception cref="InvalidOperationException">One is open already, or <see cref="InitTransactionsAsync"/> was not called.</exception>
+    /// <summary>Starts a transaction. Records produced after this call belong to it.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// A transaction is already open, or <see cref="InitTransactionsAsync"/> was not called.
+    /// </exception>
     /// <exception cref="KafkaException">Another producer has taken over the transactional id.</exception>
     public void BeginTransaction() => Transactions.Begin();
 
-    /// <summary>Commits offsets of a consumer's group with the open transaction. That consumer must not commit by itself (<see cref="ConsumerOptions.EnableAutoCommit"/>).</summary>
-    /// <param name="offsets">Each the offset of the next record to read.</param>
-    /// <param name="group">As <see cref="KafkaConsumer.GroupMetadata"/> tells it, so that a consumer that has lost its partitions cannot commit.</param>
-    /// <exception cref="KafkaException">The offsets were refused; the transaction can only be aborted.</exception>
+    /// <summary>
+    /// Adds a consumer group's offsets to the open transaction. Disable <see cref="ConsumerOptions.EnableAutoCommit"/>
+    /// on that consumer.
+    /// </summary>
+    /// <param name="offsets">The offset of the next record to read in each partition.</param>
+    /// <param name="group">
+    /// The value of <see cref="KafkaConsumer.GroupMetadata"/>, which prevents a consumer that has lost its partitions
+    /// from committing.
+    /// </param>
+    /// <exception cref="KafkaException">The offsets were rejected, and the transaction must be aborted.</exception>
     public Task SendOffsetsToTransactionAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, CancellationToken cancellation = default) =>
         Transactions.SendOffsetsAsync(offsets, group, cancellation);
 
-    /// <summary>Delivers what was produced, and commits it. Completes when that is decided for ever; consumers see it a moment later.</summary>
-    /// <exception cref="KafkaException">When it <see cref="KafkaException.IsRetriable"/>, the outcome is unknown, and committing has to be tried again. Otherwise nothing is committed: abort. Only a
-    /// producer that is told that another one has its place (<see cref="Protocol.ErrorCode.ProducerFenced"/>) may have committed before, when the answer to an earlier try was lost.</exception>
+    /// <summary>
+    /// Flushes and commits the open transaction. Completes when the commit is final; consumers see the records shortly
+    /// afterwards.
+    /// </summary>
+    /// <exception cref="KafkaException">
+    /// If <see cref="KafkaException.IsRetriable"/> is true, the outcome is unknown: retry the commit. Otherwise nothing
+    /// was committed: abort the transaction. The one exception is <see cref="Protocol.ErrorCode.ProducerFenced"/>,
+    /// where an earlier attempt whose response was lost may have committed.
+    /// </exception>
     public async Task CommitTransactionAsync(CancellationToken cancellation = default)
     {
         await Transactions.CloseAsync(isCommit: true).WaitAsync(cancellation).ConfigureAwait(false);
@@ -36,8 +58,11 @@ public sealed partial class KafkaProducer
         await Transactions.EndAsync(isCommit: true, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Gives up the open transaction. Records that were not delivered yet fail.</summary>
-    /// <exception cref="KafkaException">When it <see cref="KafkaException.IsRetriable"/>, aborting has to be tried again. Otherwise this producer can do nothing more.</exception>
+    /// <summary>Aborts the open transaction. Undelivered records fail.</summary>
+    /// <exception cref="KafkaException">
+    /// If <see cref="KafkaException.IsRetriable"/> is true, retry the abort. Otherwise the producer is no longer
+    /// usable.
+    /// </exception>
     public async Task AbortTransactionAsync(CancellationToken cancellation = default)
     {
         await Transactions.CloseAsync(isCommit: false).WaitAsync(cancellation).ConfigureAwait(false);

@@ -6,8 +6,9 @@ using ActorBroker.Records;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Produces records: gathers them in batches per partition, compresses, sends and repeats. Safe for several threads; one producer for a
-/// whole program is usual. With idempotence (the default) retries neither double nor reorder records.
+/// Produces records, with per-partition batching, compression and retries. The producer is thread-safe, and an
+/// application usually shares one instance. With idempotence (the default), retries do not duplicate or reorder
+/// records.
 /// </summary>
 public sealed partial class KafkaProducer : IAsyncDisposable
 {
@@ -21,7 +22,7 @@ public sealed partial class KafkaProducer : IAsyncDisposable
     private readonly CancellationTokenSource closing = new();
     private int closed;
 
-    /// <summary>Connects when there is something to send.</summary>
+    /// <summary>Creates a producer. It connects on first use.</summary>
     public KafkaProducer(ProducerOptions options)
     {
         options.ValidateProducer();
@@ -29,12 +30,15 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         var figures = new OwnFigures("producer", [("transactional_id", options.TransactionalId)]);
         cluster = new ClusterClient(options, options.AllowAutoCreateTopics, figures: figures);
         memory = new BufferMemory(options.BufferMemoryBytes);
-        sticky = new StickyPartitions(options.BatchSizeBytes, options.Random);
+        sticky = new StickyPartitions(options.BatchSizeBytes, options.Random, options.PartitionerRackAware ? IsInClientRack : null);
         transactions = options.TransactionalId is null ? null : new ProducerTransactions(cluster, options);
         sender = new ProducerSender(cluster, options, memory, transactions, figures);
     }
 
-    /// <summary>By which the cluster knows this client; null unless an operator's subscription asked for its metrics.</summary>
+    /// <summary>
+    /// Gets the client instance id (KIP-714); null unless a client metrics subscription has requested this client's
+    /// metrics.
+    /// </summary>
     public Guid? ClientInstanceId => cluster.InstanceId;
 
     /// <summary>
@@ -55,14 +59,24 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         }
     }
 
-    /// <summary>Hands one record over; completes when it has its place in the buffer, before it is delivered. Records of a partition are delivered in the order of
-    /// calls. Await each call to apply back-pressure.</summary>
-    /// <param name="onDelivery">Called when the record's fate is known, by the thread that receives answers: it must not block. Calls for different brokers may overlap.</param>
-    /// <exception cref="KafkaException">There is no room or no metadata within <see cref="ProducerOptions.MaxBlockMs"/>, or the record is too large.</exception>
+    /// <summary>
+    /// Enqueues a record, and completes when it is buffered, before it is delivered. The records of a partition are
+    /// delivered in call order. Await each call to apply back-pressure.
+    /// </summary>
+    /// <param name="onDelivery">
+    /// Called when delivery succeeds or fails. It runs on the thread that receives responses and must not block. Calls
+    /// for different brokers may run concurrently.
+    /// </param>
+    /// <exception cref="KafkaException">
+    /// Buffer space or metadata was not available within <see cref="ProducerOptions.MaxBlockMs"/>, or the record is too
+    /// large.
+    /// </exception>
     public ValueTask EnqueueAsync(ProducerRecord record, Action<DeliveryReport>? onDelivery = null, CancellationToken cancellation = default) =>
         EnqueueAsync(record, null, onDelivery, cancellation);
 
-    /// <summary>Sends without lingering everything that was produced before, and completes when its fate is known.</summary>
+    /// <summary>
+    /// Sends all previously produced records immediately, and completes when each has been delivered or has failed.
+    /// </summary>
     public async Task FlushAsync(CancellationToken cancellation = default)
     {
         var appended = pending.WhenRemovedAsync();
@@ -75,11 +89,14 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         await sender.FlushAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The partitions of a topic.</summary>
+    /// <summary>Returns the partitions of a topic.</summary>
     public async Task<IReadOnlyList<PartitionDescription>> PartitionsOfAsync(string topic, CancellationToken cancellation = default) =>
         (await cluster.GetTopicAsync(topic, cancellation).ConfigureAwait(false)).Partitions;
 
-    /// <summary>Flushes, or aborts the open transaction, at most for the delivery timeout, and closes the connections.</summary>
+    /// <summary>
+    /// Flushes buffered records or aborts the open transaction, then closes the connections. Waits no longer than the
+    /// delivery timeout.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref closed, 1) == 1)
@@ -138,7 +155,8 @@ public sealed partial class KafkaProducer : IAsyncDisposable
             if (size > options.MaxRequestBytes - RecordBatch.HeaderSize)
             {
                 throw new KafkaException(
-                    ErrorCode.MessageTooLarge, $"a record of {size} bytes does not fit into a request of {options.MaxRequestBytes}");
+                    ErrorCode.MessageTooLarge,
+                    $"a record of {size} bytes exceeds the maximum request size of {options.MaxRequestBytes} bytes (max.request.size)");
             }
 
             var delivery = new Delivery(task, callback, record.TimestampMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), activity);
@@ -237,9 +255,11 @@ public sealed partial class KafkaProducer : IAsyncDisposable
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {
             throw new KafkaException(
-                ErrorCode.RequestTimedOut, $"nothing is known about topic {record.Topic} after {options.MaxBlockMs} ms", error);
+                ErrorCode.RequestTimedOut, $"no metadata for topic {record.Topic} after {options.MaxBlockMs} ms", error);
         }
     }
+
+    private bool IsInClientRack(int nodeId) => cluster.Snapshot.Brokers.GetValueOrDefault(nodeId)?.Rack == options.ClientRack;
 
     private int Choose(in ProducerRecord record, TopicDescription topic, int size)
     {

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Client;
 
-/// <summary>The hash by which Kafka's clients choose partitions: MurmurHash2, 32 bit, seed 0x9747b28c.</summary>
+/// <summary>The hash that Kafka's clients use for partitioning: 32-bit MurmurHash2 with the seed 0x9747b28c.</summary>
 public static class Murmur2
 {
-    /// <summary>The hash of a key.</summary>
+    /// <summary>Returns the hash of a key.</summary>
     public static uint Hash(ReadOnlySpan<byte> data)
     {
         const uint multiplier = 0x5bd1e995;
@@ -36,6 +36,6 @@ public static class Murmur2
         }
     }
 
-    /// <summary>The partition of a key, the same as in every other client with the default partitioner.</summary>
+    /// <summary>Returns the partition that the Java client's default partitioner chooses for a key.</summary>
     public static int PartitionOf(ReadOnlySpan<byte> key, int partitions) => (int)((Hash(key) & 0x7fffffff) % (uint)partitions);
 }

@@ -4,36 +4,38 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>Who must have a record before the producer is told so.</summary>
+/// <summary>Specifies which replicas must store a record before the broker acknowledges it.</summary>
 public enum Acks : short
 {
     /// <summary>All in-sync replicas.</summary>
     All = -1,
 
-    /// <summary>Nobody: the broker does not answer, and losses go unnoticed.</summary>
+    /// <summary>No acknowledgement. The broker does not respond, so lost records go unnoticed.</summary>
     None = 0,
 
-    /// <summary>The leader.</summary>
+    /// <summary>Only the partition leader.</summary>
     Leader = 1,
 }
 
-/// <summary>How the partition of a record follows from its key.</summary>
+/// <summary>Specifies how a record's key is mapped to a partition.</summary>
 public enum Partitioner
 {
-    /// <summary>As in Kafka's clients for Java.</summary>
+    /// <summary>Uses the Murmur2 hash, like the Java client.</summary>
     Murmur2,
 
-    /// <summary>As in librdkafka while its <c>partitioner</c> is not set.</summary>
+    /// <summary>Uses the CRC32 hash, like librdkafka's default <c>partitioner</c>.</summary>
     Crc32,
 
-    /// <summary>Not at all: records with a key are spread as those without.</summary>
+    /// <summary>Ignores keys, and distributes all records like records without a key.</summary>
     None,
 }
 
-/// <summary>Settings of a producer; names and defaults follow Kafka's.</summary>
+/// <summary>The options of a <see cref="KafkaProducer"/>. Names and defaults follow Kafka's.</summary>
 public sealed class ProducerOptions : ClientOptions
 {
-    /// <summary>Typed options; <see cref="FromProperties"/> takes names.</summary>
+    /// <summary>
+    /// Creates options with default values. To use Kafka property names, call <see cref="FromProperties"/>.
+    /// </summary>
     public ProducerOptions()
     {
     }
@@ -59,56 +61,100 @@ public sealed class ProducerOptions : ClientOptions
         Partitioner = values.Flag("partitioner.ignore.keys", otherwise: false)
             ? Partitioner.None
             : values.OneOf("partitioner", Partitioner, ("murmur2_random", Partitioner.Murmur2), ("consistent_random", Partitioner.Crc32), ("random", Partitioner.None));
+        ClientRack = values.Text("client.rack");
+        PartitionerRackAware = values.Flag("partitioner.rack.aware", PartitionerRackAware);
+        if (PartitionerRackAware && string.IsNullOrWhiteSpace(ClientRack))
+        {
+            throw values.Wrong("partitioner.rack.aware", "requires client.rack.");
+        }
+
         AllowAutoCreateTopics = values.Flag("allow.auto.create.topics", AllowAutoCreateTopics);
     }
 
-    /// <summary>Who must have a record before it counts as delivered.</summary>
+    /// <summary>
+    /// Gets the acknowledgements required before a record is considered delivered. The default is
+    /// <see cref="Acks.All"/>.
+    /// </summary>
     public Acks Acks { get; init; } = Acks.All;
 
-    /// <summary>Retries neither double nor reorder records. Needs <see cref="Acks.All"/> and at most five requests in flight; null: on where these hold.</summary>
+    /// <summary>
+    /// Gets whether the producer is idempotent, so that retries do not duplicate or reorder records. Requires
+    /// <see cref="Acks.All"/> and at most five requests in flight. The default, null, enables idempotence if both
+    /// conditions hold.
+    /// </summary>
     public bool? EnableIdempotence { get; init; }
 
-    /// <summary>Makes transactions possible, and lets one producer at a time have them: a later one of the same id fences the earlier one. Needs idempotence.</summary>
+    /// <summary>
+    /// Gets the transactional id. A new producer fences any previous producer with the same id. Requires idempotence.
+    /// The default, null, disables transactions.
+    /// </summary>
     public string? TransactionalId { get; init; }
 
-    /// <summary>After this time the coordinator aborts an open transaction. The broker has a limit for it.</summary>
+    /// <summary>
+    /// Gets the time after which the coordinator aborts an open transaction. It must not exceed the broker's
+    /// <c>transaction.max.timeout.ms</c>. The default is 60,000 ms.
+    /// </summary>
     public int TransactionTimeoutMs { get; init; } = 60_000;
 
-    /// <summary>How long a batch that is not full waits for more records. Null is 5, but nothing waits for records whose delivery is awaited
-    /// (<see cref="KafkaProducer.ProduceAsync"/>): they leave at once, or together when what was sent of their partition before has its answer.</summary>
+    /// <summary>
+    /// Gets the time in milliseconds that a partial batch waits for more records. The default, null, waits 5 ms, except
+    /// for records from <see cref="KafkaProducer.ProduceAsync"/>: these are sent immediately, or together once the
+    /// partition's in-flight request completes.
+    /// </summary>
     public int? LingerMs { get; init; }
 
-    /// <summary>The size of a batch, before compression, at which it is sent.</summary>
+    /// <summary>Gets the uncompressed size at which a batch is sent. The default is 16,384 bytes (16 KiB).</summary>
     public int BatchSizeBytes { get; init; } = 16_384;
 
-    /// <summary>The largest request; a record cannot be larger.</summary>
+    /// <summary>
+    /// Gets the maximum request size, which also limits the record size. The default is 1,048,576 bytes (1 MiB).
+    /// </summary>
     public int MaxRequestBytes { get; init; } = 1_048_576;
 
-    /// <summary>Records that wait for their delivery take at most this much; then producing waits.</summary>
+    /// <summary>
+    /// Gets the maximum memory for undelivered records. Produce calls wait while the buffer is full. The default is
+    /// 33,554,432 bytes (32 MiB).
+    /// </summary>
     public long BufferMemoryBytes { get; init; } = 33_554_432;
 
-    /// <summary>How long producing may wait for metadata or for room in the buffer; -1 for as long as the caller waits.</summary>
+    /// <summary>
+    /// Gets the maximum time that a produce call waits for metadata or buffer space; -1 waits until the call is
+    /// cancelled. The default is 60,000 ms.
+    /// </summary>
     public int MaxBlockMs { get; init; } = 60_000;
 
     /// <summary>
-    /// After this time an undelivered record fails. It counts from the creation of the record's batch, which accepts
-    /// records for a tenth of this time or for the linger time, whichever is longer.
+    /// Gets the time after which an undelivered record fails. It is measured from the creation of the record's batch,
+    /// which accepts records for a tenth of this time or for the linger time, whichever is longer. The default is
+    /// 120,000 ms.
     /// </summary>
     public int DeliveryTimeoutMs { get; init; } = 120_000;
 
-    /// <summary>Requests to one broker that wait for their answers.</summary>
+    /// <summary>Gets the maximum number of unacknowledged requests per broker. The default is 5.</summary>
     public int MaxInFlightRequestsPerConnection { get; init; } = 5;
 
-    /// <summary>How batches are compressed.</summary>
+    /// <summary>Gets the compression codec for batches. The default is <see cref="CompressionCodec.None"/>.</summary>
     public CompressionCodec Compression { get; init; } = CompressionCodec.None;
 
-    /// <summary>The codec's own scale; null for its default.</summary>
+    /// <summary>Gets the codec-specific compression level; null uses the codec's default.</summary>
     public int? CompressionLevel { get; init; }
 
-    /// <summary>How the partition of a record follows from its key, where it does not name one.</summary>
+    /// <summary>
+    /// Gets the partitioner for records that do not specify a partition. The default is
+    /// <see cref="Partitioner.Murmur2"/>.
+    /// </summary>
     public Partitioner Partitioner { get; init; } = Partitioner.Murmur2;
 
-    /// <summary>Whether unknown topics may be created by the broker.</summary>
+    /// <summary>
+    /// Gets whether records without a key go to partitions whose leader is in <see cref="ClientRack"/>, if the topic has
+    /// any (<c>partitioner.rack.aware</c>). The default is false.
+    /// </summary>
+    public bool PartitionerRackAware { get; init; }
+
+    /// <summary>Gets the producer's rack, for <see cref="PartitionerRackAware"/> (<c>client.rack</c>). The default is null.</summary>
+    public string? ClientRack { get; init; }
+
+    /// <summary>Gets whether the broker may create unknown topics automatically. The default is true.</summary>
     public bool AllowAutoCreateTopics { get; init; } = true;
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
@@ -130,18 +176,23 @@ public sealed class ProducerOptions : ClientOptions
         AtLeast(1, MaxInFlightRequestsPerConnection, nameof(MaxInFlightRequestsPerConnection));
         if (EnableIdempotence == true && (Acks != Acks.All || MaxInFlightRequestsPerConnection > 5))
         {
-            throw new ArgumentException("EnableIdempotence needs Acks.All and at most five requests in flight");
+            throw new ArgumentException("EnableIdempotence requires Acks.All and at most five requests in flight");
         }
 
         AtLeast(1, TransactionTimeoutMs, nameof(TransactionTimeoutMs));
         if (TransactionalId is not null && !IsIdempotent)
         {
-            throw new ArgumentException("TransactionalId needs idempotence");
+            throw new ArgumentException("TransactionalId requires idempotence");
+        }
+
+        if (PartitionerRackAware && string.IsNullOrWhiteSpace(ClientRack))
+        {
+            throw new ArgumentException("PartitionerRackAware requires ClientRack");
         }
 
         if (!Records.Compression.IsKnown(Compression))
         {
-            throw new ArgumentException($"{Compression} is no compression codec");
+            throw new ArgumentException($"{Compression} is not a valid compression codec");
         }
     }
 }

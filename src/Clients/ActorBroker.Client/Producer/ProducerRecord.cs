@@ -6,9 +6,12 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>A record to produce. Key and value are copied when it is handed to the producer.</summary>
-/// <param name="Partition">Null: by the key, or whichever is being filled when there is no key.</param>
-/// <param name="TimestampMs">Milliseconds since 1970; null for now.</param>
+/// <summary>A record to produce. The producer copies the key and value when it accepts the record.</summary>
+/// <param name="Partition">
+/// The target partition. If null, the key determines the partition, and records without a key go to the partition whose
+/// batch is being filled.
+/// </param>
+/// <param name="TimestampMs">The timestamp in Unix milliseconds; null for the current time.</param>
 public readonly record struct ProducerRecord(
     string Topic,
     ReadOnlyMemory<byte>? Key,
@@ -17,7 +20,7 @@ public readonly record struct ProducerRecord(
     long? TimestampMs = null,
     RecordHeader[]? Headers = null)
 {
-    /// <summary>Key and value as UTF-8.</summary>
+    /// <summary>Creates a record whose key and value are encoded as UTF-8.</summary>
     public ProducerRecord(string topic, string? key, string? value)
         : this(topic, Bytes(key), Bytes(value))
     {
@@ -46,12 +49,16 @@ public readonly record struct ProducerRecord(
     }
 }
 
-/// <summary>Where a record was stored.</summary>
-/// <param name="Offset">-1 when the broker did not say (acks 0, or a duplicate that it no longer remembers).</param>
-/// <param name="TimestampMs">The broker's time where the topic says LogAppendTime, else the record's own.</param>
+/// <summary>The partition, offset and timestamp of a delivered record.</summary>
+/// <param name="Offset">
+/// The offset; -1 if the broker did not report it (with acks=0, or for a duplicate that it no longer tracks).
+/// </param>
+/// <param name="TimestampMs">
+/// The broker's timestamp if the topic uses LogAppendTime, otherwise the record's timestamp.
+/// </param>
 public sealed record RecordMetadata(TopicPartition Partition, long Offset, long TimestampMs);
 
-/// <summary>The end of a record's delivery: metadata, or the error.</summary>
+/// <summary>The result of a delivery: either the record's metadata or an error.</summary>
 public readonly record struct DeliveryReport(RecordMetadata? Metadata, Exception? Error);
 
 /// <summary>Who wants to know about one record's delivery.</summary>

@@ -446,7 +446,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
             var answer = ProduceMessages.AnswerFor(batch.Partition, response);
             if (answer is null)
             {
-                Decide(leader, batch, ErrorCode.NetworkException, "the broker's answer lacks the partition");
+                Decide(leader, batch, ErrorCode.NetworkException, "the partition is missing from the broker's response");
             }
             else if (answer.ErrorCode is ErrorCode.None or ErrorCode.DuplicateSequenceNumber)
             {
@@ -534,7 +534,10 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
     {
         foreach (var batch in queues.All.SelectMany(queue => queue.TakeExpired(now)))
         {
-            Finish(batch, new KafkaException(ErrorCode.RequestTimedOut, $"records for {batch.Partition} were not delivered within {options.DeliveryTimeoutMs} ms{(lastProblem is { } last ? $"; the last problem was {last.Message}" : "")}", lastProblem));
+            Finish(batch,
+                new KafkaException(ErrorCode.RequestTimedOut,
+                    $"records for {batch.Partition} were not delivered within {options.DeliveryTimeoutMs} "
+                    + $"ms{(lastProblem is { } last ? $"; the last error was {last.Message}" : "")}", lastProblem));
         }
     }
 

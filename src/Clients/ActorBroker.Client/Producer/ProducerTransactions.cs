@@ -16,6 +16,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     private const short FeatureLevel = 2;
 
     private readonly string transactionalId = options.TransactionalId!;
+    private readonly TransactionalOffsetCommitter committer = new(options.TransactionalId!);
     private readonly Lock gate = new();
     private volatile ProducerIdentity identity = ProducerIdentity.None;
     private volatile BrokerAddress? coordinator;
@@ -71,7 +72,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     {
         lock (gate)
         {
-            Expect(phase == Phase.New, "transactions are initialized already");
+            Expect(phase == Phase.New, "transactions are already initialized");
         }
 
         var request = new InitProducerIdRequest { TransactionalId = transactionalId, TransactionTimeoutMs = options.TransactionTimeoutMs };
@@ -88,7 +89,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
         lock (gate)
         {
             ThrowIfFenced();
-            Expect(phase == Phase.Ready, phase == Phase.New ? "transactions are not initialized" : "a transaction is open already");
+            Expect(phase == Phase.Ready, phase == Phase.New ? "transactions are not initialized" : "a transaction is already open");
             phase = Phase.Open;
             aborting = new CancellationTokenSource();
         }
@@ -150,7 +151,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
                 {
                     var node = await cluster.FindCoordinatorAsync(group.GroupId, CoordinatorKind.Group, token).ConfigureAwait(false);
                     var connection = await cluster.ConnectAsync(node, ConnectionPurpose.General, token).ConfigureAwait(false);
-                    await GroupOffsets.CommitAsync(connection, transactionalId, identity, group, offsets, token).ConfigureAwait(false);
+                    await committer.CommitAsync(connection, identity, group, offsets, token).ConfigureAwait(false);
                     return true;
                 },
                 cancellation).ConfigureAwait(false);
@@ -178,7 +179,8 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
         {
             ThrowIfFenced();
             Expect(phase is Phase.Open or Phase.Closed or Phase.Committing or Phase.Aborting, "no transaction is open");
-            Expect(phase != (isCommit ? Phase.Aborting : Phase.Committing), $"the transaction may be {(isCommit ? "aborted" : "committed")} already: only that can be tried again");
+            Expect(phase != (isCommit ? Phase.Aborting : Phase.Committing),
+                $"the transaction may already be {(isCommit ? "aborted" : "committed")}; only that operation can be retried");
             if (phase == Phase.Open)
             {
                 phase = Phase.Closed;
@@ -260,7 +262,9 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
                 var connection = await cluster.ConnectAsync(coordinator, ConnectionPurpose.Coordinator, token).ConfigureAwait(false);
                 if (connection.Versions.LevelOf(Feature) < FeatureLevel)
                 {
-                    throw new KafkaException(ErrorCode.UnsupportedVersion, $"transactions of this client need {Feature} {FeatureLevel} of the cluster, which has {connection.Versions.LevelOf(Feature)}");
+                    throw new KafkaException(ErrorCode.UnsupportedVersion,
+                        $"this client requires {Feature} {FeatureLevel} for transactions, but the cluster is at level "
+                        + $"{connection.Versions.LevelOf(Feature)}");
                 }
 
                 var response = await connection.SendAsync<TResponse>(request, token).ConfigureAwait(false);
@@ -279,7 +283,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     {
         if (phase == Phase.Fenced)
         {
-            throw new KafkaException(((KafkaException)failure!).Error, "this producer can do nothing more", failure);
+            throw new KafkaException(((KafkaException)failure!).Error, "the producer had a fatal error; create a new producer", failure);
         }
     }
 

@@ -1,7 +1,8 @@
 namespace ActorBroker.Client;
 
 /// <summary>For records without a key: fills one partition of a topic with a batch's worth of bytes before it goes on to another (KIP-794).</summary>
-internal sealed class StickyPartitions(int bytesPerTurn, Random random)
+/// <param name="isPreferredLeader">Whether a broker is in the producer's rack; null to treat all leaders alike.</param>
+internal sealed class StickyPartitions(int bytesPerTurn, Random random, Func<int, bool>? isPreferredLeader = null)
 {
     private readonly Dictionary<string, Turn> turns = [];
     private readonly Lock gate = new();
@@ -23,6 +24,13 @@ internal sealed class StickyPartitions(int bytesPerTurn, Random random)
     /// <summary>Any partition that has a leader, another one than before where possible.</summary>
     private int Choose(TopicDescription topic, int previous)
     {
+        if (isPreferredLeader is not null
+            && topic.Partitions.Where(partition => isPreferredLeader(partition.Leader)).ToList() is { Count: > 0 } preferred)
+        {
+            preferred.RemoveAll(partition => partition.Partition == previous);
+            return preferred.Count == 0 ? previous : preferred[random.Next(preferred.Count)].Partition;
+        }
+
         var count = topic.Partitions.Count;
         var start = random.Next(count);
         var fallback = start;

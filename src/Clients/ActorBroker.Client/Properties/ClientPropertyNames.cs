@@ -1,34 +1,42 @@
 namespace ActorBroker.Client;
 
-/// <summary>The names of settings that clients take in <see cref="ClientOptions.FromProperties"/> and its like: those of Kafka's clients for Java, and librdkafka's where it has others.</summary>
+/// <summary>
+/// The property names accepted by <see cref="ClientOptions.FromProperties"/> and its counterparts: the Java client's
+/// names and their librdkafka aliases.
+/// </summary>
 public static class ClientPropertyNames
 {
-    /// <summary>Those of every client: for connecting and logging in.</summary>
+    /// <summary>Gets the connection and authentication properties common to all clients.</summary>
     public static IReadOnlySet<string> Connecting { get; } = new HashSet<string>
     {
         "bootstrap.servers", "bootstrap.timeout.ms", "client.id", "default.api.timeout.ms", "enable.metrics.push", "metadata.max.age.ms", "metadata.max.idle.ms", "receive.buffer.bytes", "reconnect.backoff.max.ms", "reconnect.backoff.ms", "request.timeout.ms",
         "retry.backoff.max.ms", "retry.backoff.ms", "security.protocol", "send.buffer.bytes", "socket.connection.setup.timeout.ms",
-        "enable.busy.polling",
+        "bootstrap.resolve.timeout.ms", "enable.busy.polling", "metadata.cluster.check.enable", "metadata.recovery.strategy",
         "sasl.jaas.config", "sasl.kerberos.keytab", "sasl.kerberos.principal", "sasl.kerberos.service.name", "sasl.login.callback.handler.class", "sasl.mechanism", "sasl.oauthbearer.client.credentials.client.id",
         "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.scope", "sasl.oauthbearer.token.endpoint.url", "sasl.password", "sasl.username",
         "ssl.certificate.location", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.location", "ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location",
         "ssl.keystore.password", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password",
     };
 
-    /// <summary>Those of producers and consumers beside them.</summary>
+    /// <summary>Gets the additional properties of producers and consumers.</summary>
     public static IReadOnlySet<string> Records { get; } = new HashSet<string>
     {
         "acks", "allow.auto.create.topics", "auto.commit.interval.ms", "auto.offset.reset", "batch.size", "buffer.memory", "check.crcs", "client.rack", "compression.gzip.level", "compression.level", "compression.lz4.level", "compression.type", "compression.zstd.level", "delivery.timeout.ms",
         "enable.auto.commit", "enable.idempotence", "fetch.max.bytes", "fetch.max.wait.ms", "fetch.min.bytes", "group.id", "group.instance.id", "group.protocol", "group.remote.assignor", "heartbeat.interval.ms",
         "isolation.level", "linger.ms", "max.block.ms", "max.in.flight.requests.per.connection", "max.partition.fetch.bytes", "max.poll.interval.ms", "max.poll.records", "max.request.size",
-        "partition.assignment.strategy", "partitioner", "partitioner.ignore.keys", "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode", "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
+        "partition.assignment.strategy", "partitioner", "partitioner.ignore.keys", "partitioner.rack.aware",
+        "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode", "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
     };
 
-    /// <summary>Those that change nothing here, so that settings of other clients can be taken over as they are.</summary>
+    /// <summary>
+    /// Gets the properties that have no effect, but are accepted so that configurations of other clients work
+    /// unchanged.
+    /// </summary>
     public static IReadOnlySet<string> WithoutEffect { get; } = new HashSet<string>
     {
+        "buffer.memory.allocation.strategy",
         "auto.include.jmx.reporter", "client.dns.lookup", "connections.max.idle.ms", "exclude.internal.topics", "key.deserializer", "key.serializer",
-        "metadata.recovery.rebootstrap.trigger.ms", "metadata.recovery.strategy", "metric.reporters", "metrics.num.samples", "metrics.recording.level", "metrics.sample.window.ms",
+        "metadata.recovery.rebootstrap.trigger.ms", "metric.reporters", "metrics.num.samples", "metrics.recording.level", "metrics.sample.window.ms",
         "partitioner.adaptive.partitioning.enable", "partitioner.availability.timeout.ms", "retries", "sasl.login.connect.timeout.ms", "sasl.login.read.timeout.ms", "sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", "sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
         "sasl.kerberos.ticket.renew.window.factor", "sasl.login.refresh.buffer.seconds", "sasl.login.refresh.min.period.seconds",
         "sasl.login.refresh.window.factor", "sasl.login.refresh.window.jitter", "socket.connection.setup.timeout.max.ms", "ssl.keystore.type", "ssl.protocol", "ssl.provider",
@@ -62,7 +70,7 @@ public static class ClientPropertyNames
         ["topic.metadata.refresh.interval.ms"] = "metadata.max.age.ms",
     };
 
-    /// <summary>Which of these names is the most like another one, and by how many characters they differ.</summary>
+    /// <summary>Returns the known name that is closest to the given name, and their edit distance.</summary>
     public static (string Name, int Distance) Nearest(string name, IEnumerable<string> known) => known.Select(one => (Name: one, Distance: Distance(name, one))).MinBy(static one => one.Distance);
 
     /// <summary>How many characters have to be put in, taken out or replaced.</summary>

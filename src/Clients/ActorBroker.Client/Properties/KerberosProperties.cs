@@ -32,7 +32,9 @@ internal static class KerberosProperties
     private static string ServiceName(PropertyValues values, JaasEntry? login)
     {
         var (ofModule, general) = (login?.Find("serviceName"), values.Text(Service));
-        return ofModule is null || general is null || ofModule == general ? ofModule ?? general ?? "kafka" : throw values.Wrong(Service, $"is not the serviceName of {Jaas}.");
+        return ofModule is null || general is null || ofModule == general
+            ? ofModule ?? general ?? "kafka"
+            : throw values.Wrong(Service, $"does not match the serviceName in {Jaas}.");
     }
 
     /// <summary>Like Java it wants to be told in so many words that a file is meant to be used.</summary>

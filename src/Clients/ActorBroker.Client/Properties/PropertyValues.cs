@@ -42,7 +42,8 @@ internal sealed class PropertyValues
     public long LongNumber(string name, long otherwise, long most = long.MaxValue) =>
         Text(name) is not { } text ? otherwise
         : long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= -1 && number <= most ? number
-        : throw Wrong(name, $"has to be a number{(name.EndsWith(".ms", StringComparison.Ordinal) ? " of milliseconds" : "")}, found \"{text}\".");
+        : throw Wrong(name,
+            $"must be a number{(name.EndsWith(".ms", StringComparison.Ordinal) ? " of milliseconds" : "")}, found \"{text}\".");
 
     public bool Flag(string name, bool otherwise) => Text(name) is null ? otherwise : OneOf(name, otherwise, ("true", true), ("false", false));
 
@@ -64,7 +65,7 @@ internal sealed class PropertyValues
             words.Add(word);
         }
 
-        throw Wrong(name, $"has to be one of {string.Join(", ", words)}, found \"{text}\".");
+        throw Wrong(name, $"must be one of {string.Join(", ", words)}, found \"{text}\".");
     }
 
     /// <summary>What is wrong with a setting, under the name that it was given. Without its value, which may be a secret.</summary>

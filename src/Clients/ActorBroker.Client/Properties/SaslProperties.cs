@@ -22,7 +22,8 @@ internal static class SaslProperties
             "SCRAM-SHA-256" or "SCRAM-SHA-512" => "org.apache.kafka.common.security.scram.ScramLoginModule",
             "OAUTHBEARER" => "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
             "GSSAPI" => KerberosProperties.Module,
-            _ => throw values.Wrong("sasl.mechanism", $"has to be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI, found \"{mechanism}\"."),
+            _ => throw values.Wrong("sasl.mechanism",
+                $"must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI, found \"{mechanism}\"."),
         };
         var login = values.Text(Jaas) is { } text ? values.Try(Jaas, () => JaasEntry.Parse(text)) : null;
         if (login is not null && login.Module != module)
@@ -54,7 +55,7 @@ internal static class SaslProperties
         Allow(values, login, ["clientId", "clientSecret", "scope", UnsecuredSubject]);
         if (values.Text(Handler) is { } handler && !handler.EndsWith(".OAuthBearerLoginCallbackHandler", StringComparison.Ordinal))
         {
-            throw values.Wrong(Handler, "names a class of Java's that cannot be used here; the token comes from " + Endpoint + ".");
+            throw values.Wrong(Handler, "names a Java class that cannot be used here; the token comes from " + Endpoint + ".");
         }
 
         if (values.Text(Endpoint) is not { } address)
@@ -66,7 +67,7 @@ internal static class SaslProperties
 
         if (!Uri.TryCreate(address, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https" or "file"))
         {
-            throw values.Wrong(Endpoint, "has to be an address that begins with https:, http: or file:.");
+            throw values.Wrong(Endpoint, "must be an https:, http: or file: URL.");
         }
 
         if (url.IsFile)
@@ -84,7 +85,7 @@ internal static class SaslProperties
     {
         if (login?.Options.Keys.FirstOrDefault(option => !options.Contains(option)) is { } unknown)
         {
-            throw values.Wrong(Jaas, $"has the unknown option {unknown}; known are {string.Join(", ", options)}.");
+            throw values.Wrong(Jaas, $"has the unknown option {unknown}; valid options are {string.Join(", ", options)}.");
         }
     }
 }

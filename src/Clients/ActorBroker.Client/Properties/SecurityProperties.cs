@@ -19,7 +19,7 @@ internal static class SecurityProperties
             "SSL" => new ClientSecurity { Tls = TlsProperties.Bind(values) },
             "SASL_PLAINTEXT" => new ClientSecurity { Sasl = SaslProperties.Bind(values) },
             "SASL_SSL" => new ClientSecurity { Tls = TlsProperties.Bind(values), Sasl = SaslProperties.Bind(values) },
-            _ => throw values.Wrong(Protocol, $"has to be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, found \"{protocol}\"."),
+            _ => throw values.Wrong(Protocol, $"must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, found \"{protocol}\"."),
         };
     }
 

@@ -14,13 +14,13 @@ internal static class TlsProperties
         {
             null or "https" => true,
             "" or "none" => false,
-            _ => throw values.Wrong("ssl.endpoint.identification.algorithm", "has to be https, or empty for no check of the host name."),
+            _ => throw values.Wrong("ssl.endpoint.identification.algorithm", "must be https, or empty to disable host name verification."),
         },
         Protocols = (values.Text("ssl.enabled.protocols") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Aggregate(SslProtocols.None, (all, name) => all | name switch
         {
             "TLSv1.3" => SslProtocols.Tls13,
             "TLSv1.2" => SslProtocols.Tls12,
-            _ => throw values.Wrong("ssl.enabled.protocols", $"may have TLSv1.3 and TLSv1.2, found \"{name}\"."),
+            _ => throw values.Wrong("ssl.enabled.protocols", $"supports only TLSv1.3 and TLSv1.2, found \"{name}\"."),
         }),
     };
 
@@ -31,7 +31,7 @@ internal static class TlsProperties
         {
             return location is null
                 ? values.Try("ssl.truststore.certificates", () => CertificateStore.FromPem(certificates))
-                : throw values.Wrong("ssl.truststore.certificates", "and ssl.truststore.location exclude each other.");
+                : throw values.Wrong("ssl.truststore.certificates", "and ssl.truststore.location are mutually exclusive.");
         }
 
         return location is null ? null : values.Try("ssl.truststore.location", () => CertificateStore.FromFile(location, values.Text("ssl.truststore.password")));
@@ -46,7 +46,7 @@ internal static class TlsProperties
             var key = values.Text("ssl.keystore.key") ?? throw values.Wrong("ssl.keystore.certificate.chain", "needs ssl.keystore.key.");
             return location is null
                 ? values.Try("ssl.keystore.key", () => CertificateStore.FromPem(chain, key, keyPassword))
-                : throw values.Wrong("ssl.keystore.certificate.chain", "and ssl.keystore.location exclude each other.");
+                : throw values.Wrong("ssl.keystore.certificate.chain", "and ssl.keystore.location are mutually exclusive.");
         }
 
         if (values.Text("ssl.certificate.location") is { } certificate)

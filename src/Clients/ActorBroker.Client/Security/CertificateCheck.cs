@@ -19,7 +19,7 @@ internal sealed class CertificateCheck(string host, ClientTls tls)
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && tls.CheckHostName)
         {
-            Refusal = $"its certificate {certificate.Subject} is not for {host}{Names(certificate)}";
+            Refusal = $"its certificate {certificate.Subject} is not valid for {host}{Names(certificate)}";
         }
         else if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && !IsTrustedItself(chain))
         {
@@ -42,15 +42,19 @@ internal sealed class CertificateCheck(string host, ClientTls tls)
     {
         var problems = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (all, status) => all | status.Status);
         return problems.HasFlag(X509ChainStatusFlags.NotTimeValid) && certificate is X509Certificate2 known
-            ? string.Create(CultureInfo.InvariantCulture, $"it or one that signed it is out of its time ({known.NotBefore:yyyy-MM-dd} to {known.NotAfter:yyyy-MM-dd})")
+            ? string.Create(CultureInfo.InvariantCulture,
+                $"it or an issuer's certificate is expired or not yet valid ({known.NotBefore:yyyy-MM-dd} to {known.NotAfter:yyyy-MM-dd})")
             : (problems & ~(X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) == X509ChainStatusFlags.NoError
-            ? $"{(tls.TrustStore is null ? "the system trusts none" : "the trust store has none")} of those that signed it ({certificate.Issuer})"
+            ? $"its issuer ({certificate.Issuer}) is not in {(tls.TrustStore is null ? "the OS trust store" : "the trust store")}"
             : string.Join(' ', chain.ChainStatus.Select(static status => status.StatusInformation.Trim()).Distinct());
     }
 
     private static string Names(X509Certificate certificate)
     {
         var alternatives = (certificate as X509Certificate2)?.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
-        return alternatives is null ? "" : $" but for {string.Join(", ", alternatives.EnumerateDnsNames().Concat(alternatives.EnumerateIPAddresses().Select(static address => address.ToString())))}";
+        return alternatives is null
+            ? ""
+            : ", only for " + string.Join(", ", alternatives.EnumerateDnsNames()
+                .Concat(alternatives.EnumerateIPAddresses().Select(static address => address.ToString())));
     }
 }

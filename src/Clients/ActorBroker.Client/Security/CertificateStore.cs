@@ -6,7 +6,9 @@ using ActorBroker.Model.Text;
 
 namespace ActorBroker.Client;
 
-/// <summary>Certificates, and a private key for one of them where the store has one. Read once, when it is made.</summary>
+/// <summary>
+/// A set of certificates with an optional private key. The content is loaded once, when the store is created.
+/// </summary>
 public sealed class CertificateStore
 {
     /// <summary>How the files of Java's own formats begin, JKS and JCEKS.</summary>
@@ -18,7 +20,7 @@ public sealed class CertificateStore
         Identity = own is null ? null : SslStreamCertificateContext.Create(own, certificates, offline: true);
     }
 
-    /// <summary>Whether it can say who somebody is, and not only whom to believe.</summary>
+    /// <summary>Gets whether the store contains a private key, so that it can serve as a key store.</summary>
     public bool HasKey => Identity is not null;
 
     internal X509Certificate2Collection Certificates { get; }
@@ -26,18 +28,19 @@ public sealed class CertificateStore
     /// <summary>The certificate with the key, and those that lead from it to its root; null when the store has no key.</summary>
     internal SslStreamCertificateContext? Identity { get; }
 
-    /// <summary>Reads a file of PEM or PKCS#12; its content says which.</summary>
-    /// <param name="password">Of a PKCS#12 file.</param>
-    /// <param name="keyPassword">Of an encrypted private key in a PEM file.</param>
+    /// <summary>Loads a PEM or PKCS#12 file. The format is detected from the content.</summary>
+    /// <param name="password">The password of a PKCS#12 file.</param>
+    /// <param name="keyPassword">The password of an encrypted private key in a PEM file.</param>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    /// <exception cref="FormatException">It is something else, or the password is wrong.</exception>
+    /// <exception cref="FormatException">The file is not valid PEM or PKCS#12, or the password is wrong.</exception>
     public static CertificateStore FromFile(string path, string? password = null, string? keyPassword = null)
     {
         var bytes = TextInput.ReadPemOrBinary(path);
         if (bytes.Length >= sizeof(uint) && JavaFormats.Contains(BinaryPrimitives.ReadUInt32BigEndian(bytes)))
         {
             throw new FormatException(
-                $"{path} is a key store in a format that only Java reads (JKS). This makes one that others read as well: keytool -importkeystore -srckeystore {path} -destkeystore {path}.p12 -deststoretype PKCS12");
+                $"{path} is a Java key store (JKS), which is not supported. Convert it to PKCS#12: keytool -importkeystore -srckeystore "
+                + $"{path} -destkeystore {path}.p12 -deststoretype PKCS12");
         }
 
         try
@@ -50,8 +53,10 @@ public sealed class CertificateStore
         }
     }
 
-    /// <summary>Takes certificates as PEM texts, and a private key if there is one.</summary>
-    /// <exception cref="FormatException">A text has none, or the password is wrong.</exception>
+    /// <summary>Creates a store from PEM certificates and an optional PEM private key.</summary>
+    /// <exception cref="FormatException">
+    /// The certificate or key is missing from the text, or the password is wrong.
+    /// </exception>
     public static CertificateStore FromPem(string certificates, string? key = null, string? keyPassword = null)
     {
         try
@@ -60,7 +65,7 @@ public sealed class CertificateStore
         }
         catch (CryptographicException problem)
         {
-            throw new FormatException($"the text is no PEM, or the password of its key is wrong: {problem.Message}", problem);
+            throw new FormatException($"the text is not valid PEM, or the key password is wrong: {problem.Message}", problem);
         }
     }
 
@@ -70,13 +75,14 @@ public sealed class CertificateStore
         certificates.ImportFromPem(text);
         if (certificates.Count == 0)
         {
-            throw new CryptographicException("there is no certificate.");
+            throw new CryptographicException("no certificate was found.");
         }
 
         key ??= text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? text : null;
         return new CertificateStore(certificates, key is null ? null : ForTls(
             key.Contains("ENCRYPTED PRIVATE KEY-----", StringComparison.Ordinal)
-                ? X509Certificate2.CreateFromEncryptedPem(text, key, keyPassword ?? throw new CryptographicException("its key needs a password."))
+                ? X509Certificate2.CreateFromEncryptedPem(text, key,
+                    keyPassword ?? throw new CryptographicException("the private key requires a password."))
                 : X509Certificate2.CreateFromPem(text, key)));
     }
 

@@ -2,26 +2,32 @@ using ActorBroker.Sasl;
 
 namespace ActorBroker.Client;
 
-/// <summary>Who logs in on connections, and how.</summary>
+/// <summary>The SASL mechanism and credentials of a client.</summary>
 public sealed class ClientSasl
 {
-    /// <summary>PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.</summary>
+    /// <summary>Gets the mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.</summary>
     public required string Mechanism { get; init; }
 
-    /// <summary>For PLAIN and SCRAM; of a delegation token its id.</summary>
+    /// <summary>Gets the user name for PLAIN and SCRAM, or the id of a delegation token.</summary>
     public string? UserName { get; init; }
 
-    /// <summary>For PLAIN and SCRAM; of a delegation token its HMAC in base64.</summary>
+    /// <summary>Gets the password for PLAIN and SCRAM, or the base64 HMAC of a delegation token.</summary>
     public string? Password { get; init; }
 
-    /// <summary>For OAUTHBEARER: gets a token that is valid now. Asked for each login, and so again before a session ends. Only a <see cref="KafkaException"/> that is retriable lets the
-    /// client try again. <see cref="OAuthTokenEndpoint"/> has one.</summary>
+    /// <summary>
+    /// Gets the callback that returns a valid OAUTHBEARER token. It is called for each authentication and
+    /// re-authentication. If it fails, the client retries only after a retriable <see cref="KafkaException"/>.
+    /// <see cref="OAuthTokenEndpoint"/> provides an implementation.
+    /// </summary>
     public Func<CancellationToken, ValueTask<string>>? Token { get; init; }
 
-    /// <summary>Whether name and password are those of a delegation token (KIP-48); needs SCRAM.</summary>
+    /// <summary>
+    /// Gets whether the user name and password belong to a delegation token (KIP-48). Requires SCRAM. The default is
+    /// false.
+    /// </summary>
     public bool IsDelegationToken { get; init; }
 
-    /// <summary>For GSSAPI; null for the tickets of whoever runs the program.</summary>
+    /// <summary>Gets the GSSAPI settings; null uses the current user's tickets.</summary>
     public ClientKerberos? Kerberos { get; init; }
 
     /// <summary>For messages.</summary>

@@ -1,13 +1,16 @@
 namespace ActorBroker.Client;
 
 /// <summary>
-/// What Kafka calls the security protocol follows from what is set: <see cref="Tls"/> alone is SSL, <see cref="Sasl"/> alone is SASL_PLAINTEXT, both are SASL_SSL.
+/// The encryption and authentication settings. They determine Kafka's security protocol: SSL with only
+/// <see cref="Tls"/>, SASL_PLAINTEXT with only <see cref="Sasl"/>, and SASL_SSL with both.
 /// </summary>
 public sealed class ClientSecurity
 {
-    /// <summary>Encrypts connections; null for plain text.</summary>
+    /// <summary>Gets the TLS settings; null for plaintext.</summary>
     public ClientTls? Tls { get; init; }
 
-    /// <summary>Logs in on connections; null for nobody, or who the certificate of <see cref="Tls"/> names.</summary>
+    /// <summary>
+    /// Gets the SASL settings. If null, the client is anonymous or is identified by its <see cref="Tls"/> certificate.
+    /// </summary>
     public ClientSasl? Sasl { get; init; }
 }

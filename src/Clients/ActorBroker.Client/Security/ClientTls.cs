@@ -4,19 +4,24 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Client;
 
-/// <summary>How connections are encrypted, and whom the client believes.</summary>
+/// <summary>The TLS settings of a client.</summary>
 public sealed class ClientTls
 {
-    /// <summary>Brokers are believed whose certificates these signed, or that have one of these; null for those that the system trusts.</summary>
+    /// <summary>Gets the trusted CA or broker certificates; null uses the OS trust store.</summary>
     public CertificateStore? TrustStore { get; init; }
 
-    /// <summary>The client's own certificate with its key, for brokers that ask for one; null for none.</summary>
+    /// <summary>Gets the client certificate and private key for mutual TLS; null for none.</summary>
     public CertificateStore? KeyStore { get; init; }
 
-    /// <summary>Whether the certificate of a broker must name the host that was connected to. Without this anybody with a certificate of the same signer can stand in for a broker.</summary>
+    /// <summary>
+    /// Gets whether a broker's certificate must match its host name. If false, any certificate from a trusted issuer
+    /// can impersonate a broker. The default is true.
+    /// </summary>
     public bool CheckHostName { get; init; } = true;
 
-    /// <summary>The versions of TLS that are offered; <see cref="SslProtocols.None"/> leaves it to the system.</summary>
+    /// <summary>
+    /// Gets the enabled TLS versions. The default, <see cref="SslProtocols.None"/>, lets the OS choose.
+    /// </summary>
     public SslProtocols Protocols { get; init; }
 
     internal SslClientAuthenticationOptions ToOptions(string host, CertificateCheck check) => new()

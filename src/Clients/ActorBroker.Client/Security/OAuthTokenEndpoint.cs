@@ -7,8 +7,11 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>Gets tokens for OAUTHBEARER with the credentials of a client (RFC 6749, section 4.4), and uses each for three quarters of its time.</summary>
-/// <param name="scope">What the token shall be good for; null for what the server gives without being asked.</param>
+/// <summary>
+/// Obtains OAUTHBEARER tokens with the client credentials grant (RFC 6749, section 4.4), and caches each token for
+/// three quarters of its lifetime.
+/// </summary>
+/// <param name="scope">The scope to request; null for the server's default.</param>
 public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSecret, string? scope = null)
 {
     private const int TimeoutMs = 10_000;
@@ -19,8 +22,10 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
     private readonly Lock gate = new();
     private Task<(string Token, long UseUntil)>? last;
 
-    /// <summary>A token that is valid now.</summary>
-    /// <exception cref="KafkaException">There is none: a <see cref="KafkaAuthenticationException"/> when the server refuses the credentials.</exception>
+    /// <summary>Returns a valid token, and requests a new token if necessary.</summary>
+    /// <exception cref="KafkaException">
+    /// The token request failed. Rejected credentials cause a <see cref="KafkaAuthenticationException"/>.
+    /// </exception>
     public async ValueTask<string> GetTokenAsync(CancellationToken cancellation = default)
     {
         Task<(string Token, long UseUntil)> current;
@@ -50,7 +55,7 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
             using var response = await Http.Value.SendAsync(request).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode)
             {
-                var refusal = $"{url} gave client {clientId} no token: {(int)response.StatusCode} {response.ReasonPhrase}";
+                var refusal = $"{url} did not issue a token to client {clientId}: {(int)response.StatusCode} {response.ReasonPhrase}";
                 throw response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound
                     ? new KafkaAuthenticationException(refusal)
                     : new KafkaException(ErrorCode.NetworkException, refusal);
@@ -60,7 +65,9 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
         }
         catch (Exception problem) when (problem is HttpRequestException or OperationCanceledException)
         {
-            throw new KafkaException(ErrorCode.NetworkException, $"{url} gave client {clientId} no token: {(problem is HttpRequestException ? problem.Message : "it did not answer in time")}", problem);
+            throw new KafkaException(ErrorCode.NetworkException,
+                $"{url} did not issue a token to client {clientId}: "
+                + $"{(problem is HttpRequestException ? problem.Message : "the request timed out")}", problem);
         }
     }
 
@@ -84,7 +91,7 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
         catch (Exception problem) when (problem is JsonException or KeyNotFoundException or InvalidOperationException)
         {
             // The answer itself may have a secret.
-            throw new KafkaAuthenticationException($"{url} answered client {clientId} with something that is no token");
+            throw new KafkaAuthenticationException($"{url} returned an invalid token response to client {clientId}");
         }
     }
 }

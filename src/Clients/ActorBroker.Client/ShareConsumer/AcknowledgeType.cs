@@ -1,20 +1,20 @@
 namespace ActorBroker.Client;
 
-/// <summary>What a member of a share group says of a record that it has.</summary>
+/// <summary>Specifies how a share consumer acknowledges an acquired record.</summary>
 public enum AcknowledgeType : sbyte
 {
-    /// <summary>There is no record at this offset; said by the client itself.</summary>
+    /// <summary>The offset has no record. The client sends this automatically.</summary>
     Gap = 0,
 
-    /// <summary>It is done.</summary>
+    /// <summary>The record was processed successfully.</summary>
     Accept = 1,
 
-    /// <summary>Somebody else may try, unless it was delivered too often.</summary>
+    /// <summary>Releases the record for redelivery, unless it has reached the delivery limit.</summary>
     Release = 2,
 
-    /// <summary>Nobody is to get it again.</summary>
+    /// <summary>Rejects the record, so that it is not delivered again.</summary>
     Reject = 3,
 
-    /// <summary>It takes longer: the lock begins anew (KIP-1222).</summary>
+    /// <summary>Renews the acquisition lock to allow more processing time (KIP-1222).</summary>
     Renew = 4,
 }

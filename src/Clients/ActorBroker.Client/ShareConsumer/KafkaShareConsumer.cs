@@ -4,8 +4,9 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// A member of a share group (KIP-932): several may read one partition, and each record is one member's until it says what became of it, or is late with that.
-/// One task consumes; everything else is safe for several threads. Heartbeats and what is said of records go in the background.
+/// A member of a share group (KIP-932). Several members can consume one partition, and each record is locked to one
+/// member until it is acknowledged or the lock expires. Only one task may consume at a time; all other methods are
+/// thread-safe. Heartbeats and acknowledgements are sent in the background.
 /// </summary>
 public sealed class KafkaShareConsumer : RecordConsumer
 {
@@ -15,7 +16,7 @@ public sealed class KafkaShareConsumer : RecordConsumer
     private readonly ShareFetcher fetcher;
     private volatile IReadOnlyList<TopicPartition> assigned = [];
 
-    /// <summary>Connects when it subscribes.</summary>
+    /// <summary>Creates a share consumer. It connects when it subscribes.</summary>
     public KafkaShareConsumer(ShareConsumerOptions options)
         : base(options, options.GroupId)
     {
@@ -25,20 +26,22 @@ public sealed class KafkaShareConsumer : RecordConsumer
         fetcher = new ShareFetcher(Cluster, options, held, () => session.MemberId, Arrived);
     }
 
-    /// <summary>The partitions that are read at the moment; other members may read them too.</summary>
+    /// <summary>Gets the currently assigned partitions, which other members may also consume.</summary>
     public IReadOnlyList<TopicPartition> Assignment => assigned;
 
-    /// <summary>This member's id in its group; empty before it joined.</summary>
+    /// <summary>Gets the group member id; empty until the consumer has joined.</summary>
     public string MemberId => session.MemberId;
 
-    /// <summary>How long a record is this member's, in milliseconds, as the broker said last; 0 before it gave any.</summary>
+    /// <summary>
+    /// Gets the lock duration last reported by the broker, in milliseconds; 0 until records have been acquired.
+    /// </summary>
     public int AcquisitionLockTimeoutMs => held.LockMs;
 
     private protected override int PartitionCount => assigned.Count;
 
     private protected override IEnumerable<string> AssignedTopics => assigned.Select(static partition => partition.Topic);
 
-    /// <summary>Joins the group and reads the partitions that it gets. Replaces an earlier subscription.</summary>
+    /// <summary>Subscribes to topics and joins the group. Replaces any previous subscription.</summary>
     public async Task SubscribeAsync(params string[] topics)
     {
         await UnsubscribeAsync().ConfigureAwait(false);
@@ -47,16 +50,20 @@ public sealed class KafkaShareConsumer : RecordConsumer
         Join(leaving => Task.WhenAll(ReadAsync(leaving), membership.RunAsync(leaving)));
     }
 
-    /// <summary>Says what is left to say, gives back all other records, and leaves the group.</summary>
+    /// <summary>Sends pending acknowledgements, releases all other records and leaves the group.</summary>
     public Task UnsubscribeAsync(CancellationToken cancellation = default)
     {
         held.FinishInHand();
         return LeaveAsync().WaitAsync(cancellation);
     }
 
-    /// <summary>Says what becomes of a record that this consumer handed out. Completes when the broker has stored it; what is said of several records meanwhile goes together.</summary>
+    /// <summary>
+    /// Acknowledges a record returned by this consumer, and completes when the broker has stored the acknowledgement.
+    /// Concurrent acknowledgements are batched.
+    /// </summary>
     /// <exception cref="KafkaException">
-    /// <see cref="ErrorCode.InvalidRecordState"/>: this member has the record no more, because it was late or something was said before. After other errors it is unknown whether it was stored, and others may get the record.
+    /// With <see cref="ErrorCode.InvalidRecordState"/>, the lock has expired or the record was already acknowledged.
+    /// With any other error, the outcome is unknown and the record may be redelivered.
     /// </exception>
     public async Task AcknowledgeAsync(ConsumeResult record, AcknowledgeType type = AcknowledgeType.Accept, CancellationToken cancellation = default)
     {
@@ -66,8 +73,11 @@ public sealed class KafkaShareConsumer : RecordConsumer
         KafkaException.ThrowIf(await answer.WaitAsync(cancellation).ConfigureAwait(false), $"{type} of {record.Partition} offset {record.Offset}");
     }
 
-    /// <summary>Waits until all is stored that was said of records. With <see cref="ShareAcknowledgementMode.Implicit"/> the last record consumed counts as processed.</summary>
-    /// <exception cref="KafkaException">Something of it was refused.</exception>
+    /// <summary>
+    /// Waits until all acknowledgements are stored. With <see cref="ShareAcknowledgementMode.Implicit"/>, the last
+    /// consumed record is accepted.
+    /// </summary>
+    /// <exception cref="KafkaException">An acknowledgement was rejected.</exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
         var results = held.BeginCommit();

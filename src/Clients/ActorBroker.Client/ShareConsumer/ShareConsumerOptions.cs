@@ -3,30 +3,38 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>Who says that a record is done (<c>share.acknowledgement.mode</c>).</summary>
+/// <summary>Specifies how records are acknowledged (<c>share.acknowledgement.mode</c>).</summary>
 public enum ShareAcknowledgementMode
 {
-    /// <summary>A record is accepted once the next one is asked for, unless something else was said of it.</summary>
+    /// <summary>
+    /// A record is accepted when the application requests the next record, unless it was already acknowledged.
+    /// </summary>
     Implicit,
 
-    /// <summary>The user, of each record; what nothing is said of goes to others when its lock ends.</summary>
+    /// <summary>
+    /// The application acknowledges each record. An unacknowledged record is redelivered when its lock expires.
+    /// </summary>
     Explicit,
 }
 
-/// <summary>How many records the broker gives at a time (<c>share.acquire.mode</c>, KIP-1206).</summary>
+/// <summary>
+/// Specifies how the broker limits the records acquired per fetch (<c>share.acquire.mode</c>, KIP-1206).
+/// </summary>
 public enum ShareAcquireMode
 {
-    /// <summary>Whole batches of the log, so that there may be more than <see cref="ShareConsumerOptions.MaxPollRecords"/>.</summary>
+    /// <summary>Acquires whole batches, which may exceed <see cref="ShareConsumerOptions.MaxPollRecords"/>.</summary>
     BatchOptimized = 0,
 
-    /// <summary>Never more than <see cref="ShareConsumerOptions.MaxPollRecords"/>.</summary>
+    /// <summary>Acquires at most <see cref="ShareConsumerOptions.MaxPollRecords"/> records.</summary>
     RecordLimit = 1,
 }
 
-/// <summary>Settings of a member of a share group; names and defaults follow Kafka's.</summary>
+/// <summary>The options of a <see cref="KafkaShareConsumer"/>. Names and defaults follow Kafka's.</summary>
 public sealed class ShareConsumerOptions : ReadingOptions
 {
-    /// <summary>Typed options; <see cref="FromProperties"/> takes names.</summary>
+    /// <summary>
+    /// Creates options with default values. To use Kafka property names, call <see cref="FromProperties"/>.
+    /// </summary>
     public ShareConsumerOptions()
     {
     }
@@ -35,22 +43,27 @@ public sealed class ShareConsumerOptions : ReadingOptions
     private ShareConsumerOptions(PropertyValues values)
         : base(values)
     {
-        GroupId = values.Text("group.id") ?? throw values.Wrong("group.id", "is missing, and a share consumer needs it.");
+        GroupId = values.Text("group.id") ?? throw values.Wrong("group.id", "is required for a share consumer.");
         AcknowledgementMode = values.OneOf("share.acknowledgement.mode", AcknowledgementMode, ("implicit", ShareAcknowledgementMode.Implicit), ("explicit", ShareAcknowledgementMode.Explicit));
         AcquireMode = values.OneOf("share.acquire.mode", AcquireMode, ("batch_optimized", ShareAcquireMode.BatchOptimized), ("record_limit", ShareAcquireMode.RecordLimit));
         MaxPollRecords = values.Number("max.poll.records", MaxPollRecords);
     }
 
-    /// <summary>The share group.</summary>
+    /// <summary>Gets the share group id.</summary>
     public required string GroupId { get; init; }
 
-    /// <summary>Who says that a record is done.</summary>
+    /// <summary>
+    /// Gets the acknowledgement mode. The default is <see cref="ShareAcknowledgementMode.Implicit"/>.
+    /// </summary>
     public ShareAcknowledgementMode AcknowledgementMode { get; init; } = ShareAcknowledgementMode.Implicit;
 
-    /// <summary>How many records the broker gives at a time.</summary>
+    /// <summary>
+    /// Gets the mode that determines whether <see cref="MaxPollRecords"/> is a strict limit. The default is
+    /// <see cref="ShareAcquireMode.BatchOptimized"/>.
+    /// </summary>
     public ShareAcquireMode AcquireMode { get; init; } = ShareAcquireMode.BatchOptimized;
 
-    /// <summary>Records that each node gives at a time; nobody else has them meanwhile.</summary>
+    /// <summary>Gets the number of records to acquire from each broker per fetch. The default is 500.</summary>
     public int MaxPollRecords { get; init; } = 500;
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>

@@ -25,7 +25,7 @@ internal sealed class ShareGroupSession(ClusterClient cluster, ShareConsumerOpti
 
         isIntroduced = false;
         var response = await connection.SendAsync<ShareGroupHeartbeatResponse>(request, cancellation).ConfigureAwait(false);
-        KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage ?? "heartbeat of group " + GroupId);
+        KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage ?? "heartbeat failed for group " + GroupId);
         isIntroduced = true;
         Become(response.MemberId ?? request.MemberId, response.MemberEpoch);
         return new HeartbeatAnswer(

@@ -7,12 +7,12 @@ using ActorBroker.Records;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Traces and metrics of clients under the names of OpenTelemetry's conventions for messaging. A record carries the context of its trace in its headers, as W3C writes it
-/// (<c>traceparent</c>, <c>tracestate</c>). Nothing is done where nobody listens.
+/// Client traces and metrics that follow the OpenTelemetry messaging conventions. Records carry the W3C trace context
+/// in their headers (<c>traceparent</c>, <c>tracestate</c>). Nothing is recorded without a listener.
 /// </summary>
 public static class ClientTelemetry
 {
-    /// <summary>What the source of traces and the meter are called, for whoever wants to listen.</summary>
+    /// <summary>The name of the activity source and the meter.</summary>
     public const string Name = "ActorBroker.Client";
 
     private const string SystemName = "messaging.system";
@@ -26,13 +26,20 @@ public static class ClientTelemetry
 
     private static readonly ActivitySource Source = new(Name);
     private static readonly Meter Meter = new(Name);
-    private static readonly Counter<long> Sent = Meter.CreateCounter<long>("messaging.client.sent.messages", "{message}", "Records that producers sent, delivered or not.");
-    private static readonly Counter<long> Consumed = Meter.CreateCounter<long>("messaging.client.consumed.messages", "{message}", "Records that consumers handed out.");
+    private static readonly Counter<long> Sent = Meter.CreateCounter<long>("messaging.client.sent.messages", "{message}",
+        "The number of records that producers attempted to send.");
+    private static readonly Counter<long> Consumed = Meter.CreateCounter<long>("messaging.client.consumed.messages", "{message}",
+        "The number of records that consumers returned to the application.");
     private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
-        "messaging.client.operation.duration", "s", "How long requests with records took.", advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10] });
+        "messaging.client.operation.duration", "s", "The duration of requests that carry records.",
+        advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5,
+            0.75, 1, 2.5, 5, 7.5, 10] });
 
-    /// <summary>Begins the processing of a record, as a part of the trace in which it was produced. Dispose it at the end; null where nobody listens.</summary>
-    /// <param name="group">In whose name it is read.</param>
+    /// <summary>
+    /// Starts an activity for processing a record, as part of the trace that produced it. Dispose the activity when
+    /// processing ends. Returns null if there is no listener.
+    /// </summary>
+    /// <param name="group">The consumer group id.</param>
     public static Activity? StartProcessing(ConsumeResult record, string? group = null)
     {
         if (!Source.HasListeners())
@@ -47,7 +54,7 @@ public static class ClientTelemetry
         return activity;
     }
 
-    /// <summary>Notes in a trace that something failed.</summary>
+    /// <summary>Marks an activity as failed.</summary>
     public static void Fail(Activity? activity, Exception problem) => activity?.SetTag(Error, ErrorOf(problem)).SetStatus(ActivityStatusCode.Error, problem.Message);
 
     /// <summary>Begins the sending of a record, which gets the trace's context into its headers. One that has a context keeps it: it was made there.</summary>

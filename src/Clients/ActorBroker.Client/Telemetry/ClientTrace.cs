@@ -6,16 +6,16 @@ namespace ActorBroker.Client;
 /// <summary>What clients have to say. Ids: 9000 connections, 9100 producers, 9200 groups.</summary>
 internal static partial class ClientTrace
 {
-    [LoggerMessage(9000, LogLevel.Debug, "connected to {Broker}")]
+    [LoggerMessage(9000, LogLevel.Debug, "Connected to {Broker}")]
     public static partial void Connected(ILogger logger, BrokerAddress broker);
 
-    [LoggerMessage(9001, LogLevel.Warning, "no connection to {Broker}, which is tried again after {Milliseconds} ms: {Reason}")]
+    [LoggerMessage(9001, LogLevel.Warning, "Failed to connect to {Broker}; retrying in {Milliseconds} ms: {Reason}")]
     public static partial void Unreachable(ILogger logger, BrokerAddress broker, long milliseconds, string reason);
 
     [LoggerMessage(9002, LogLevel.Information, "{Reason}")]
     public static partial void Lost(ILogger logger, string reason);
 
-    [LoggerMessage(9100, LogLevel.Warning, "{Count} record(s) for {Partition} are sent again: {Error} {Reason}")]
+    [LoggerMessage(9100, LogLevel.Warning, "Retrying {Count} record(s) for {Partition}: {Error} {Reason}")]
     public static partial void SendsAgain(ILogger logger, int count, TopicPartition partition, Protocol.ErrorCode error, string? reason);
 
     [LoggerMessage(9101, LogLevel.Error, "{Count} record(s) for {Partition} were not delivered: {Reason}")]
@@ -28,13 +28,13 @@ internal static partial class ClientTrace
     [LoggerMessage(9184, LogLevel.Error, "A delivery callback threw an exception")]
     public static partial void CallbackFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(9200, LogLevel.Information, "group {Group}: this member reads {Partitions} as well")]
+    [LoggerMessage(9200, LogLevel.Information, "Group {Group}: assigned {Partitions}")]
     public static partial void Assigned(ILogger logger, string? group, string partitions);
 
-    [LoggerMessage(9201, LogLevel.Information, "group {Group}: this member gives up {Partitions}")]
+    [LoggerMessage(9201, LogLevel.Information, "Group {Group}: revoked {Partitions}")]
     public static partial void Revoked(ILogger logger, string? group, string partitions);
 
-    [LoggerMessage(9202, LogLevel.Warning, "group {Group}: this member has lost {Partitions}, which others may read already")]
+    [LoggerMessage(9202, LogLevel.Warning, "Group {Group}: lost {Partitions}, which other members may already own")]
     public static partial void LostPartitions(ILogger logger, string? group, string partitions);
 
     [LoggerMessage(9283, LogLevel.Warning, "The log of {Partition} was truncated below the position; continuing at offset {Offset}")]

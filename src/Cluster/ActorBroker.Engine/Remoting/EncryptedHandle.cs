@@ -56,7 +56,7 @@ internal sealed class EncryptedHandle : AssociationHandle
     }
 
     [Obsolete("As the base's: state a reason.")]
-    public override void Disassociate() => below.Disassociate("Akka.NET ends it", log);
+    public override void Disassociate() => below.Disassociate("Akka.NET closed it", log);
 
     private async Task ReceiveAsync()
     {

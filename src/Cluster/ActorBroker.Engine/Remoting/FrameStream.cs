@@ -105,7 +105,7 @@ internal sealed class FrameStream(AssociationHandle below) : SequentialStream, I
     {
         if (!below.Write(ByteString.CopyFrom(buffer)))
         {
-            throw new IOException("the connection has ended");
+            throw new IOException("the connection is closed");
         }
     }
 

@@ -15,7 +15,7 @@ internal static class GenuineReader
         }
         catch (Exception e) when (e is not SerializationException)
         {
-            throw new SerializationException($"{what} was refused: it is malformed");
+            throw new SerializationException($"{what} was rejected: it is malformed");
         }
     }
 }

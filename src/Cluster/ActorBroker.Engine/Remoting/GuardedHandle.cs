@@ -42,7 +42,7 @@ internal sealed class GuardedHandle : AssociationHandle
     }
 
     [Obsolete("As the base's: state a reason.")]
-    public override void Disassociate() => below.Disassociate("Akka.NET ends it", log);
+    public override void Disassociate() => below.Disassociate("Akka.NET closed it", log);
 
     /// <summary>Takes an event from the transport, on its thread.</summary>
     public void Receive(IHandleEvent ev)
@@ -98,7 +98,7 @@ internal sealed class GuardedHandle : AssociationHandle
             }
             else
             {
-                below.Disassociate("it sends more than may wait for a listener", log);
+                below.Disassociate("it sent more data than can be buffered before a listener is registered", log);
             }
         }
     }

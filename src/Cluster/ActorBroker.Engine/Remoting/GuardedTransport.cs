@@ -16,7 +16,7 @@ public sealed class GuardedTransportProvider : ITransportAdapterProvider
         var peer = system.Settings.Setup.Get<PeerSetup>();
         return peer.HasValue
             ? new GuardedTransport(wrappedTransport, system, peer.Value)
-            : throw new InvalidOperationException($"an actor system that speaks to others needs a {nameof(PeerSetup)}");
+            : throw new InvalidOperationException($"an actor system with remoting requires a {nameof(PeerSetup)}");
     }
 }
 
@@ -115,7 +115,7 @@ internal sealed class GuardedTransport : Transport
         catch (TimeoutException)
         {
             _ = GiveUp(connecting);
-            throw new InvalidAssociationException($"{name} did not take the connection within {ConnectLimit.TotalSeconds:0.#} s");
+            throw new InvalidAssociationException($"{name} did not accept the connection within {ConnectLimit.TotalSeconds:0.#} s");
         }
     }
 
@@ -130,7 +130,7 @@ internal sealed class GuardedTransport : Transport
         await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (connecting.IsCompletedSuccessfully)
         {
-            (await connecting.ConfigureAwait(false)).Disassociate("it came too late", log);
+            (await connecting.ConfigureAwait(false)).Disassociate("it connected after the timeout", log);
         }
     }
 
@@ -160,7 +160,8 @@ internal sealed class GuardedTransport : Transport
         if (!seats.TryTake(address))
         {
             below.Disassociate("too many handshakes", log);
-            refusals.Say(address, $"more than {MaxHandshakesOfAddress} of its connections, or {MaxHandshakes} of all, have not said yet who they are");
+            refusals.Say(address,
+                $"too many handshakes are pending: the limits are {MaxHandshakesOfAddress} per address and {MaxHandshakes} in total");
             return;
         }
 

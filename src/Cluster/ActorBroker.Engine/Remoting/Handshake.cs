@@ -45,7 +45,7 @@ internal sealed class Handshake(PeerSetup peer, bool isDialler, Objection? objec
     {
         if (IsDone || Refusal is not null)
         {
-            throw new InvalidOperationException("the handshake has ended");
+            throw new InvalidOperationException("the handshake has already finished");
         }
 
         if (frame.Length == RefusalBytes && frame[0] == RefusalMark)
@@ -117,19 +117,23 @@ internal sealed class Handshake(PeerSetup peer, bool isDialler, Objection? objec
     private string Explain(Reason reason) => reason switch
     {
         Reason.Version when theirs is not null && theirs.Version != Hello.OurVersion =>
-            $"it speaks version {theirs.Version} of the handshake between nodes, this node version {Hello.OurVersion}: run versions of the broker that fit together",
-        Reason.Version => "it speaks another version of the handshake between nodes: run versions of the broker that fit together",
+            $"it uses version {theirs.Version} of the inter-node handshake, but this node uses version {Hello.OurVersion}: run "
+            + "compatible broker versions",
+        Reason.Version => "it uses a different version of the inter-node handshake: run compatible broker versions",
         Reason.Cluster when theirs is not null && isDialler =>
-            $"this node has data of cluster {peer.ClusterId}, but this is cluster {theirs.ClusterId}. Check its data directories, and actorbroker.cluster.voters",
+            $"this node has data from cluster {peer.ClusterId}, but this is cluster {theirs.ClusterId}. Check its data directories and "
+            + "actorbroker.cluster.voters",
         Reason.Cluster when theirs is not null =>
-            $"node {theirs.Node} has data of cluster {theirs.ClusterId}, but this is cluster {peer.ClusterId}. Check its data directories, and its actorbroker.cluster.voters",
+            $"node {theirs.Node} has data from cluster {theirs.ClusterId}, but this is cluster {peer.ClusterId}. Check its data "
+            + "directories and its actorbroker.cluster.voters",
         Reason.Cluster => "it belongs to another cluster",
         Reason.Cookie when theirs is not null =>
             $"node {theirs.Node} does not have the same cookie as node {peer.Node}: give all nodes the same actorbroker.cluster.cookie",
         Reason.Cookie => "it does not have the same cookie: give all nodes the same actorbroker.cluster.cookie",
-        Reason.Certificate => "it refuses this node's certificate, and its log says why",
-        Reason.Plain => "it takes only encrypted connections: see actorbroker.cluster.tls.mode of both",
-        Reason.Encrypted => "it makes encrypted connections, and this node takes none: see actorbroker.cluster.tls.mode of both",
-        _ => "it does not speak as a node of a cluster: something else listens or dials there, or a node of a version without the handshake",
+        Reason.Certificate => "it rejected this node's certificate; see its log for the reason",
+        Reason.Plain => "it accepts only encrypted connections: check actorbroker.cluster.tls.mode on both nodes",
+        Reason.Encrypted =>
+            "it uses encrypted connections, which this node does not accept: check actorbroker.cluster.tls.mode on both nodes",
+        _ => "it does not use the inter-node protocol: the peer is another program, or a node whose version predates the handshake",
     };
 }

@@ -67,7 +67,7 @@ internal sealed class HandshakeConnection(AssociationHandle below, Handshake han
                 break;
             case Disassociated:
                 gone.TrySetResult();
-                Fail("the connection ended during the handshake", isRefusal: false);
+                Fail("the connection closed during the handshake", isRefusal: false);
                 break;
         }
     }
@@ -84,7 +84,7 @@ internal sealed class HandshakeConnection(AssociationHandle below, Handshake han
             // One that begins with TLS is longer, and is told that this node does not speak it.
             if (payload.Length > Handshake.MaxFrameBytes && payload[0] != PeerTls.FirstByte)
             {
-                Fail("it does not speak as a node of a cluster: its first frame is too long for that", isRefusal: true);
+                Fail("it does not use the inter-node protocol: its first frame is too long", isRefusal: true);
                 return;
             }
 

@@ -35,7 +35,9 @@ public sealed class MiscSerializer(ExtendedActorSystem system) : SerializerWithS
             return text.Length <= MaxFailureBytes ? text : text[..MaxFailureBytes];
         }
 
-        return Allowed.Contains(genuine.Manifest(obj)) ? genuine.ToBinary(obj) : throw new SerializationException($"{obj.GetType().Name} must not go to another node");
+        return Allowed.Contains(genuine.Manifest(obj))
+            ? genuine.ToBinary(obj)
+            : throw new SerializationException($"{obj.GetType().Name} must not be sent to another node");
     }
 
     public override object FromBinary(byte[] bytes, string manifest)
@@ -44,11 +46,13 @@ public sealed class MiscSerializer(ExtendedActorSystem system) : SerializerWithS
         {
             return bytes.Length <= MaxFailureBytes
                 ? new Status.Failure(new RemoteFailureException(Encoding.UTF8.GetString(bytes)))
-                : throw new SerializationException($"a failure has {bytes.Length} bytes; the most is {MaxFailureBytes}");
+                : throw new SerializationException($"a failure message has {bytes.Length} bytes; the limit is {MaxFailureBytes}");
         }
 
         return Allowed.Contains(manifest)
             ? GenuineReader.Read($"a message with manifest '{manifest}'", () => genuine.FromBinary(bytes, manifest))
-            : throw new SerializationException($"a message with manifest '{PrintedManifest.Of(manifest)}' was refused: nodes do not stop, configure or route each other's actors");
+            : throw new SerializationException(
+                $"a message with manifest '{PrintedManifest.Of(manifest)}' was rejected: nodes do not stop, configure or route each "
+                + "other's actors");
     }
 }

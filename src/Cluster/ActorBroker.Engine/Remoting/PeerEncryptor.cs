@@ -31,7 +31,10 @@ internal sealed class PeerEncryptor(PeerTls tls, long maxFrameBytes, TimeSpan li
             {
                 return new PreparedConnection(
                     new PlainHandle(below, frames, log),
-                    tls.TakesPlain ? null : new Objection(HandshakeRefusal.Plain, "it is not encrypted, and connections of this cluster must be (actorbroker.cluster.tls)"));
+                    tls.TakesPlain
+                        ? null
+                        : new Objection(HandshakeRefusal.Plain,
+                            "it is not encrypted, but this cluster requires encrypted connections (actorbroker.cluster.tls)"));
             }
 
             var stream = new SslStream(frames);
@@ -47,7 +50,9 @@ internal sealed class PeerEncryptor(PeerTls tls, long maxFrameBytes, TimeSpan li
         }
         catch (Exception error) when (frames.IsRefused)
         {
-            throw new TlsHandshakeException("it takes no encrypted connections, and this node makes no others: see actorbroker.cluster.tls.mode of both", error);
+            throw new TlsHandshakeException(
+                "it does not accept encrypted connections, which this node requires: check actorbroker.cluster.tls.mode on both nodes",
+                error);
         }
     }
 }

@@ -19,7 +19,7 @@ public sealed class PeerSetup(NodeId node, string clusterId, string cookie) : Se
 
     public string ClusterId { get; } = Encoding.UTF8.GetByteCount(clusterId) is > 0 and <= MaxClusterIdBytes
         ? clusterId
-        : throw new ArgumentException($"a cluster id has 1 to {MaxClusterIdBytes} bytes", nameof(clusterId));
+        : throw new ArgumentException($"a cluster id must have 1 to {MaxClusterIdBytes} bytes", nameof(clusterId));
 
     /// <summary>What connections are encrypted with; null for none. Not disposed here.</summary>
     public PeerTls? Tls { get; init; }

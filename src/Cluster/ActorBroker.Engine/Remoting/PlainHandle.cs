@@ -20,7 +20,7 @@ internal sealed class PlainHandle : AssociationHandle
     public override bool Write(ByteString payload) => below.Write(payload);
 
     [Obsolete("As the base's: state a reason.")]
-    public override void Disassociate() => below.Disassociate("Akka.NET ends it", log);
+    public override void Disassociate() => below.Disassociate("Akka.NET closed it", log);
 
     private async Task PassOn(FrameStream frames) => frames.PassOn(await ReadHandlerSource.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding));
 }

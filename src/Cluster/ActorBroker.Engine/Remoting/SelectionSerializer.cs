@@ -28,9 +28,12 @@ public sealed class SelectionSerializer(ExtendedActorSystem system) : Serializer
 
     public override object FromBinary(byte[] bytes, string manifest)
     {
-        var message = GenuineReader.Read("a message to a selection", () => genuine.FromBinary(bytes, (Type)null!)) as ActorSelectionMessage ?? throw new SerializationException("no message to a selection");
+        var message = GenuineReader.Read("an actor selection message",
+            () => genuine.FromBinary(bytes, (Type)null!)) as ActorSelectionMessage
+                ?? throw new SerializationException("not an actor selection message");
         return IsAllowed(message.Elements) ? message : throw new SerializationException(
-            $"a message to '{PrintedManifest.Of(string.Join('/', message.Elements.Select(element => element?.ToString())))}' was refused: nodes select nobody there");
+            $"a message to '{PrintedManifest.Of(string.Join('/', message.Elements.Select(element => element?.ToString())))}' was "
+            + "rejected: that path cannot be selected remotely");
     }
 
     /// <summary>The path of an actor, by names alone, at or below an allowed one.</summary>

@@ -20,7 +20,7 @@ internal sealed class SystemMessageGuard(SystemMessageOrders orders)
                 switch (fields.Field)
                 {
                     case 1 when SequenceOf(fields.Content) is { } sequence && !order.Accepts(sequence, frame.Length):
-                        return $"its system message {sequence} does not follow those before it";
+                        return $"its system message {sequence} is out of sequence";
                     case 2 when SenderOf(fields.Content) is var (address, uid):
                         order = orders.Of(address, uid);
                         break;
@@ -31,7 +31,7 @@ internal sealed class SystemMessageGuard(SystemMessageOrders orders)
         }
         catch (InvalidDataException e)
         {
-            return $"it sends what is not Akka.NET's protocol: {e.Message}";
+            return $"it sent data that violates the Akka.NET protocol: {e.Message}";
         }
     }
 

@@ -23,7 +23,8 @@ public sealed class WatchSerializer(ExtendedActorSystem system) : SerializerWith
         Watch => "W",
         Unwatch => "U",
         DeathWatchNotification => "D",
-        _ => throw new SerializationException($"{o?.GetType().Name ?? "null"} must not go to another node: nodes have no children on others"),
+        _ => throw new SerializationException(
+            $"{o?.GetType().Name ?? "null"} must not be sent to another node: nodes have no remote child actors"),
     };
 
     public override byte[] ToBinary(object obj)
@@ -34,5 +35,6 @@ public sealed class WatchSerializer(ExtendedActorSystem system) : SerializerWith
 
     public override object FromBinary(byte[] bytes, string manifest) => Allowed.TryGetValue(manifest ?? "", out var type)
         ? GenuineReader.Read($"a system message with manifest '{manifest}'", () => genuine.FromBinary(bytes, type))
-        : throw new SerializationException($"a system message with manifest '{PrintedManifest.Of(manifest)}' was refused: nodes have no children on others");
+        : throw new SerializationException(
+            $"a system message with manifest '{PrintedManifest.Of(manifest)}' was rejected: nodes have no remote child actors");
 }

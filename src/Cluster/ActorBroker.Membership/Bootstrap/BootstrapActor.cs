@@ -302,7 +302,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         var isHalfWithFirst = 2 * Count(reached) == voters.Count && reached.Contains(voters.Select(AddressOf).Min(Member.AddressOrdering)!);
         if (IsMinority(reached) && !isHalfWithFirst && HasSplitLasted(error.RemoteAddress))
         {
-            Leave($"node {other.Id} lives and does not answer it");
+            Leave($"node {other.Id} is running but does not respond to it");
         }
     }
 
@@ -350,7 +350,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
             return false;
         }
 
-        if (Join(cluster.SelfAddress, "beginning the cluster, supported by a majority of the controllers"))
+        if (Join(cluster.SelfAddress, "forming the cluster with the support of a majority of the controllers"))
         {
             var me = Self;
             cluster.RegisterOnMemberUp(() => me.Tell(Begun.Instance, me));

@@ -49,7 +49,7 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
         BootstrapQuestion => "Q",
         BootstrapAnswer => "A",
         MembershipMessage => "M",
-        _ => throw new ArgumentException($"no bootstrap message: {obj?.GetType().Name}", nameof(obj)),
+        _ => throw new ArgumentException($"not a bootstrap message: {obj?.GetType().Name}", nameof(obj)),
     };
 
     public override byte[] ToBinary(object obj)
@@ -88,6 +88,6 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
             SupportsMembershipMessages = (bytes[8] & MembershipMessagesFlag) != 0,
         },
         ("M", _) => MembershipCodec.Decode(bytes),
-        _ => throw new SerializationException($"no bootstrap message: manifest '{manifest}', {bytes.Length} bytes"),
+        _ => throw new SerializationException($"not a bootstrap message: manifest '{manifest}', {bytes.Length} bytes"),
     };
 }

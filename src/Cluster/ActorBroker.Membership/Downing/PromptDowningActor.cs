@@ -124,7 +124,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     {
         if (MemberAt(seen.Node.Address)?.UniqueAddress is { } member && member.Uid != seen.Node.Uid)
         {
-            OnEnded(member, "another incarnation of the node runs");
+            OnEnded(member, "another incarnation of the node is running");
         }
     }
 

@@ -16,9 +16,11 @@ internal static class AclDecisions
     public static CreateAclsReply Decide(Draft draft, CreateAcls command)
     {
         var verdicts = ImmutableArray.CreateBuilder<Verdict>(command.Acls.Length);
-        foreach (var (id, acl) in command.Acls)
+        foreach (var (id, requested) in command.Acls)
         {
-            var problem = ProblemOf(acl);
+            var validatesHost = draft.Allows(MetadataLevel.AclHostRanges) && !draft.Image.Acls.Contains(requested);
+            var acl = validatesHost ? AclHostSyntax.WithDecimalRange(requested) : requested;
+            var problem = ProblemOf(acl) ?? (validatesHost ? AclHostSyntax.Validate(acl.EffectiveHost) : null);
             verdicts.Add(problem is null ? Verdict.Ok : new Verdict(MetadataError.InvalidRequest, problem));
             if (problem is null && !draft.Image.Acls.Contains(acl))
             {
@@ -44,7 +46,10 @@ internal static class AclDecisions
                 chars += acl.ResourceName.Length + acl.Principal.Length + acl.Host.Length;
                 if (++count > MostDeleted || (chars > MostDeletedChars && count > 1))
                 {
-                    return new VerdictReply(new Verdict(MetadataError.InvalidRequest, $"The filters pick more ACLs than one request may delete, which is {MostDeleted}, or fewer with long names. Nothing was deleted."));
+                    return new VerdictReply(
+                        new Verdict(MetadataError.InvalidRequest,
+                            $"The filters match more ACLs than one request may delete ({MostDeleted}, or fewer with long names). "
+                            + "Nothing was deleted."));
                 }
             }
 
@@ -55,7 +60,7 @@ internal static class AclDecisions
         return new DeleteAclsReply([.. found]);
     }
 
-    /// <summary>Null when it can be kept. As in Kafka the host is any text, and the operation need not be one of the resource.</summary>
+    /// <summary>Null when it can be kept. As in Kafka the operation need not be one of the resource.</summary>
     private static string? ProblemOf(Acl acl) =>
         acl.ResourceType == ResourceType.Any || !Enum.IsDefined(acl.ResourceType) ? $"Invalid resourceType {acl.ResourceType}"
         : acl.PatternType is not (AclPatternType.Literal or AclPatternType.Prefixed) ? $"Invalid patternType {acl.PatternType}"

@@ -26,7 +26,10 @@ internal static class Assignments
         return replication > open
             ? new Verdict(
                 MetadataError.InvalidReplicationFactor,
-                $"Unable to replicate the partition {replication} time(s): The target replication factor of {replication} cannot be reached because only {open} broker(s) are registered{(open < image.Brokers.Count ? " that have a log directory which is not cordoned" : "")}. Ask for fewer replicas, or start more brokers.")
+                $"Unable to replicate the partition {replication} time(s): The target replication factor of {replication} cannot be "
+                + $"reached because only {open} broker(s) are "
+                + $"registered{(open < image.Brokers.Count ? " that have a log directory which is not cordoned" : "")}. Request fewer "
+                + "replicas, or start more brokers.")
             : Open(image).Any(broker => broker.IsActive) ? Verdict.Ok
             : new Verdict(MetadataError.InvalidReplicationFactor, $"Unable to replicate the partition {replication} time(s): All brokers are currently fenced or in controlled shutdown.");
     }
@@ -37,6 +40,14 @@ internal static class Assignments
         var verdict = Check(image, assignments, replication);
         for (var i = 0; i < assignments.Count && verdict.IsOk; i++)
         {
+            if (assignments[i].Select(id => image.Brokers[id]).FirstOrDefault(static broker => broker.IsCordoned) is { } cordoned)
+            {
+                return new Verdict(
+                    MetadataError.InvalidReplicaAssignment,
+                    $"The manual partition assignment includes broker {cordoned.Id}, but all its log directories are cordoned. "
+                    + "Choose another broker, or change its cordoned.log.dirs.");
+            }
+
             if (!assignments[i].Any(id => image.IsActive(id)))
             {
                 verdict = new Verdict(
@@ -66,7 +77,9 @@ internal static class Assignments
             var unknown = replicas.Where(id => !image.Brokers.ContainsKey(id)).ToList();
             if (unknown.Count > 0)
             {
-                return new Verdict(MetadataError.InvalidReplicaAssignment, $"The manual partition assignment includes broker {unknown[0]}, but no such broker is registered. Start it, or assign replicas to brokers that are there.");
+                return new Verdict(MetadataError.InvalidReplicaAssignment,
+                    $"The manual partition assignment includes broker {unknown[0]}, but no such broker is registered. Start it, or "
+                    + "assign replicas to registered brokers.");
             }
 
             if (replicas.Length != replication)

@@ -46,26 +46,30 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
     {
         if (command.Id.Value < 0)
         {
-            return new Verdict(MetadataError.InvalidRequest, $"{command.Id} is no node id: ids begin at 0. Change node.id of that node.");
+            return new Verdict(MetadataError.InvalidRequest,
+                $"{command.Id} is not a valid node id: ids start at 0. Change node.id on that node.");
         }
 
         if (command.ClusterId is { } cluster && options.ClusterId is { } expected && cluster != expected)
         {
             return new Verdict(
                 MetadataError.InconsistentClusterId,
-                $"Broker {command.Id} has data of cluster {cluster}, but this is cluster {expected}. Check its data directories and the addresses of its voters.");
+                $"Broker {command.Id} has data from cluster {cluster}, but this is cluster {expected}. Check its data directories and "
+                + "the addresses of its voters.");
         }
 
         if (FeatureDecisions.ProblemOf(draft.Image, command.Features) is { } level)
         {
-            return new Verdict(MetadataError.InvalidRequest, $"Broker {command.Id} runs a version of ActorBroker that does not fit this cluster: {level}");
+            return new Verdict(MetadataError.InvalidRequest,
+                $"Broker {command.Id} runs a version of ActorBroker that is incompatible with this cluster: {level}");
         }
 
         if (existing is not null && existing.IncarnationId != command.IncarnationId && draft.Sessions.IsAlive(command.Id, draft.Now))
         {
             return new Verdict(
                 MetadataError.DuplicateBrokerRegistration,
-                $"Another broker is registered with id {command.Id} and alive. If it was restarted, this resolves itself when the session of its earlier process ends; otherwise give one of them another node.id.");
+                $"Another live broker is registered with id {command.Id}. If it was restarted, this resolves itself when the session "
+                + "of its previous process expires; otherwise give one of them a different node.id.");
         }
 
         return null;

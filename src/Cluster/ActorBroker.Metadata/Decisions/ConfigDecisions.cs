@@ -69,7 +69,8 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         var before = image.ConfigOf(resource);
         if (edits.Expected?.FirstOrDefault(one => before.GetValueOrDefault(one.Key) != one.Value) is { Key: { } changed })
         {
-            return new Verdict(MetadataError.InvalidUpdateVersion, $"{changed} is not what it was expected to be: somebody else has changed it.");
+            return new Verdict(MetadataError.InvalidUpdateVersion,
+                $"{changed} does not have the expected value: another client has changed it.");
         }
 
         var changes = edits.Replace

@@ -53,6 +53,7 @@ public sealed class ControllerCore
         FenceBroker fence => brokers.Decide(draft, fence),
         ExpireSessions => brokers.DecideExpired(draft),
         UnregisterBroker unregister => brokers.Decide(draft, unregister),
+        SetControllerRegistration set => ControllerRegistrationDecisions.Decide(draft, set),
         AlterPartition alter => inSync.Decide(draft, alter),
         FailReplicas fail => inSync.Decide(draft, fail),
         ElectLeaders elect => elections.Decide(draft, elect),

@@ -40,8 +40,8 @@ internal sealed class ElectionDecisions(ControllerOptions options, PartitionRule
         if (isPreferred ? partition.Leader == partition.Replicas[0] : partition.Leader != NodeId.None)
         {
             return new Verdict(MetadataError.ElectionNotNeeded, isPreferred
-                ? $"{id} is led by its preferred leader {partition.Leader} already."
-                : $"{id} has a leader, {partition.Leader}.");
+                ? $"{id} is already led by its preferred leader {partition.Leader}."
+                : $"{id} already has a leader, {partition.Leader}.");
         }
 
         if (isPreferred && !draft.Image.IsActive(partition.Replicas[0]))

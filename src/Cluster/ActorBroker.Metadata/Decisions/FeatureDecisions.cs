@@ -11,7 +11,9 @@ internal static class FeatureDecisions
         {
             if (ProblemOf(draft.Image, update) is { } problem)
             {
-                return new VerdictReply(new Verdict(MetadataError.InvalidUpdateVersion, $"Feature {update.Name} cannot be at level {update.Level}: {problem}. No feature was changed."));
+                return new VerdictReply(
+                    new Verdict(MetadataError.InvalidUpdateVersion,
+                        $"Feature {update.Name} cannot be set to level {update.Level}: {problem}. No feature was changed."));
             }
         }
 
@@ -43,7 +45,8 @@ internal static class FeatureDecisions
             var (level, known) = (image.LevelOf(feature), feature.RangeOf(told));
             if (level < known.Min || level > known.Max)
             {
-                return $"{feature.Name} is at level {level}, and that version knows {known.Min} to {known.Max}. Start the version that the other brokers have.";
+                return $"{feature.Name} is at level {level}, but that version supports {known.Min} to {known.Max}. Run the same "
+                    + "version as the other brokers.";
             }
         }
 
@@ -70,14 +73,18 @@ internal static class FeatureDecisions
     {
         if (Feature.All.FirstOrDefault(feature => feature.Name == update.Name) is not { } feature)
         {
-            return "the controller does not know it";
+            return "the controller does not support it";
         }
 
         var current = image.LevelOf(feature);
-        return update.Level < feature.MinLevel || update.Level > feature.MaxLevel ? $"the controller knows the levels {feature.MinLevel} to {feature.MaxLevel}"
-            : update.Level < current && update.Change == FeatureChange.Upgrade ? $"it is at {current}, and the request does not say that it may go back"
-            : update.Level > current && update.Change != FeatureChange.Upgrade ? $"it is at {current}, and the request says that it should go back"
-            : update.Level < current && feature == Feature.MetadataVersion ? $"it is at {current} and never goes back, since the metadata may hold what older versions cannot read"
+        return update.Level < feature.MinLevel || update.Level > feature.MaxLevel
+            ? $"the controller supports levels {feature.MinLevel} to {feature.MaxLevel}"
+            : update.Level < current && update.Change == FeatureChange.Upgrade
+                ? $"it is at {current}, and the request does not allow a downgrade"
+            : update.Level > current && update.Change != FeatureChange.Upgrade
+                ? $"it is at {current}, but the request specifies a downgrade"
+            : update.Level < current && feature == Feature.MetadataVersion
+                ? $"it is at {current} and cannot be downgraded, because the metadata may contain records that older versions cannot read"
             : update.Level > current ? ProblemOfBrokers(image, feature, update.Level)
             : null;
     }
@@ -88,6 +95,7 @@ internal static class FeatureDecisions
         var behind = image.Brokers.Values.Where(broker => feature.RangeOf(broker.Features).Max < level).Select(static broker => broker.Id).Order().ToList();
         return behind.Count == 0
             ? null
-            : $"broker {string.Join(", ", behind)} has not said that its program knows it. Start this version on all nodes first; a broker that is gone for good has to be unregistered";
+            : $"broker {string.Join(", ", behind)} has not reported support for it. Upgrade all nodes to this version first, and "
+                + "unregister any broker that is permanently gone";
     }
 }

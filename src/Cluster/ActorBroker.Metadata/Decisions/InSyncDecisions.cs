@@ -71,14 +71,14 @@ internal sealed class InSyncDecisions(PartitionRules partitions)
         // The change is made, but it ended a reassignment that took the leader away: the asker has to learn of its successor.
         return leader == broker
             ? Verdict.Ok
-            : new Verdict(MetadataError.NewLeaderElected, $"The in-sync replicas are changed; the leader is now {leader}.");
+            : new Verdict(MetadataError.NewLeaderElected, $"The in-sync replicas have changed; the leader is now {leader}.");
     }
 
     private static Verdict? StaleProposal(NodeId broker, PartitionImage partition, IsrChange wanted)
     {
         if (wanted.LeaderEpoch > partition.LeaderEpoch || wanted.PartitionEpoch.Value > partition.Epoch.Value)
         {
-            return new Verdict(MetadataError.NotController, "The leader knows newer epochs than this controller does.");
+            return new Verdict(MetadataError.NotController, "The leader has newer epochs than this controller.");
         }
 
         if (wanted.LeaderEpoch < partition.LeaderEpoch)
@@ -103,13 +103,15 @@ internal sealed class InSyncDecisions(PartitionRules partitions)
         {
             return new Verdict(
                 MetadataError.InvalidRequest,
-                $"[{string.Join(',', ids)}] cannot be in sync: members are replicas ([{string.Join(',', partition.Replicas)}]), each once, the leader ({partition.Leader}) among them.");
+                $"[{string.Join(',', ids)}] is not a valid ISR: it must contain only replicas "
+                + $"([{string.Join(',', partition.Replicas)}]), without duplicates, and include the leader ({partition.Leader}).");
         }
 
         if (wanted.LeaderRecoveryState == LeaderRecoveryState.Recovering
             && (ids.Count > 1 || partition.LeaderRecoveryState == LeaderRecoveryState.Recovered))
         {
-            return new Verdict(MetadataError.InvalidRequest, "A leader recovers alone, and only from an unclean election.");
+            return new Verdict(MetadataError.InvalidRequest,
+                "A leader can be recovering only after an unclean election, and only as the sole in-sync replica.");
         }
 
         return null;

@@ -23,7 +23,8 @@ internal static class QuotaDecisions
 
         if (events.Count > MaxChanges)
         {
-            var excessive = new Verdict(MetadataError.PolicyViolation, $"Unable to perform excessively large batch operation: at most {MaxChanges} quotas can be changed at once.");
+            var excessive = new Verdict(MetadataError.PolicyViolation,
+                $"Unable to perform excessively large batch operation: at most {MaxChanges} quotas can be changed per request.");
             return new AlterQuotasReply([.. command.Alterations.Select(_ => excessive)]);
         }
 

@@ -75,7 +75,8 @@ internal sealed class ReassignmentDecisions(PartitionRules partitions)
         {
             return new Verdict(
                 MetadataError.InvalidReplicaAssignment,
-                $"The reassignment of {topic.Name}-{partition.Index} cannot be cancelled: only replicas that it brings are in sync ([{string.Join(',', partition.Isr)}]), and unclean elections are not enabled.");
+                $"The reassignment of {topic.Name}-{partition.Index} cannot be cancelled: only replicas that it adds are in sync "
+                + $"([{string.Join(',', partition.Isr)}]), and unclean elections are not enabled.");
         }
 
         change.Replicas = [.. partition.Replicas.Except(partition.Adding)];

@@ -130,7 +130,8 @@ public sealed class JournalAcceptor(JournalReplica self, ControllerEpoch promise
 
         if (snapshot.Offset > Committed || !Outline.Contains(snapshot))
         {
-            throw new InvalidOperationException($"snapshot {snapshot} is not of the committed journal {Outline}, committed {Committed}");
+            throw new InvalidOperationException(
+                $"snapshot {snapshot} does not match the committed journal {Outline}, committed {Committed}");
         }
 
         Outline = Outline.DropBefore(snapshot);
@@ -226,7 +227,8 @@ public sealed class JournalAcceptor(JournalReplica self, ControllerEpoch promise
 
         if (end < Committed)
         {
-            throw new InvalidOperationException($"a proposer asks to cut the journal at {end}, below the committed offset {Committed}: {Outline}");
+            throw new InvalidOperationException(
+                $"a proposer tried to truncate the journal at {end}, below the committed offset {Committed}: {Outline}");
         }
 
         Outline = Outline.TruncateTo(end);

@@ -10,9 +10,11 @@ public sealed partial class JournalProposer
     public ImmutableArray<ProposerEffect> AddVoter(JournalReplica replica, out Verdict verdict)
     {
         verdict = ChangeProblem() is { } problem ? problem
-            : term.Journal.Voters!.Find(replica.Node) is { IsPlaceholder: false } voter ? new(MetadataError.DuplicateVoter, $"node {replica.Node} votes already, as {voter}")
+            : term.Journal.Voters!.Find(replica.Node) is { IsPlaceholder: false } voter
+                ? new(MetadataError.DuplicateVoter, $"node {replica.Node} is already a voter, as {voter}")
             : HoldsAll(replica) ? Verdict.Ok
-            : !options.Members.Contains(replica.Node) ? new(MetadataError.InvalidRequest, $"node {replica.Node} is not among the controllers that are configured (actorbroker.cluster.voters)")
+            : !options.Members.Contains(replica.Node)
+                ? new(MetadataError.InvalidRequest, $"node {replica.Node} is not a configured controller (actorbroker.cluster.voters)")
             : new(MetadataError.VoterNotCaughtUp, $"{replica} has not caught up with the metadata journal yet");
         return verdict.IsOk ? ChangeVoters(term.Journal.Voters!.With(replica)) : [];
     }
@@ -22,8 +24,10 @@ public sealed partial class JournalProposer
     public ImmutableArray<ProposerEffect> RemoveVoter(JournalReplica replica, out Verdict verdict)
     {
         verdict = ChangeProblem() is { } problem ? problem
-            : term.Journal.Voters!.Find(replica.Node) is not { } voter ? new(MetadataError.VoterNotFound, $"node {replica.Node} is no voter")
-            : voter != replica ? new(MetadataError.VoterNotFound, $"node {replica.Node} votes with another directory: {voter}, not {replica}")
+            : term.Journal.Voters!.Find(replica.Node) is not { } voter
+                ? new(MetadataError.VoterNotFound, $"node {replica.Node} is not a voter")
+            : voter != replica
+                ? new(MetadataError.VoterNotFound, $"node {replica.Node} is a voter with a different directory: {voter}, not {replica}")
             : term.Journal.Voters!.Voters.Length == 1 ? new(MetadataError.InvalidRequest, $"node {replica.Node} is the only voter")
             : Verdict.Ok;
         return verdict.IsOk ? ChangeVoters(term.Journal.Voters!.Without(replica.Node)) : [];
@@ -32,8 +36,8 @@ public sealed partial class JournalProposer
     private bool HoldsAll(JournalReplica replica) => feed.Find(replica.Node) is { } follower && follower.Replica == replica && follower.Match >= Committed;
 
     private Verdict? ChangeProblem() =>
-        Phase != ProposerPhase.Serving ? new(MetadataError.NotController, $"the controller does not serve yet ({Phase})")
-        : term.Journal.VoterSets[^1].Offset >= Committed ? new(MetadataError.InvalidRequest, "another change of the voters is not committed yet")
+        Phase != ProposerPhase.Serving ? new(MetadataError.NotController, $"the controller is not active yet ({Phase})")
+        : term.Journal.VoterSets[^1].Offset >= Committed ? new(MetadataError.InvalidRequest, "another voter change is not committed yet")
         : null;
 
     private ImmutableArray<ProposerEffect> ChangeVoters(VoterSet next)

@@ -59,6 +59,6 @@ public sealed record AwaitedPromises(bool IsFounding, ImmutableArray<NodeId> Mis
     /// <summary>Says who is missing: <c>controllers 2 and 3 do not answer</c>.</summary>
     /// <param name="silent">At least one.</param>
     public static string Sentence(IReadOnlyList<NodeId> silent) => silent.Count == 1
-        ? $"controller {silent[0]} does not answer"
-        : $"controllers {string.Join(", ", silent.Take(silent.Count - 1))} and {silent[^1]} do not answer";
+        ? $"controller {silent[0]} is not responding"
+        : $"controllers {string.Join(", ", silent.Take(silent.Count - 1))} and {silent[^1]} are not responding";
 }

@@ -32,7 +32,8 @@ public sealed class VoterSet : IEquatable<VoterSet>
         var sorted = voters.OrderBy(voter => voter.Node).ToImmutableArray();
         if (sorted.IsEmpty || sorted.DistinctBy(voter => voter.Node).Count() != sorted.Length)
         {
-            throw new ArgumentException($"a voter set needs voters, each node once: [{string.Join(' ', sorted)}]", nameof(voters));
+            throw new ArgumentException($"a voter set must be non-empty and list each node once: [{string.Join(' ', sorted)}]",
+                nameof(voters));
         }
 
         return new VoterSet(sorted);

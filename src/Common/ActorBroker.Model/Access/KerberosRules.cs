@@ -62,7 +62,8 @@ public sealed partial class KerberosRules
         var format = rule.Groups["format"].Value;
         if (!int.TryParse(rule.Groups["parts"].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var parts) || Place().Matches(format).Any(place => !IsPlace(place, parts)))
         {
-            throw new FormatException($"the format of \"{text}\" may have $0 for the realm and $1 to ${parts} for the parts of the name");
+            throw new FormatException(
+                $"the format of \"{text}\" may use only $0 for the realm and $1 to ${parts} for the parts of the name");
         }
 
         try
@@ -84,7 +85,7 @@ public sealed partial class KerberosRules
         }
         catch (ArgumentException error)
         {
-            throw new FormatException($"\"{text}\" has something that is no regular expression: {error.Message}", error);
+            throw new FormatException($"\"{text}\" contains an invalid regular expression: {error.Message}", error);
         }
     }
 

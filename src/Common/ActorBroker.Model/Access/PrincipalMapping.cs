@@ -80,7 +80,7 @@ public sealed class PrincipalMapping
         }
         catch (ArgumentException error)
         {
-            throw new FormatException($"the pattern \"{pattern}\" is no regular expression: {error.Message}", error);
+            throw new FormatException($"the pattern \"{pattern}\" is not a valid regular expression: {error.Message}", error);
         }
     }
 
@@ -98,7 +98,7 @@ public sealed class PrincipalMapping
             position += rules[position] == '\\' ? 1 : 0;
         }
 
-        throw new FormatException($"expected {RulePrefix}pattern/replacement/, found no end of \"{rules[start..]}\"");
+        throw new FormatException($"expected {RulePrefix}pattern/replacement/, found the unterminated rule \"{rules[start..]}\"");
     }
 
     private static int SkipSpace(string text, int position)

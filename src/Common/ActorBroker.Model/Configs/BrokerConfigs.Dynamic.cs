@@ -11,6 +11,7 @@ public static partial class BrokerConfigs
     [
         TopicConfigNames.MessageFormatVersion, TopicConfigNames.MessageDownconversionEnable, TopicConfigNames.Preallocate,
         TopicConfigNames.LocalRetentionBytes, TopicConfigNames.LocalRetentionMs,
+        TopicConfigNames.RemoteCopyLagBytes, TopicConfigNames.RemoteCopyLagMs,
     ];
 
     private static readonly Dictionary<string, Dynamic> Dynamics = new List<Dynamic>

@@ -9,8 +9,12 @@ public static partial class BrokerConfigs
 
     private static readonly ListenerLimit[] ListenerLimits =
     [
-        new(".max.connections", "Connections to this listener.", static limits => limits.MaxConnectionsPerListener, static (limits, counts) => limits with { MaxConnectionsPerListener = counts }),
-        new($".{ConnectionRate}", "New connections a second to this listener.", static limits => limits.MaxConnectionCreationRatePerListener, static (limits, counts) => limits with { MaxConnectionCreationRatePerListener = counts }),
+        new(".max.connections", "The maximum number of connections to this listener.", static limits => limits.MaxConnectionsPerListener,
+            static (limits, counts) => limits with { MaxConnectionsPerListener = counts }),
+        new($".{ConnectionRate}", "The maximum number of new connections per second to this listener.",
+            static limits =>
+                limits.MaxConnectionCreationRatePerListener, static (limits, counts) =>
+                    limits with { MaxConnectionCreationRatePerListener = counts }),
     ];
 
     private static Dynamic? OfListener(string name)
@@ -32,7 +36,7 @@ public static partial class BrokerConfigs
     private static IEnumerable<Entry> ListenerEntries(BrokerOptions options, IEnumerable<string> names) =>
         from limit in ListenerLimits
         from name in limit.Of(options.Limits).Keys.Select(limit.NameFor).Union(names.Where(limit.Matches))
-        select new Entry(name, ConfigType.Int, limit.Documentation, set => limit.Of(set.Limits).TryGetValue(limit.ListenerOf(name), out var count) ? Text(count) : null)
+        select new Entry(name, ConfigType.Int, limit.Documentation, set => limit.Of(set.Limits).TryGetValue(limit.ListenerOf(name), out var count) ? Format(count) : null)
         {
             DefaultSynonym = (limit.End[1..], ValueOf(Defaults, limit.End[1..])),
         };

@@ -23,9 +23,9 @@ public static class ClientMetricsConfigs
 
     private static readonly ConfigDefinition[] Definitions =
     [
-        new(Interval, ConfigType.Int, "300000", "Milliseconds between two pushes of a client."),
-        new(Match, ConfigType.List, "", "Which clients it is for, as selector=pattern; all when it is empty."),
-        new(Metrics, ConfigType.List, "", "How the names of the metrics begin; * for all metrics."),
+        new(Interval, ConfigType.Int, "300000", "The client metrics push interval, in milliseconds."),
+        new(Match, ConfigType.List, "", "The clients to match, as selector=pattern; empty matches all clients."),
+        new(Metrics, ConfigType.List, "", "The metric name prefixes to collect; * for all metrics."),
     ];
 
     /// <summary>Null when a subscription may have these settings.</summary>

@@ -40,46 +40,122 @@ public static class GroupConfigs
     public const string StreamsAssignmentInterval = "streams.assignment.interval.ms";
     public const string StreamsInitialRebalanceDelay = "streams.initial.rebalance.delay.ms";
     public const string StreamsStandbyReplicas = "streams.num.standby.replicas";
+    public const string StreamsWarmupReplicas = "streams.num.warmup.replicas";
+    public const string StreamsTaskOffsetInterval = "streams.task.offset.interval.ms";
+    public const string StreamsAcceptableRecoveryLag = "streams.acceptable.recovery.lag";
+    public const string StreamsRackTags = "streams.rack.aware.assignment.tags";
+    public const string StreamsAssignor = "streams.assignor.name";
 
     /// <summary>A day.</summary>
     private const int MaxDelayMs = 86_400_000;
 
     private static readonly IReadOnlyList<Entry> Entries =
     [
-        new(new(ConsumerSessionTimeout, ConfigType.Int, "45000", "Milliseconds that a member may be silent.") { Min = 1, Synonyms = [new("group.consumer.session.timeout.ms")] },
+        new(
+            new(ConsumerSessionTimeout, ConfigType.Int, "45000", "The session timeout of a member, in milliseconds.")
+            { Min = 1, Synonyms = [new("group.consumer.session.timeout.ms")] },
             static options => (options.Groups.Consumer.MinSessionTimeoutMs, options.Groups.Consumer.MaxSessionTimeoutMs)),
-        new(new(ConsumerHeartbeatInterval, ConfigType.Int, "5000", "Milliseconds between two heartbeats of a member.") { Min = 1, Synonyms = [new("group.consumer.heartbeat.interval.ms")] },
+        new(
+            new(ConsumerHeartbeatInterval, ConfigType.Int, "5000",
+                "The interval in milliseconds between heartbeats of a member.")
+                { Min = 1, Synonyms = [new("group.consumer.heartbeat.interval.ms")] },
             static options => (options.Groups.Consumer.MinHeartbeatIntervalMs, options.Groups.Consumer.MaxHeartbeatIntervalMs)),
-        new(new(ConsumerAssignmentInterval, ConfigType.Int, "1000", "Shortest milliseconds between two assignments.") { Min = 0, Synonyms = [new(BrokerConfigs.ConsumerAssignmentInterval)] },
+        new(
+            new(ConsumerAssignmentInterval, ConfigType.Int, "1000", "The minimum interval in milliseconds between assignments.")
+            { Min = 0, Synonyms = [new(BrokerConfigs.ConsumerAssignmentInterval)] },
             static options => (options.Groups.Consumer.MinAssignmentIntervalMs, options.Groups.Consumer.MaxAssignmentIntervalMs)),
-        OfShares(ShareSessionTimeout, "45000", "Milliseconds that a member may be silent.", static shares => (shares.MinSessionTimeoutMs, shares.MaxSessionTimeoutMs)),
-        OfShares(ShareHeartbeatInterval, "5000", "Milliseconds between two heartbeats of a member.", static shares => (shares.MinHeartbeatIntervalMs, shares.MaxHeartbeatIntervalMs)),
-        OfShares(ShareAssignmentInterval, "1000", "Shortest milliseconds between two assignments.", static shares => (shares.MinAssignmentIntervalMs, shares.MaxAssignmentIntervalMs)),
-        OfShares(ShareRecordLockDuration, "30000", "Milliseconds for which a member has a record.", static shares => (shares.MinRecordLockDurationMs, shares.MaxRecordLockDurationMs)),
-        OfShares(ShareDeliveryCountLimit, "5", "Deliveries of a record before it is given up.", static shares => (shares.MinDeliveryCountLimit, shares.MaxDeliveryCountLimit)),
-        OfShares(SharePartitionMaxRecordLocks, "2000", "Records of a partition that the group may have out.", static shares => (shares.MinPartitionMaxRecordLocks, shares.MaxPartitionMaxRecordLocks)),
-        new(new(ShareAutoOffsetReset, ConfigType.String, "latest", "Where the group begins with a partition that it has never read: latest, earliest, or by_duration: and how far back, as PT1H.")
-            { Rule = static text => ShareGroupConfig.TryParseStart(text, out _, out _) ? null : "it must be latest, earliest or by_duration: with a duration of ISO 8601" }),
-        new(new(ShareIsolationLevel, ConfigType.String, "read_uncommitted", "Whether members get the records of transactions that are not committed.") { Allowed = ["read_committed", "read_uncommitted"] }),
-        OfStreams(StreamsSessionTimeout, "45000", 1, "Milliseconds that a member may be silent.", static streams => (streams.MinSessionTimeoutMs, streams.MaxSessionTimeoutMs)),
-        OfStreams(StreamsHeartbeatInterval, "5000", 1, "Milliseconds between two heartbeats of a member.", static streams => (streams.MinHeartbeatIntervalMs, streams.MaxHeartbeatIntervalMs)),
-        OfStreams(StreamsAssignmentInterval, "1000", 0, "Shortest milliseconds between two assignments.", static streams => (streams.MinAssignmentIntervalMs, streams.MaxAssignmentIntervalMs)),
+        OfShares(ShareSessionTimeout, "45000", "The session timeout of a member, in milliseconds.",
+            static shares => (shares.MinSessionTimeoutMs, shares.MaxSessionTimeoutMs)),
+        OfShares(ShareHeartbeatInterval, "5000", "The interval in milliseconds between heartbeats of a member.",
+            static shares => (shares.MinHeartbeatIntervalMs, shares.MaxHeartbeatIntervalMs)),
+        OfShares(ShareAssignmentInterval, "1000", "The minimum interval in milliseconds between assignments.",
+            static shares => (shares.MinAssignmentIntervalMs, shares.MaxAssignmentIntervalMs)),
+        OfShares(ShareRecordLockDuration, "30000", "The duration of a record's acquisition lock, in milliseconds.",
+            static shares => (shares.MinRecordLockDurationMs, shares.MaxRecordLockDurationMs)),
+        OfShares(ShareDeliveryCountLimit, "5", "The maximum number of delivery attempts for a record.",
+            static shares => (shares.MinDeliveryCountLimit, shares.MaxDeliveryCountLimit)),
+        OfShares(SharePartitionMaxRecordLocks, "2000", "The maximum number of record locks that a share group may hold per partition.",
+            static shares => (shares.MinPartitionMaxRecordLocks, shares.MaxPartitionMaxRecordLocks)),
+        new(
+            new(ShareAutoOffsetReset, ConfigType.String, "latest",
+                "Where the group starts in a partition that it has never read: latest, earliest, or by_duration: with a duration "
+                + "such as PT1H.")
+            { Rule = static text => ShareGroupConfig.TryParseStart(text, out _, out _)
+                ? null
+                : "it must be latest, earliest or by_duration: with an ISO 8601 duration" }),
+        new(
+            new(ShareIsolationLevel, ConfigType.String, "read_uncommitted",
+                "Whether members receive records of uncommitted transactions.") { Allowed = ["read_committed", "read_uncommitted"] }),
+        OfStreams(StreamsSessionTimeout, "45000", 1, "The session timeout of a member, in milliseconds.",
+            static streams => (streams.MinSessionTimeoutMs, streams.MaxSessionTimeoutMs)),
+        OfStreams(StreamsHeartbeatInterval, "5000", 1, "The interval in milliseconds between heartbeats of a member.",
+            static streams => (streams.MinHeartbeatIntervalMs, streams.MaxHeartbeatIntervalMs)),
+        OfStreams(StreamsAssignmentInterval, "1000", 0, "The minimum interval in milliseconds between assignments.",
+            static streams => (streams.MinAssignmentIntervalMs, streams.MaxAssignmentIntervalMs)),
         OfStreams(StreamsInitialRebalanceDelay, "3000", 0, "Milliseconds that an empty group waits for more members.", static _ => (0, int.MaxValue)),
-        OfStreams(StreamsStandbyReplicas, "0", 0, "Standby tasks for each task with state.", static streams => (0, streams.MaxStandbyReplicas)),
-        new(new(ShareRenewAcknowledgeEnable, ConfigType.Boolean, "true", "Whether members may keep records for longer.")),
-        new(new(ShareRedeliveryBackoff, ConfigType.Int, "0", "Milliseconds that a record waits when it comes back after its first delivery; twice as long after each further one. 0 for no wait. Not one of Kafka's settings.")
+        OfStreams(StreamsStandbyReplicas, "0", 0, "The number of standby replicas for each stateful task.",
+            static streams => (0, streams.MaxStandbyReplicas)),
+        OfStreams(StreamsWarmupReplicas, "2", 0, "The maximum number of warm-up tasks. With 0, tasks move immediately.",
+            static streams => (0, streams.MaxWarmupReplicas)),
+        OfStreams(StreamsTaskOffsetInterval, "60000", 1, "The interval in milliseconds at which members report their task offsets.",
+            static streams => (streams.MinTaskOffsetIntervalMs, int.MaxValue)),
+        new(
+            new(StreamsAcceptableRecoveryLag, ConfigType.Long, "10000", "The lag in records at which a warm-up task has caught up.")
+            { Min = 0, Synonyms = [new($"group.{StreamsAcceptableRecoveryLag}")] }),
+        new(
+            new(StreamsRackTags, ConfigType.List, "", "The client tags over which standby tasks are spread.")
+            {
+                Synonyms = [new($"group.{StreamsRackTags}")],
+                Rule = static text => StreamsConfigRules.ValidateRackTags(ConfigDefinition.SplitList(text)),
+            }),
+        new(
+            new(StreamsAssignor, ConfigType.String, StreamsGroupOptions.StickyAssignor, "The task assignor of a streams group.")
+            { Allowed = [StreamsGroupOptions.StickyAssignor] }),
+        AssignorOffload("consumer"),
+        AssignorOffload("share"),
+        AssignorOffload("streams"),
+        new(new(ShareRenewAcknowledgeEnable, ConfigType.Boolean, "true", "Whether members may renew acquisition locks.")),
+        new(
+            new(ShareRedeliveryBackoff, ConfigType.Int, "0",
+                "The backoff in milliseconds before the first redelivery of a record. It doubles with each further delivery; 0 disables "
+                + "it. Not one of Kafka's settings.")
             { Min = 0, Max = MaxDelayMs }),
-        new(new(ShareRedeliveryBackoffMax, ConfigType.Int, "60000", "Most milliseconds that a record waits between two deliveries. Not one of Kafka's settings.") { Min = 0, Max = MaxDelayMs }),
-        new(new(SharePartitionMaxDelayedRecords, ConfigType.Int, "10000", "Records of a partition that may wait for their time; while there are so many, the group gets no new ones. Not one of Kafka's settings.")
+        new(
+            new(ShareRedeliveryBackoffMax, ConfigType.Int, "60000",
+                "The maximum redelivery backoff in milliseconds. Not one of Kafka's settings.") { Min = 0, Max = MaxDelayMs }),
+        new(
+            new(SharePartitionMaxDelayedRecords, ConfigType.Int, "10000",
+                "The maximum number of delayed records per partition. At the limit, the group receives no new records. Not one of "
+                + "Kafka's settings.")
             { Min = 1, Max = 50_000 }),
-        new(new(ShareDeliveryTimeHeader, ConfigType.String, "", "Header of a record that says when it may be delivered, as milliseconds since 1970 or a time of ISO 8601; empty for none. Not one of Kafka's settings.")),
-        new(new(SharePriorityHeader, ConfigType.String, "", "Header of a record that gives its priority, from 0 to 255: higher ones are delivered first; empty for none. Not one of Kafka's settings.")),
-        new(new(SharePriorityWindow, ConfigType.Int, "1000", "Records of a partition that wait at a time, and of which those of the highest priority are delivered first. Not one of Kafka's settings.") { Min = 1, Max = 10_000 }),
-        new(new(ShareDuplicateIdHeader, ConfigType.String, "", "Header of a record that holds its id: of those with the same id in a partition, the first is delivered; empty for none. Not one of Kafka's settings.")),
-        new(new(ShareDuplicateWindow, ConfigType.Int, "600000", "Milliseconds after a record for which others with its id are not delivered. Not one of Kafka's settings.") { Min = 1, Max = 7 * MaxDelayMs }),
-        new(new(DeadLetterTopic, ConfigType.String, "", "Topic that gets records that members of a share group reject, or that were delivered too often; empty for none.")
+        new(
+            new(ShareDeliveryTimeHeader, ConfigType.String, "",
+                "The header that holds a record's earliest delivery time, in Unix milliseconds or ISO 8601; empty for none. Not one of "
+                + "Kafka's settings.")),
+        new(
+            new(SharePriorityHeader, ConfigType.String, "",
+                "The header that holds a record's priority, from 0 to 255. Higher priorities are delivered first; empty for none. Not "
+                + "one of Kafka's settings.")),
+        new(
+            new(SharePriorityWindow, ConfigType.Int, "1000",
+                "The number of waiting records per partition that are ordered by priority. Not one of Kafka's settings.")
+                { Min = 1, Max = 10_000 }),
+        new(
+            new(ShareDuplicateIdHeader, ConfigType.String, "",
+                "The header that holds a record's deduplication id. Only the first record with each id in a partition is delivered; "
+                + "empty for none. Not one of Kafka's settings.")),
+        new(
+            new(ShareDuplicateWindow, ConfigType.Int, "600000",
+                "The time in milliseconds after a record during which records with the same id are skipped. Not one of "
+                + "Kafka's settings.") { Min = 1, Max = 7 * MaxDelayMs }),
+        new(
+            new(DeadLetterTopic, ConfigType.String, "",
+                "The dead-letter topic for records that are rejected or reach the delivery limit; empty for none.")
             { Rule = static name => name.Length == 0 ? null : name.StartsWith("__", StringComparison.Ordinal) ? "a dead-letter topic must not begin with '__'" : TopicName.Problem(name) }),
-        new(new(DeadLetterCopyRecord, ConfigType.Boolean, "false", "Whether the dead-letter topic gets key, value and headers of the record, too, and not only where it was and why it was given up.")),
+        new(
+            new(DeadLetterCopyRecord, ConfigType.Boolean, "false",
+                "Whether a dead letter includes the original key, value and headers in addition to the record's location and the "
+                + "failure reason.")),
     ];
 
     private static readonly Dictionary<string, Entry> ByName = Entries.ToDictionary(static entry => entry.Definition.Name);
@@ -130,7 +206,7 @@ public static class GroupConfigs
     /// <param name="options">The broker's, with what was set at run time.</param>
     public static IEnumerable<DescribedConfig> Describe(IReadOnlyDictionary<string, string> settings, BrokerOptions options)
     {
-        foreach (var (definition, _) in Entries)
+        foreach (var (definition, _) in Entries.Where(entry => !entry.IsInternal || settings.ContainsKey(entry.Definition.Name)))
         {
             var synonym = definition.Synonyms is [var first, ..] ? first.Name : definition.Name;
             var synonyms = new List<ConfigSynonym>(3);
@@ -155,8 +231,15 @@ public static class GroupConfigs
     private static Entry OfStreams(string name, string otherwise, int min, string documentation, Func<StreamsGroupOptions, (int Min, int Max)> limits) =>
         new(new(name, ConfigType.Int, otherwise, documentation) { Min = min, Synonyms = [new($"group.{name}")] }, options => limits(options.Groups.Streams));
 
+    private static Entry AssignorOffload(string groupType) =>
+        new(new($"{groupType}.assignor.offload.enable", ConfigType.Boolean, "true", "Has no effect, as in Kafka 4.4.")) { IsInternal = true };
+
     private static int Number(string value) => int.Parse(value.Trim(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
 
     /// <param name="Limits">The lowest and the highest value that the broker allows; null where it has no word in it.</param>
-    private sealed record Entry(ConfigDefinition Definition, Func<BrokerOptions, (int Min, int Max)>? Limits = null);
+    private sealed record Entry(ConfigDefinition Definition, Func<BrokerOptions, (int Min, int Max)>? Limits = null)
+    {
+        /// <summary>Gets whether the setting is listed only for groups that set it.</summary>
+        public bool IsInternal { get; init; }
+    }
 }

@@ -21,6 +21,9 @@ internal static class InertConfigs
             "remote.list.offsets.request.timeout.ms", "remote.log.index.file.cache.total.size.bytes",
             "remote.log.manager.copy.max.bytes.per.second", "remote.log.manager.fetch.max.bytes.per.second"),
         .. Define(ConfigType.Long, -2, "log.local.retention.bytes", "log.local.retention.ms"),
+        .. Define(ConfigType.Long, -1, "log.remote.copy.lag.bytes", "log.remote.copy.lag.ms"),
+        .. Define(ConfigType.Boolean, null,
+            "group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable", "group.streams.assignor.offload.enable"),
         .. Define(ConfigType.Double, null, "log.cleaner.io.buffer.load.factor"),
         .. Define(ConfigType.Boolean, null, "follower.fetch.last.tiered.offset.enable", "log.preallocate"),
         .. Define(ConfigType.List, null, "config.providers", "metric.reporters"),
@@ -56,11 +59,16 @@ internal static class InertConfigs
         : ListenerConfigs.IsWithoutListener(name) ? $"{name} has no effect at run time. Set listener.name.NAME.{name} instead."
         : $"{name} is stored, but has no effect on ActorBroker. Only the settings that the node starts with apply.";
 
-    /// <summary>Returns the warning for a topic setting that asks for tiered storage, or null.</summary>
+    /// <summary>Returns the warning for a topic or group setting without effect, or null.</summary>
     public static string? TopicWarning(string name, string? value) =>
         name == TopicConfigNames.RemoteStorageEnable && ConfigDefinition.IsTrue(value ?? "")
             ? $"{name}=true has no effect on ActorBroker, which has no tiered storage. "
                 + "All records stay on local disks until retention.ms or retention.bytes removes them."
+            : name == TopicConfigNames.Preallocate && ConfigDefinition.IsTrue(value ?? "")
+                ? $"{name}=true has no effect on ActorBroker. Segment files grow as records are appended."
+            : name == TopicConfigNames.MessageDownconversionEnable && value is not null && !ConfigDefinition.IsTrue(value)
+                ? $"{name}=false has no effect on ActorBroker. Records are always converted for consumers that need older formats."
+            : name.EndsWith(".assignor.offload.enable", StringComparison.Ordinal) ? $"{name} is stored, but has no effect, as in Kafka 4.4."
             : null;
 
     private static ConfigDefinition? Find(ConfigDefinition[] definitions, string name)

@@ -11,34 +11,48 @@ public static class ListenerConfigs
 
     private static readonly OfTls[] All =
     [
-        new(new("ssl.keystore.location", ConfigType.String, null, "File with the listener's key and certificates, PEM or PKCS#12. Counts before parts that are given.") { Rule = NotEmpty },
+        new(
+            new("ssl.keystore.location", ConfigType.String, null,
+                "The PEM or PKCS#12 file with the listener's key and certificates. Takes precedence over inline PEM settings.")
+                { Rule = NotEmpty },
             static tls => tls.KeyStore.Location,
             static (tls, value) => tls with { KeyStore = tls.KeyStore with { Location = Path.GetFullPath(value.Trim()), Certificates = null, Key = null } }),
-        new(new("ssl.keystore.password", ConfigType.Password, null, "Password of that file."),
+        new(new("ssl.keystore.password", ConfigType.Password, null, "The password of the key store file."),
             static tls => tls.KeyStore.Password, static (tls, value) => tls with { KeyStore = tls.KeyStore with { Password = value } }),
-        new(new("ssl.keystore.type", ConfigType.String, null, "PEM or PKCS12. Of no other meaning: what a file is, its first bytes tell.") { Allowed = ["PEM", "PKCS12"] },
+        new(
+            new("ssl.keystore.type", ConfigType.String, null,
+                "PEM or PKCS12. The actual format is detected from the file's content.") { Allowed = ["PEM", "PKCS12"] },
             static _ => null, static (tls, _) => tls),
         new(new("ssl.keystore.key", ConfigType.Password, null, "The listener's key, as PEM."),
             static tls => tls.KeyStore.Key, static (tls, value) => tls with { KeyStore = tls.KeyStore with { Key = value, Location = null } }),
-        new(new("ssl.keystore.certificate.chain", ConfigType.Password, null, "The listener's certificate and those that lead to the root, as PEM."),
+        new(new("ssl.keystore.certificate.chain", ConfigType.Password, null, "The listener's certificate chain, as PEM."),
             static tls => tls.KeyStore.Certificates, static (tls, value) => tls with { KeyStore = tls.KeyStore with { Certificates = value, Location = null } }),
         new(new("ssl.key.password", ConfigType.Password, null, "Password of an encrypted PEM key."),
             static tls => tls.KeyStore.KeyPassword, static (tls, value) => tls with { KeyStore = tls.KeyStore with { KeyPassword = value } }),
-        new(new("ssl.truststore.location", ConfigType.String, null, "File with the certificates of those who may issue clients' certificates. Counts before certificates that are given.") { Rule = NotEmpty },
+        new(
+            new("ssl.truststore.location", ConfigType.String, null,
+                "The file with the CA certificates trusted for client authentication. Takes precedence over inline certificates.")
+                { Rule = NotEmpty },
             static tls => tls.TrustStore.Location,
             static (tls, value) => tls with { TrustStore = tls.TrustStore with { Location = Path.GetFullPath(value.Trim()), Certificates = null } }),
-        new(new("ssl.truststore.password", ConfigType.Password, null, "Password of that file."),
+        new(new("ssl.truststore.password", ConfigType.Password, null, "The password of the trust store file."),
             static tls => tls.TrustStore.Password, static (tls, value) => tls with { TrustStore = tls.TrustStore with { Password = value } }),
-        new(new("ssl.truststore.type", ConfigType.String, null, "PEM or PKCS12. Of no other meaning: what a file is, its first bytes tell.") { Allowed = ["PEM", "PKCS12"] },
+        new(
+            new("ssl.truststore.type", ConfigType.String, null,
+                "PEM or PKCS12. The actual format is detected from the file's content.") { Allowed = ["PEM", "PKCS12"] },
             static _ => null, static (tls, _) => tls),
-        new(new("ssl.truststore.certificates", ConfigType.Password, null, "The certificates of those who may issue clients' certificates, as PEM."),
+        new(new("ssl.truststore.certificates", ConfigType.Password, null, "The CA certificates trusted for client authentication, as PEM."),
             static tls => tls.TrustStore.Certificates, static (tls, value) => tls with { TrustStore = tls.TrustStore with { Certificates = value, Location = null } }),
-        new(new("ssl.client.auth", ConfigType.String, null, "Whether clients show certificates.") { Allowed = ["required", "requested", "none"] },
+        new(
+            new("ssl.client.auth", ConfigType.String, null,
+                "Whether clients must present a certificate.") { Allowed = ["required", "requested", "none"] },
             static tls => tls.ClientAuthentication.ToString().ToLowerInvariant(),
             static (tls, value) => tls with { ClientAuthentication = value.Trim() switch { "required" => ClientAuthentication.Required, "requested" => ClientAuthentication.Requested, _ => ClientAuthentication.None } }),
-        new(new("ssl.enabled.protocols", ConfigType.List, null, "Versions of TLS.") { Allowed = ["TLSv1.2", "TLSv1.3"], Rule = NotEmpty },
+        new(
+            new("ssl.enabled.protocols", ConfigType.List, null,
+                "The enabled TLS versions.") { Allowed = ["TLSv1.2", "TLSv1.3"], Rule = NotEmpty },
             static tls => string.Join(',', tls.Protocols), static (tls, value) => tls with { Protocols = ConfigDefinition.SplitList(value) }),
-        new(new("ssl.cipher.suites", ConfigType.List, null, "Cipher suites by the names of IANA; empty leaves the choice to the system."),
+        new(new("ssl.cipher.suites", ConfigType.List, null, "The enabled cipher suites, by IANA name; empty uses the OS defaults."),
             static tls => string.Join(',', tls.CipherSuites), static (tls, value) => tls with { CipherSuites = ConfigDefinition.SplitList(value) }),
     ];
 

@@ -89,6 +89,8 @@ public sealed record TopicConfig
     /// <summary>Largest batch in bytes, its 12 bytes of log overhead included.</summary>
     public required int MaxMessageBytes { get; init; }
 
+    public int MaxDecompressedMessageBytes { get; init; } = int.MaxValue;
+
     public required bool MessageDownconversionEnable { get; init; }
 
     /// <summary>How far ahead of the broker's clock a timestamp may be; <see cref="long.MaxValue"/> for any.</summary>
@@ -159,6 +161,7 @@ public sealed record TopicConfig
             LeaderThrottledReplicas = ThrottledReplicas.Parse(read.Text(N.LeaderThrottledReplicas)),
             IndexIntervalBytes = read.Int(N.IndexIntervalBytes),
             MaxCompactionLagMs = read.Long(N.MaxCompactionLagMs),
+            MaxDecompressedMessageBytes = read.Int(N.MaxDecompressedMessageBytes),
             MaxMessageBytes = read.Int(N.MaxMessageBytes),
             MessageDownconversionEnable = read.Bool(N.MessageDownconversionEnable),
             MessageTimestampAfterMaxMs = read.Long(N.MessageTimestampAfterMaxMs) is var after && after == long.MaxValue ? difference : after,

@@ -23,6 +23,7 @@ public static class TopicConfigNames
     public const string LocalRetentionBytes = "local.retention.bytes";
     public const string LocalRetentionMs = "local.retention.ms";
     public const string MaxCompactionLagMs = "max.compaction.lag.ms";
+    public const string MaxDecompressedMessageBytes = "max.decompressed.message.bytes";
     public const string MaxMessageBytes = "max.message.bytes";
     public const string MessageDownconversionEnable = "message.downconversion.enable";
     public const string MessageFormatVersion = "message.format.version";
@@ -34,6 +35,8 @@ public static class TopicConfigNames
     public const string MinCompactionLagMs = "min.compaction.lag.ms";
     public const string MinInsyncReplicas = "min.insync.replicas";
     public const string Preallocate = "preallocate";
+    public const string RemoteCopyLagBytes = "remote.copy.lag.bytes";
+    public const string RemoteCopyLagMs = "remote.copy.lag.ms";
     public const string RemoteLogCopyDisable = "remote.log.copy.disable";
     public const string RemoteLogDeleteOnDisable = "remote.log.delete.on.disable";
     public const string RemoteStorageEnable = "remote.storage.enable";

@@ -17,28 +17,35 @@ public static class TopicConfigs
     [
         new(N.CleanupPolicy, ConfigType.List, "delete", "What happens to old segments: delete removes them by age and size, compact keeps the last record of each key; both together do both.")
             { Allowed = ["compact", "delete"], Synonyms = [new("log.cleanup.policy")] },
-        new(N.CompressionGzipLevel, ConfigType.Int, "-1", "Level of gzip when compression.type is gzip; -1 is the library's default.")
+        new(N.CompressionGzipLevel, ConfigType.Int, "-1",
+            "The compression level when compression.type is gzip; -1 uses the library's default.")
             { Min = 1, Max = 9, Exception = -1, Synonyms = [new("compression.gzip.level")] },
-        new(N.CompressionLz4Level, ConfigType.Int, "9", "Level of lz4 when compression.type is lz4.")
+        new(N.CompressionLz4Level, ConfigType.Int, "9", "The compression level when compression.type is lz4.")
             { Min = 1, Max = 17, Synonyms = [new("compression.lz4.level")] },
         new(N.CompressionType, ConfigType.String, "producer", "Codec of the stored batches; producer keeps what the producer chose.")
             { Allowed = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"], Synonyms = [new("compression.type")] },
-        new(N.CompressionZstdLevel, ConfigType.Int, "3", "Level of zstd when compression.type is zstd.")
+        new(N.CompressionZstdLevel, ConfigType.Int, "3", "The compression level when compression.type is zstd.")
             { Min = -131072, Max = 22, Synonyms = [new("compression.zstd.level")] },
-        new(N.DeleteRetentionMs, ConfigType.Long, "86400000", "Milliseconds for which compaction keeps tombstones, so that readers from the beginning see them.")
+        new(N.DeleteRetentionMs, ConfigType.Long, "86400000",
+            "The time in milliseconds for which compaction retains tombstones, so that consumers reading from the beginning see them.")
             { Min = 0, Synonyms = [new("log.cleaner.delete.retention.ms")] },
-        new(N.DeadLetterQueueGroupEnable, ConfigType.Boolean, "false", "Whether share groups may put what they give up into the topic (KIP-1191)."),
+        new(N.DeadLetterQueueGroupEnable, ConfigType.Boolean, "false",
+            "Whether share groups may use this topic as a dead-letter topic (KIP-1191)."),
         new(N.FileDeleteDelayMs, ConfigType.Long, "60000", "Milliseconds between renaming a removed file and deleting it.")
             { Min = 0, Synonyms = [new("log.segment.delete.delay.ms")] },
-        new(N.FlushMessages, ConfigType.Long, MaxLong, "Records after which the log is fsynced; 1 is after each batch, the default leaves it to the operating system.")
+        new(N.FlushMessages, ConfigType.Long, MaxLong,
+            "The number of records between fsyncs; 1 syncs after each batch. The default leaves flushing to the OS.")
             { Min = 1, Synonyms = [new("log.flush.interval.messages")] },
-        new(N.FlushMode, ConfigType.String, "os", "When appended bytes are made to survive a power failure: os leaves it to the operating system (as Kafka does; flush.ms and flush.messages still count when set), interval fsyncs after flush.ms (1000 unless set) or flush.messages, group-commit fsyncs before an append is acknowledged, many appends at once. Not one of Kafka's settings.")
+        new(N.FlushMode, ConfigType.String, "os",
+            "When appended data is flushed to disk: os leaves it to the operating system (as Kafka does; flush.ms and flush.messages "
+            + "still apply if set), interval fsyncs after flush.ms (1000 unless set) or flush.messages, and group-commit fsyncs appends "
+            + "in groups before acknowledging them. Not one of Kafka's settings.")
             { Allowed = ["os", "interval", "group-commit"] },
         new(N.FlushMs, ConfigType.Long, MaxLong, "Milliseconds after which appended records are fsynced; the default leaves it to the operating system.")
             { Min = 0, Synonyms = [new("log.flush.interval.ms"), new("log.flush.scheduler.interval.ms")] },
         new(N.FollowerThrottledReplicas, ConfigType.List, "", "Replicas, as partition:broker or *, whose replication is throttled at the follower.")
             { Rule = ThrottledReplicas.Problem },
-        new(N.IndexIntervalBytes, ConfigType.Int, "4096", "Bytes of log between two entries of its offset index.")
+        new(N.IndexIntervalBytes, ConfigType.Int, "4096", "The number of log bytes between offset index entries.")
             { Min = 0, Synonyms = [new("log.index.interval.bytes")] },
         new(N.LeaderThrottledReplicas, ConfigType.List, "", "Replicas, as partition:broker or *, whose replication is throttled at the leader.")
             { Rule = ThrottledReplicas.Problem },
@@ -46,42 +53,59 @@ public static class TopicConfigs
             { Min = -2, Synonyms = [new("log.local.retention.bytes")] },
         new(N.LocalRetentionMs, ConfigType.Long, "-2", "Milliseconds kept on local disk when the topic is tiered; -2 is retention.ms.")
             { Min = -2, Synonyms = [new("log.local.retention.ms")] },
-        new(N.MaxCompactionLagMs, ConfigType.Long, MaxLong, "Milliseconds after which a record must have become eligible for compaction.")
+        new(N.MaxCompactionLagMs, ConfigType.Long, MaxLong,
+            "The maximum time in milliseconds that a record remains ineligible for compaction.")
             { Min = 1, Synonyms = [new("log.cleaner.max.compaction.lag.ms")] },
+        new(N.MaxDecompressedMessageBytes, ConfigType.Int, "2147483639",
+            "The maximum size in bytes of one record of a compressed batch, after decompression.")
+            { Min = 1, Max = 2147483639, Synonyms = [new(N.MaxDecompressedMessageBytes)] },
         new(N.MaxMessageBytes, ConfigType.Int, "1048588", "Largest record batch, in bytes, after compression, with its 12 bytes of log overhead.")
             { Min = 0, Synonyms = [new("message.max.bytes")] },
-        new(N.MessageDownconversionEnable, ConfigType.Boolean, "true", "Whether records are converted to older formats for consumers that need them.")
+        new(N.MessageDownconversionEnable, ConfigType.Boolean, "true",
+            "Accepted for compatibility, but has no effect: records are always converted for consumers that need older formats.")
             { Synonyms = [new("log.message.downconversion.enable")] },
-        new(N.MessageFormatVersion, ConfigType.String, "3.0-IV1", "Accepted for compatibility and without effect: the format is always v2.")
+        new(N.MessageFormatVersion, ConfigType.String, "3.0-IV1", "Accepted for compatibility, but has no effect: the format is always v2.")
             { Synonyms = [new("log.message.format.version")] },
-        new(N.MessageTimestampAfterMaxMs, ConfigType.Long, MaxLong, "Most milliseconds that a record's timestamp may lie ahead of the broker's clock; with CreateTime only.")
+        new(N.MessageTimestampAfterMaxMs, ConfigType.Long, MaxLong,
+            "The maximum time in milliseconds that a record's timestamp may be ahead of the broker's clock; with CreateTime only.")
             { Min = 0, Synonyms = [new("log.message.timestamp.after.max.ms")] },
-        new(N.MessageTimestampBeforeMaxMs, ConfigType.Long, MaxLong, "Most milliseconds that a record's timestamp may lie behind the broker's clock; with CreateTime only.")
+        new(N.MessageTimestampBeforeMaxMs, ConfigType.Long, MaxLong,
+            "The maximum time in milliseconds that a record's timestamp may be behind the broker's clock; with CreateTime only.")
             { Min = 0, Synonyms = [new("log.message.timestamp.before.max.ms")] },
-        new(N.MessageTimestampDifferenceMaxMs, ConfigType.Long, MaxLong, "Older form of the two limits before and after the broker's clock; counts where those are not set.")
+        new(N.MessageTimestampDifferenceMaxMs, ConfigType.Long, MaxLong,
+            "The older form of the before and after timestamp limits; applies if they are not set.")
             { Min = 0, Synonyms = [new("log.message.timestamp.difference.max.ms")] },
-        new(N.MessageTimestampType, ConfigType.String, "CreateTime", "Whose clock a record's timestamp is: the producer's (CreateTime) or the broker's (LogAppendTime).")
+        new(N.MessageTimestampType, ConfigType.String, "CreateTime",
+            "Whether record timestamps are set by the producer (CreateTime) or the broker (LogAppendTime).")
             { Allowed = ["CreateTime", "LogAppendTime"], Synonyms = [new("log.message.timestamp.type")] },
-        new(N.MinCleanableDirtyRatio, ConfigType.Double, "0.5", "Share of the log that must be new since the last compaction before the next one starts.")
+        new(N.MinCleanableDirtyRatio, ConfigType.Double, "0.5",
+            "The fraction of the log that must be uncompacted before compaction starts.")
             { Min = 0, Max = 1, Synonyms = [new("log.cleaner.min.cleanable.ratio")] },
-        new(N.MinCompactionLagMs, ConfigType.Long, "0", "Milliseconds for which a record is safe from compaction.")
+        new(N.MinCompactionLagMs, ConfigType.Long, "0", "The minimum time in milliseconds that a record remains uncompacted.")
             { Min = 0, Synonyms = [new("log.cleaner.min.compaction.lag.ms")] },
-        new(N.MinInsyncReplicas, ConfigType.Int, "1", "In-sync replicas below which a produce request with acks=all is refused.")
+        new(N.MinInsyncReplicas, ConfigType.Int, "1",
+            "The minimum number of in-sync replicas required for a produce request with acks=all.")
             { Min = 1, Synonyms = [new("min.insync.replicas")] },
-        new(N.Preallocate, ConfigType.Boolean, "false", "Whether a new segment's file gets its full size at once.")
+        new(N.Preallocate, ConfigType.Boolean, "false", "Accepted for compatibility, but has no effect: segment files grow as needed.")
             { Synonyms = [new("log.preallocate")] },
+        new(N.RemoteCopyLagBytes, ConfigType.Long, "-1", "Accepted for compatibility, but has no effect: there is no tiered storage.")
+            { Min = -1, Synonyms = [new("log.remote.copy.lag.bytes")] },
+        new(N.RemoteCopyLagMs, ConfigType.Long, "0", "Accepted for compatibility, but has no effect: there is no tiered storage.")
+            { Min = -1, Synonyms = [new("log.remote.copy.lag.ms")] },
         new(N.RemoteLogCopyDisable, ConfigType.Boolean, "false", "Whether a tiered topic stops copying to remote storage."),
-        new(N.RemoteLogDeleteOnDisable, ConfigType.Boolean, "false", "Whether remote data is deleted when tiering of the topic ends."),
+        new(N.RemoteLogDeleteOnDisable, ConfigType.Boolean, "false",
+            "Whether remote data is deleted when tiered storage is disabled for the topic."),
         new(N.RemoteStorageEnable, ConfigType.Boolean, "false", "Whether the topic is tiered."),
-        new(N.RetentionBytes, ConfigType.Long, "-1", "Bytes of one partition above which old segments are deleted; -1 is no limit.")
+        new(N.RetentionBytes, ConfigType.Long, "-1", "The partition size in bytes above which old segments are deleted; -1 for no limit.")
             { Synonyms = [new("log.retention.bytes")] },
         new(N.RetentionMs, ConfigType.Long, "604800000", "Milliseconds after which segments are deleted; -1 is never.")
             { Min = -1, Synonyms = [new("log.retention.ms"), new("log.retention.minutes", Minute), new("log.retention.hours", Hour)] },
-        new(N.SegmentBytes, ConfigType.Int, "1073741824", "Bytes at which a segment is closed and a new one begun.")
+        new(N.SegmentBytes, ConfigType.Int, "1073741824", "The size in bytes at which a segment is rolled.")
             { Min = 14, Synonyms = [new("log.segment.bytes")] },
         new(N.SegmentIndexBytes, ConfigType.Int, "10485760", "Largest offset index of a segment, in bytes.")
             { Min = 4, Synonyms = [new("log.index.size.max.bytes")] },
-        new(N.SegmentJitterMs, ConfigType.Long, "0", "Most milliseconds taken off segment.ms at random, so that segments do not all roll at once.")
+        new(N.SegmentJitterMs, ConfigType.Long, "0",
+            "The maximum random jitter in milliseconds subtracted from segment.ms, so that segments do not all roll together.")
             { Min = 0, Synonyms = [new("log.roll.jitter.ms"), new("log.roll.jitter.hours", Hour)] },
         new(N.SegmentMs, ConfigType.Long, "604800000", "Milliseconds after which a segment is closed even if it is not full.")
             { Min = 1, Synonyms = [new("log.roll.ms"), new("log.roll.hours", Hour)] },

@@ -13,6 +13,9 @@ public sealed class NodeMeters : IDisposable
     /// <summary>The part of the requests that is traced, from 0 to 1.</summary>
     public double TracedShare { get; init; }
 
+    /// <summary>Gets the object that identifies the node. Meters with the same owner are collected together.</summary>
+    internal object? Owner { get; init; }
+
     /// <summary>A meter that ends with the node.</summary>
     public Meter Create(string name)
     {

@@ -36,10 +36,15 @@ public static class MeterExtensions
     /// <param name="all">The distributions with their tags.</param>
     public static void CreateDurations(this Meter meter, string name, string description, Func<IEnumerable<TaggedDurations>> all)
     {
-        meter.CreateObservableGauge(name, () => all().SelectMany(QuantilesOf), description: $"{description}: quantiles of the last minutes");
+        meter.CreateObservableGauge(name, () =>
+            all().SelectMany(QuantilesOf), description: $"{description}: quantiles over the last few minutes");
         // Not counters, whose names get an ending: Kafka's have none.
-        meter.CreateObservableUpDownCounter($"{name}.count", () => all().Select(static one => new Measurement<long>(one.Durations.Count, one.Tags)), description: $"{description}: how often since the start");
-        meter.CreateObservableUpDownCounter($"{name}.sum", () => all().Select(static one => new Measurement<double>(one.Durations.TotalMs, one.Tags)), description: $"{description}: together since the start");
+        meter.CreateObservableUpDownCounter($"{name}.count", () =>
+            all().Select(static one => new Measurement<long>(one.Durations.Count, one.Tags)),
+            description: $"{description}: count since startup");
+        meter.CreateObservableUpDownCounter($"{name}.sum", () =>
+            all().Select(static one => new Measurement<double>(one.Durations.TotalMs, one.Tags)),
+            description: $"{description}: sum since startup");
     }
 
     private static IEnumerable<Measurement<double>> QuantilesOf(TaggedDurations one)

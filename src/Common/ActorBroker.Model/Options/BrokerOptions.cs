@@ -31,6 +31,10 @@ public sealed record BrokerOptions
 
     public ConsoleOptions Console { get; init; } = new();
 
+    internal HttpOptions Http { get; init; } = new();
+
+    internal RestOptions Rest { get; init; } = new();
+
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
 
     public TopicOptions Topics { get; init; } = new();

@@ -68,7 +68,7 @@ public sealed record ClusterOptions
     public bool IsClustered => Voters.Count > 0;
 
     /// <summary>Without the cookie.</summary>
-    public override string ToString() => IsClustered ? $"{Voters.Count} controllers, this node at {Advertised}" : "a node alone";
+    public override string ToString() => IsClustered ? $"{Voters.Count} controllers, this node at {Advertised}" : "a standalone node";
 }
 
 /// <summary>How far a node encrypts what it says to other nodes. Neighbouring values understand each other, so that a cluster gets from the first to the last node by node.</summary>

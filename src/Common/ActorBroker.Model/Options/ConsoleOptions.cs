@@ -8,6 +8,9 @@ public sealed record ConsoleOptions
     /// <summary>Where browsers reach it; port 0 for any that is free.</summary>
     public HostPort Listener { get; init; } = new("127.0.0.1", 8080);
 
+    /// <summary>Gets whether a console without a login may listen beyond loopback. The default is false.</summary>
+    public bool AllowRemoteAnonymous { get; init; }
+
     /// <summary>The name of the listener through which the console works with the cluster; null lets the node choose.</summary>
     public string? ClientListener { get; init; }
 

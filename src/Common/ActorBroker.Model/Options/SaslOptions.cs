@@ -65,6 +65,12 @@ public sealed record OAuthBearerOptions
     /// <summary>Kafka: sasl.oauthbearer.expected.audience. One of them must be named by the token; if empty, the token must name none.</summary>
     public IReadOnlyList<string> ExpectedAudience { get; init; } = [];
 
+    /// <summary>Gets whether <see cref="ExpectedIssuer"/> is deliberately unset, which silences the warning.</summary>
+    public bool AllowsUnverifiedIssuer { get; init; }
+
+    /// <summary>Gets whether an empty <see cref="ExpectedAudience"/> accepts every audience, without a warning.</summary>
+    public bool AllowsUnverifiedAudience { get; init; }
+
     /// <summary>Kafka: sasl.oauthbearer.clock.skew.seconds. How far the issuer's clock may be off.</summary>
     public int ClockSkewMs { get; init; } = 30_000;
 

@@ -46,7 +46,9 @@ public sealed class JaasEntry
             throw new FormatException("expected a semicolon at the end.");
         }
 
-        return !SkipSpace(text, ref position) ? entry : throw new FormatException("expected one login module, and something follows it.");
+        return !SkipSpace(text, ref position)
+            ? entry
+            : throw new FormatException("unexpected text after the login module; only one module is allowed.");
     }
 
     /// <returns>Whether anything is left.</returns>
@@ -82,6 +84,6 @@ public sealed class JaasEntry
             value.Append(text[position]);
         }
 
-        return position++ < text.Length ? value.ToString() : throw new FormatException("a value in quotes has no end.");
+        return position++ < text.Length ? value.ToString() : throw new FormatException("a quoted value has no closing quote.");
     }
 }

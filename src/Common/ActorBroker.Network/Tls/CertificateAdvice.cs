@@ -16,11 +16,11 @@ public static class CertificateAdvice
         var certificate = credentials.Certificate;
         if (now < certificate.NotBefore)
         {
-            yield return $"it is not valid before {Day(certificate.NotBefore)}: clients refuse it";
+            yield return $"it is not valid before {Day(certificate.NotBefore)}: clients will reject it";
         }
         else if (now > certificate.NotAfter)
         {
-            yield return $"it expired on {Day(certificate.NotAfter)}: clients refuse it";
+            yield return $"it expired on {Day(certificate.NotAfter)}: clients will reject it";
         }
         else if (now + Soon > certificate.NotAfter)
         {
@@ -29,17 +29,19 @@ public static class CertificateAdvice
 
         if (!certificate.MatchesHostname(host))
         {
-            yield return $"it is not made out for {host}, under which clients are told to connect: those that check names refuse it";
+            yield return $"it is not valid for the advertised host {host}: clients that verify host names will reject it";
         }
 
         if (MissingIssuer(credentials) is { } issuer)
         {
-            yield return $"{issuer} issued it or what it was issued with, and is neither in the key store nor among those that are trusted here: unless clients trust it, they refuse the certificate";
+            yield return $"the issuer {issuer} is in neither the key store nor this node's trusted certificates: clients that do not "
+                + "trust it will reject the certificate";
         }
 
         if (credentials.Revoked?.NextUpdate < now)
         {
-            yield return $"the list of withdrawn certificates (tls.revocation-list) was to be replaced by {Day(credentials.Revoked.NextUpdate.Value.UtcDateTime)}; it is still used";
+            yield return $"the certificate revocation list (tls.revocation-list) was due for an update on "
+                + $"{Day(credentials.Revoked.NextUpdate.Value.UtcDateTime)}; it is still in use";
         }
     }
 

@@ -69,7 +69,7 @@ public static class CertificateStores
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new TlsSettingsException($"{setting}: there is no file {file}", error);
+            throw new TlsSettingsException($"{setting}: file {file} does not exist", error);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -113,7 +113,8 @@ public static class CertificateStores
         throw new TlsSettingsException(
             problem is null ? $"{where} has no certificate"
             : !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? $"{where} has no private key"
-            : $"{where}: there is no private key that belongs to a certificate there, or its password (tls.keystore.key-password, Kafka: ssl.key.password) is wrong: {problem.Message}",
+            : $"{where}: no private key matches a certificate, or the key password (tls.keystore.key-password, Kafka: ssl.key.password) "
+                + $"is wrong: {problem.Message}",
             problem);
     }
 
@@ -154,7 +155,8 @@ public static class CertificateStores
 
     private static TlsSettingsException Unreadable(string where, string password, ReadOnlySpan<byte> content, CryptographicException error) => new(
         content.StartsWith((ReadOnlySpan<byte>)[0xFE, 0xED, 0xFE, 0xED])
-            ? $"{where} is a JKS file, which only Java reads; make PKCS#12 of it: keytool -importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype PKCS12"
+            ? $"{where} is a JKS file, which only Java reads; convert it to PKCS#12: keytool -importkeystore -srckeystore FILE "
+                + "-destkeystore FILE.p12 -deststoretype PKCS12"
             : $"{where} is neither PEM nor PKCS#12, or its password ({password}) is wrong: {error.Message}",
         error);
 }

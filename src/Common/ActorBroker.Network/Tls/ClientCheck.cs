@@ -12,7 +12,9 @@ internal sealed class ClientCheck(ServerCredentials credentials)
 
     public bool Accepts(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        Refusal = certificate is not X509Certificate2 own ? OfNobody() : Problem(credentials, own, chain, errors) is { } problem ? $"its certificate ({NameOf(own)}) is refused: {problem}" : null;
+        Refusal = certificate is not X509Certificate2 own
+            ? OfNobody()
+            : Problem(credentials, own, chain, errors) is { } problem ? $"its certificate ({NameOf(own)}) was rejected: {problem}" : null;
         return Refusal is null;
     }
 
@@ -26,7 +28,7 @@ internal sealed class ClientCheck(ServerCredentials credentials)
         }
 
         return credentials.Revoked is { } revoked && (revoked.Contains(certificate) || chain.ChainElements.Any(element => revoked.Contains(element.Certificate)))
-            ? "it, or one that it was issued with, was withdrawn (tls.revocation-list)"
+            ? "it or an issuer's certificate was revoked (tls.revocation-list)"
             : null;
     }
 

@@ -7,7 +7,8 @@ namespace ActorBroker.Network.Tls;
 internal sealed class PeerCheck(ServerCredentials credentials)
 {
     /// <summary>Why the other end is no node of the cluster; null when it is one.</summary>
-    public string? Problem { get; private set; } = "it shows no certificate, and nodes of this cluster must have one (actorbroker.cluster.tls.keystore)";
+    public string? Problem { get; private set; } =
+        "the peer presented no certificate, but nodes of this cluster must have one (actorbroker.cluster.tls.keystore)";
 
     /// <summary>Lets the handshake go on in any case, so that the other end can be told: <see cref="Problem"/> decides. Names play no part: nodes are known by their addresses, which may change.</summary>
     public bool Look(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
@@ -15,7 +16,7 @@ internal sealed class PeerCheck(ServerCredentials credentials)
         if (certificate is X509Certificate2 shown)
         {
             Problem = ClientCheck.Problem(credentials, shown, chain, errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) is { } problem
-                ? $"the certificate {ClientCheck.NameOf(shown)} is refused: {problem}"
+                ? $"the certificate {ClientCheck.NameOf(shown)} was rejected: {problem}"
                 : null;
         }
 

@@ -44,7 +44,7 @@ internal sealed class RevocationList
             text = text[fields.Location.End..];
         }
 
-        return result.serials.Count > 0 ? result : throw new AsnContentException($"there is no \"{Label}\" in it");
+        return result.serials.Count > 0 ? result : throw new AsnContentException($"it contains no \"{Label}\" block");
     }
 
     public bool Contains(X509Certificate2 certificate) =>

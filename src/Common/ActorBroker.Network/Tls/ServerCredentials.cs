@@ -66,7 +66,9 @@ public sealed class ServerCredentials
         }
 
         var missing = AlternativeNames(Certificate).Except(AlternativeNames(next.Certificate)).ToList();
-        return missing.Count > 0 && !options.AllowsSanChanges ? $"Keystore SubjectAltNames do not match: the new certificate lacks {string.Join(", ", missing)} (ssl.allow.san.changes)" : null;
+        return missing.Count > 0 && !options.AllowsSanChanges
+            ? $"Keystore SubjectAltNames do not match: the new certificate is missing {string.Join(", ", missing)} (ssl.allow.san.changes)"
+            : null;
     }
 
     /// <summary>For one connection, whose client is checked by <paramref name="check"/>.</summary>
@@ -160,7 +162,8 @@ public sealed class ServerCredentials
         }
         catch (Exception error) when (error is AsnContentException or FormatException)
         {
-            throw new TlsSettingsException($"{Setting}: {file} is no list of withdrawn certificates (CRL), neither PEM nor DER: {error.Message}", error);
+            throw new TlsSettingsException(
+                $"{Setting}: {file} is not a certificate revocation list (CRL) in PEM or DER format: {error.Message}", error);
         }
     }
 
@@ -169,10 +172,13 @@ public sealed class ServerCredentials
         const string Setting = "tls.cipher-suites (Kafka: ssl.cipher.suites)";
         if (OperatingSystem.IsWindows())
         {
-            throw new TlsSettingsException($"{Setting}: on Windows the system alone decides; leave the list empty");
+            throw new TlsSettingsException($"{Setting}: cipher suites cannot be configured on Windows; leave the list empty");
         }
 
         return new CipherSuitesPolicy(names.Select(static name =>
-            Enum.TryParse<TlsCipherSuite>(name, out var suite) ? suite : throw new TlsSettingsException($"{Setting}: there is no cipher suite {name}; IANA's names are meant, as TLS_AES_256_GCM_SHA384")));
+            Enum.TryParse<TlsCipherSuite>(name, out var suite)
+                ? suite
+                : throw new TlsSettingsException(
+                    $"{Setting}: unknown cipher suite {name}; use IANA names, such as TLS_AES_256_GCM_SHA384")));
     }
 }

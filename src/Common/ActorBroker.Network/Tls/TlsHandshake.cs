@@ -61,7 +61,7 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
     /// <summary>What the client did wrong, where that shows without the error.</summary>
     public string? Explain() =>
         isTooLate ? $"it did not finish the TLS handshake in time (tls.handshake-timeout, {limit.TotalSeconds:0.#} s)"
-        : firstByte is >= 0 and not HandshakeRecord ? "it speaks without TLS to a listener with TLS (security.protocol of the client)"
+        : firstByte is >= 0 and not HandshakeRecord ? "it sent plaintext to a TLS listener (check the client's security.protocol)"
         : null;
 
     private async ValueTask TakeTurnAsync()
@@ -86,7 +86,7 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
         waited += time.GetElapsedTime(since);
         if (isTooLate)
         {
-            throw new IOException("too late");
+            throw new IOException("timed out");
         }
     }
 

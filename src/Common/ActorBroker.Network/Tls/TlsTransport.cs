@@ -59,7 +59,7 @@ public sealed class TlsTransport : IByteTransport
         {
             var reason = handshake.Explain() ?? check.Refusal;
             throw reason is null && !handshake.HasBegun && error is IOException
-                ? new IOException("the client ended the connection before the TLS handshake", error)
+                ? new IOException("the client closed the connection before the TLS handshake", error)
                 : new TlsHandshakeException(reason ?? $"the TLS handshake failed: {error.GetBaseException().Message}", error);
         }
         finally
@@ -230,7 +230,7 @@ public sealed class TlsTransport : IByteTransport
     {
         if (Interlocked.CompareExchange(ref sendState, Sending, Idle) == Ended)
         {
-            throw new IOException("the connection has ended");
+            throw new IOException("the connection is closed");
         }
 
         if (bytes.Length > LargestRecordBytes)

@@ -9,7 +9,8 @@ public static class Compression
 
     /// <summary>Which implementation serves each codec in this process, for people.</summary>
     public static string Implementations =>
-        $"gzip by the runtime's zlib, snappy by Snappier, lz4 by {CodecEngines.Current.Lz4.Name}, zstd by {CodecEngines.Current.Zstd.Name}";
+        $"gzip via the runtime's zlib, snappy via Snappier, lz4 via {CodecEngines.Current.Lz4.Name}, zstd via "
+        + $"{CodecEngines.Current.Zstd.Name}";
 
     /// <summary>The level that is used when none is given (compression.gzip.level, .lz4.level, .zstd.level).</summary>
     public static int DefaultLevel(CompressionCodec codec) => codec switch

@@ -18,7 +18,7 @@ internal sealed class ContextPool(Func<nint> create, Action<nint> free)
             }
         }
         var made = create();
-        return made != 0 ? made : throw new OutOfMemoryException("no memory for a context of a compression codec");
+        return made != 0 ? made : throw new OutOfMemoryException("failed to allocate a compression context");
     }
 
     internal void GiveBack(nint context)

@@ -50,7 +50,7 @@ internal static class UpConversion
             var entry = entries.Current;
             if (codec != CompressionCodec.None)
             {
-                return BatchValidator.Invalid("A compressed message must stand alone.");
+                return BatchValidator.Invalid("A compressed message must be the only message in its set.");
             }
 
             if (entry.SizeInBytes > options.MaxMessageBytes)
@@ -80,12 +80,13 @@ internal static class UpConversion
 
             if (message.Codec >= CompressionCodec.Zstd)
             {
-                return ValidationResult.Fail(AppendError.UnsupportedCompressionType, $"Messages of magic {magic} do not know compression codec {(int)message.Codec}.");
+                return ValidationResult.Fail(AppendError.UnsupportedCompressionType,
+                    $"Messages of magic {magic} do not support compression codec {(int)message.Codec}.");
             }
 
             if (message.Codec != CompressionCodec.None && entries.CurrentPosition > 0)
             {
-                return BatchValidator.Invalid("A compressed message must stand alone.");
+                return BatchValidator.Invalid("A compressed message must be the only message in its set.");
             }
 
             codec = message.Codec;
@@ -100,6 +101,11 @@ internal static class UpConversion
         var errors = new RecordErrors(options);
         foreach (var entry in new BatchEntries(set))
         {
+            if (BatchSearch.HasOversizedRecord(entry, options.MaxDecompressedMessageBytes, options.MaxDecompressedBytes))
+            {
+                return BatchValidator.RecordTooLarge(options);
+            }
+
             var problem = BatchRecords.TryOpen(entry, options.MaxDecompressedBytes, out var records);
             if (problem != RecordsProblem.None)
             {

@@ -9,6 +9,8 @@ public static class BatchValidator
     /// <summary>Most records that a result names.</summary>
     public const int MaximumRecordErrors = 1000;
 
+    private const int MaxLengthFieldBytes = 5;
+
     /// <summary>Validates the records of one partition. Timestamp type, largest timestamp and checksum may be patched in
     /// <paramref name="records"/>, which must stay untouched until the result is disposed.</summary>
     public static ValidationResult Validate(Memory<byte> records, in ValidationOptions options)
@@ -58,7 +60,18 @@ public static class BatchValidator
         }
 
         using var decompressed = new PooledBytes();
-        var problem = StrictDecompression.Decompress(batch.Codec, batch.Payload, options.MaxDecompressedBytes, decompressed);
+
+        // Decompression stops as soon as the output proves that some record is too large.
+        var allowedByRecords = batch.RecordCount * ((long)options.MaxDecompressedMessageBytes + MaxLengthFieldBytes);
+        var maxBytes = (int)Math.Min(options.MaxDecompressedBytes, allowedByRecords);
+        var problem = StrictDecompression.Decompress(batch.Codec, batch.Payload, maxBytes, decompressed);
+        if ((problem == RecordsProblem.TooLarge && maxBytes < options.MaxDecompressedBytes)
+            || (problem is RecordsProblem.None or RecordsProblem.TooLarge
+                && HasLongerRecord(decompressed.Span, options.MaxDecompressedMessageBytes)))
+        {
+            return RecordTooLarge(options);
+        }
+
         if (problem == RecordsProblem.CorruptCompression && batch.Codec == CompressionCodec.Zstd
             && StrictDecompression.HasOversizedZstdWindow(batch.Payload))
         {
@@ -68,6 +81,22 @@ public static class BatchValidator
         return problem == RecordsProblem.None
             ? ValidateRecords(memory, batch, decompressed.Span, options)
             : Fail(problem);
+    }
+
+    private static bool HasLongerRecord(ReadOnlySpan<byte> records, int maxLength)
+    {
+        var position = 0;
+        while (records.Length - position > maxLength && Varint.TryRead(records, ref position, out var length) && length >= 0)
+        {
+            if (length > maxLength)
+            {
+                return true;
+            }
+
+            position += length;
+        }
+
+        return false;
     }
 
     private static ValidationResult CheckHeader(RecordBatchView batch, in ValidationOptions options)
@@ -112,7 +141,8 @@ public static class BatchValidator
         }
         if (!batch.CodecIsKnown || (batch.Codec == CompressionCodec.Zstd && !options.AllowsZstd))
         {
-            return ValidationResult.Fail(AppendError.UnsupportedCompressionType, $"The request's version does not know compression codec {(int)batch.Codec}.");
+            return ValidationResult.Fail(AppendError.UnsupportedCompressionType,
+                $"The request's version does not support compression codec {(int)batch.Codec}.");
         }
 
         if (batch.TimestampType == TimestampType.LogAppendTime)
@@ -192,6 +222,10 @@ public static class BatchValidator
 
     internal static ValidationResult TooLarge(int size, in ValidationOptions options) =>
         ValidationResult.Fail(AppendError.MessageTooLarge, $"The record batch has {size} bytes; max.message.bytes is {options.MaxMessageBytes}.");
+
+    internal static ValidationResult RecordTooLarge(in ValidationOptions options) => Invalid(
+        $"A record exceeds max.decompressed.message.bytes ({options.MaxDecompressedMessageBytes}) after decompression. "
+        + "Send smaller records, or raise that topic setting.");
 
     internal static ValidationResult ListTooLarge(int size, in ValidationOptions options) =>
         ValidationResult.Fail(AppendError.RecordListTooLarge, $"The append has {size} bytes; segment.bytes is {options.SegmentBytes}.");

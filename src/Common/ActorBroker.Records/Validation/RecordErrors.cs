@@ -30,7 +30,7 @@ internal ref struct RecordErrors(in ValidationOptions options)
 
     internal readonly ValidationResult ToResult() => hasInvalidTimestamp
         ? ValidationResult.Fail(AppendError.InvalidTimestamp,
-            $"One or more records were rejected: timestamps must lie between {earliest} and {latest}.", errors)
+            $"One or more records were rejected: timestamps must be between {earliest} and {latest}.", errors)
         : ValidationResult.Fail(AppendError.InvalidRecord, "One or more records were rejected: this topic is compacted and needs keys.", errors);
 
     private void Add(string message)

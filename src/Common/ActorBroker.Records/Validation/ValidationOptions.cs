@@ -57,6 +57,9 @@ public readonly record struct ValidationOptions()
     /// <summary>Limit on a batch's records after decompression; what passes it is refused as too large.</summary>
     public int MaxDecompressedBytes { get; init; } = DefaultMaxDecompressedBytes;
 
+    /// <summary>Gets <c>max.decompressed.message.bytes</c>, the limit on each record of a compressed batch.</summary>
+    public int MaxDecompressedMessageBytes { get; init; } = int.MaxValue;
+
     /// <summary>Earliest timestamp that a record may carry.</summary>
     internal long EarliestTimestamp => TimestampBeforeMaxMs >= 0 && NowMs < long.MinValue + TimestampBeforeMaxMs ? long.MinValue : NowMs - TimestampBeforeMaxMs;
 

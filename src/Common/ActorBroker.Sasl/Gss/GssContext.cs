@@ -79,8 +79,8 @@ internal sealed class GssContext(GssCredential credential, GssName? target = nul
         var bytes = answer.Take();
         GssException.ThrowIf(major, minor);
         IsEstablished = (major & GoesOn) == 0;
-        return !IsEstablished || (flags & Mutual) != 0 ? bytes : throw new GssException("the server does not prove who it is");
+        return !IsEstablished || (flags & Mutual) != 0 ? bytes : throw new GssException("the server did not authenticate itself");
     }
 
-    private nint Established() => IsEstablished ? handle : throw new GssException("the login has not come so far");
+    private nint Established() => IsEstablished ? handle : throw new GssException("the security context is not established yet");
 }

@@ -18,7 +18,9 @@ internal sealed class TaskOwner
 
     public HashSet<TaskId> Standby { get; } = [];
 
-    public int Count => Active.Count + Standby.Count;
+    public HashSet<TaskId> Warmup { get; } = [];
+
+    public int Count => Active.Count + Standby.Count + Warmup.Count;
 
     /// <summary>When it was chosen last; among equals, who waits longest is next.</summary>
     public long Turn { get; set; }

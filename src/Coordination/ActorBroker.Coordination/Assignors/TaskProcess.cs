@@ -7,6 +7,9 @@ internal sealed class TaskProcess(string id)
 
     public List<TaskOwner> Owners { get; } = [];
 
+    /// <summary>Gets or sets the process's value for each rack tag; null where it has none.</summary>
+    public IReadOnlyList<string?> Location { get; set; } = [];
+
     /// <summary>Of all its members, active and standby.</summary>
     public HashSet<TaskId> Tasks { get; } = [];
 

@@ -4,6 +4,7 @@ using ActorBroker.Coordination.Explanations;
 using ActorBroker.Coordination.Groups;
 using ActorBroker.Coordination.ModernGroups;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Coordination.ConsumerGroups;
 
@@ -128,6 +129,11 @@ internal sealed class ClassicMembers(ITopicCatalog topics, MemberUpdates updates
     private static CoordinatorError Check(ConsumerGroupLog group, GroupRequest.Join request, ConsumerGroupSettings settings, out ConsumerSubscription? subscription)
     {
         subscription = null;
+        if (settings.Migration == MigrationPolicy.Disabled)
+        {
+            return CoordinatorError.InconsistentGroupProtocol;
+        }
+
         var isKnown = group.Members.ContainsKey(request.MemberId) || (request.GroupInstanceId is { } instance && group.StaticMember(instance) is not null);
         if (!isKnown && group.Members.Count >= settings.MaxSize)
         {

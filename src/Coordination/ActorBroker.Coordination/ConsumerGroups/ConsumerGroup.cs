@@ -173,7 +173,9 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
         var ownsWhatItMay = request.Owned is { } owned && owned.IsSubsetOf(current.Assigned);
         var isLost = current.State == MemberState.Unknown && request.Owned is not { Count: 0 };
         return isLost || MemberEpochs.Check(request.MemberEpoch, current.Epoch, current.PreviousEpoch, ownsWhatItMay) != CoordinatorError.None
-            ? Refuse(CoordinatorError.FencedMemberEpoch, $"The consumer group member has epoch {current.Epoch}, and the request {request.MemberEpoch}. The member must abandon all its partitions and rejoin.")
+            ? Refuse(CoordinatorError.FencedMemberEpoch,
+                $"The consumer group member has epoch {current.Epoch}, but the request has epoch {request.MemberEpoch}. The member "
+                + "must abandon all its partitions and rejoin.")
             : null;
     }
 

@@ -71,7 +71,7 @@ internal sealed record ConsumerGroupLog : IGroupLogState<ConsumerGroupLog>
         ConsumerGroupRecord.Expression { Value: { } value } expression => this with { Expressions = Expressions.SetItem(expression.Text, value) },
         ConsumerGroupRecord.Expression expression => this with { Expressions = Expressions.Remove(expression.Text) },
         ConsumerGroupRecord.TopicsTombstone => this,
-        _ => throw new ArgumentException("It is no record of a consumer group.", nameof(record)),
+        _ => throw new ArgumentException("Not a consumer group record.", nameof(record)),
     };
 
     private IEnumerable<string> TopicsOf(string expression) => Expressions.TryGetValue(expression, out var resolved) ? resolved.Topics : [];

@@ -144,7 +144,7 @@ internal ref struct ConsumerProtocolReader(ReadOnlySpan<byte> bytes)
     private int Count()
     {
         var count = Int32();
-        IsBroken |= count > rest.Length / 2;
+        IsBroken |= count < 0 || count > rest.Length / 2;
         return IsBroken ? 0 : count;
     }
 

@@ -29,6 +29,11 @@ internal sealed class Departures(string groupId, ITopicCatalog topics, MemberUpd
 
         updates.DropUnread(draft);
         updates.RenewEpoch(draft, isDemanded: true);
+        if (draft.State.Members.IsEmpty)
+        {
+            // No heartbeat will compute the empty assignment.
+            draft.Add(new ConsumerGroupRecord.TargetEpoch(groupId, new TargetAssignmentEpoch(draft.State.Epoch, ComputedAtMs: 0)));
+        }
     }
 
     /// <summary>A new member takes the place of a static one, with all that it had and was to have.</summary>

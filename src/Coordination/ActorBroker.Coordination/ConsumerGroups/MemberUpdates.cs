@@ -27,7 +27,9 @@ internal sealed class MemberUpdates(string groupId, ITopicCatalog topics, Target
         var isOtherExpression = (details.TopicExpression ?? "") != (member.Details.TopicExpression ?? "");
         var readsOther = isOther || (isOtherExpression && !before.TopicsOf(details).ToHashSet().SetEquals(before.TopicsOf(member.Details)));
         DropUnread(draft);
-        RenewEpoch(draft, readsOther);
+        var changesAssignor = details.ServerAssignor != before.Members.GetValueOrDefault(member.Id)?.Details.ServerAssignor
+            && targets.AssignorOf(draft.State) != targets.AssignorOf(before);
+        RenewEpoch(draft, readsOther || changesAssignor);
         if (IsTargetDue(draft.State, settings, nowMs) && !targets.TryRenew(draft, nowMs))
         {
             return null;

@@ -34,4 +34,7 @@ public enum RebalanceCause
 
     /// <summary>Nobody can know whether an assignment is stored.</summary>
     NotStored,
+
+    /// <summary>A streams group reassigned its tasks among the same members, for example because a warm-up task caught up.</summary>
+    TasksReassigned,
 }

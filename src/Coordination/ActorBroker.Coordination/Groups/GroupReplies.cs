@@ -79,7 +79,7 @@ public abstract record GroupReply
         Sync => Sync.Failed(outcome.ForMembers()),
         Heartbeat => new Heartbeat(outcome.ForMembers()),
         ModernGroupReply modern => modern.Refuse(outcome.ForDepartures()),
-        _ => throw new ArgumentOutOfRangeException(nameof(promised), promised, "Not promised for a write."),
+        _ => throw new ArgumentOutOfRangeException(nameof(promised), promised, "This reply does not depend on a write."),
     };
 }
 

@@ -82,6 +82,7 @@ internal sealed class RebalanceHistory
             : joined.Length > 0 ? (RebalanceCause.MemberJoined, joined)
             : rebalance.Gone is [var first, ..] ? (first.Cause, [.. rebalance.Gone.Where(one => one.Cause == first.Cause).Select(static one => one.MemberId)])
             : left.Length > 0 ? (RebalanceCause.MemberLeft, left)
+            : rebalance.Type == GroupType.Streams ? (RebalanceCause.TasksReassigned, [])
             : rebalance.Type != GroupType.Classic ? (RebalanceCause.TopicsChanged, [])
             : rebalance.Rejoined is { } memberId ? (RebalanceCause.MemberChanged, [memberId])
             : (RebalanceCause.NotStored, Array.Empty<string>());

@@ -44,7 +44,7 @@ public sealed class StoredGroup
         {
             if (!ids.Add(member.MemberId) || (member.GroupInstanceId is { } instance && !instances.Add(instance)))
             {
-                throw new ArgumentException($"member '{member.MemberId}' is there twice", nameof(snapshot));
+                throw new ArgumentException($"member '{member.MemberId}' is listed twice", nameof(snapshot));
             }
         }
 

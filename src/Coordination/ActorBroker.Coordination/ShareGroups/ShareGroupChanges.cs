@@ -38,6 +38,11 @@ internal sealed class ShareGroupChanges(string groupId, GroupDraft<ShareGroupLog
         if (isChanged || Group.Epoch is not { } epoch || epoch.TopicsHash != hash || (Group.TargetEpoch?.Value >= epoch.Value && !Readable(subscribed).IsSubsetOf(assigned)))
         {
             draft.Add(new ShareGroupRecord.Epoch(groupId, new GroupEpoch(Group.EpochOrFirst + 1, hash)));
+            if (Group.Members.IsEmpty)
+            {
+                // No heartbeat will compute the empty assignment.
+                draft.Add(new ShareGroupRecord.TargetEpoch(groupId, new TargetAssignmentEpoch(Group.EpochOrFirst, ComputedAtMs: 0)));
+            }
         }
     }
 

@@ -30,7 +30,9 @@ internal static class ShareGroupExplanation
         }
 
         var named = waiting.Take(MaxPartitions).Select(partition => $"{names.GetValueOrDefault(partition.TopicId) ?? partition.TopicId.ToString()}-{partition.Partition}");
-        return $"What the group has read of {string.Join(", ", named)}{(waiting.Count > MaxPartitions ? $" and {waiting.Count - MaxPartitions} more" : "")} cannot be kept yet: __share_group_state has to be available.";
+        return "The group's share state for "
+            + $"{string.Join(", ", named)}{(waiting.Count > MaxPartitions ? $" and {waiting.Count - MaxPartitions} more" : "")} "
+            + "cannot be stored yet: __share_group_state must be available.";
     }
 
     private static bool IsTold(ShareGroupLog group, string memberId) => group.Assignments.GetValueOrDefault(memberId)?.Epoch >= (group.TargetEpoch?.Value ?? 0);

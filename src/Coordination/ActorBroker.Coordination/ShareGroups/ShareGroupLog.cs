@@ -44,6 +44,6 @@ internal sealed record ShareGroupLog : IGroupLogState<ShareGroupLog>
         ShareGroupRecord.Assignment { Value: { } value } assignment => this with { Assignments = Assignments.SetItem(assignment.MemberId, value) },
         ShareGroupRecord.Assignment assignment => this with { Assignments = Assignments.Remove(assignment.MemberId) },
         ShareGroupRecord.States states => this with { States = states.Value ?? SharePartitionStates.Empty },
-        _ => throw new ArgumentException($"a {record.GetType().Name} is no record of a share group", nameof(record)),
+        _ => throw new ArgumentException($"a {record.GetType().Name} is not a share group record", nameof(record)),
     };
 }

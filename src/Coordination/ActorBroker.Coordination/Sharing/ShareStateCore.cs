@@ -155,7 +155,7 @@ public sealed class ShareStateCore(SharePartitionKey key, ShareStateSettings set
             return;
         }
 
-        var start = write.StartOffset == Offset.Unknown ? stored!.StartOffset : write.StartOffset;
+        var start = Offset.Max(stored!.StartOffset, write.StartOffset);
         Write(new ShareStateUpdate(stored!.SnapshotEpoch, write.LeaderEpoch, start, write.DeliveryCompleteCount, write.Batches), write, new ShareStateReply(CoordinatorError.None), nowMs);
     }
 

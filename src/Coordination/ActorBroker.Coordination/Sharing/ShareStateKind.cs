@@ -17,7 +17,9 @@ public sealed record ShareStateSettings(Func<TopicIdPartition, bool> Exists)
 public sealed class ShareStateKind(ShareStateSettings settings) : CoordinatorKind<ShareStateRecord, ShareStateReply>
 {
     public override ShareStateCore Create(string id) =>
-        SharePartitionKey.TryParse(id, out var key) ? new ShareStateCore(key, settings) : throw new ArgumentException($"'{id}' names no share partition.", nameof(id));
+        SharePartitionKey.TryParse(id, out var key)
+            ? new ShareStateCore(key, settings)
+            : throw new ArgumentException($"'{id}' is not a valid share partition key.", nameof(id));
 
     public override CoordinatorError Check(string id, CoordinatorEvent.Request request) => !SharePartitionKey.TryParse(id, out var key) || key.Partition.TopicId == TopicId.Zero ? CoordinatorError.InvalidRequest
         : request is ShareStateRequest.Delete or ShareStateRequest.Summarize || settings.Exists(key.Partition) ? CoordinatorError.None

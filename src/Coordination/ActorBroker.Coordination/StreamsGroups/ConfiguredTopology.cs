@@ -43,6 +43,9 @@ public enum StreamsStatusCode : sbyte
 
     /// <summary>The group waits for more members, or for the time of the next assignment.</summary>
     AssignmentDelayed = 5,
+
+    /// <summary>The member is missing a client tag that rack-aware assignment uses. It still gets tasks.</summary>
+    MissingClientTags = 6,
 }
 
 /// <param name="Detail">For people.</param>

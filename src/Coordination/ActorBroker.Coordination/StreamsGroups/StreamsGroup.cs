@@ -15,8 +15,10 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
 
     private readonly AssignorFailures assignorFailures = new(effects);
     private readonly TopologyView topologies = new(topics);
+    private readonly TaskOffsetReports reports = new();
+    private readonly DescriptionBackoff descriptionBackoff = new();
 
-    /// <summary>Grows when the tasks of a member with an endpoint change.</summary>
+    /// <summary>Grows when a member's endpoint changes, or the tasks of a member with an endpoint.</summary>
     private int endpointEpoch;
 
     /// <summary>Null when it has to be computed anew.</summary>
@@ -61,14 +63,20 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
         {
             stoppedBy = null;
         }
+
+        if (Log.IsEmpty)
+        {
+            descriptionBackoff.Reset();
+        }
     }
 
     protected override GroupReply? AnswerFromLog(GroupRequest request) => request is DescribeStreamsGroup ? Describe() : null;
 
     protected override GroupReply Decide(GroupDraft<StreamsGroupLog> draft, GroupRequest request, long nowMs) => request switch
     {
-        StreamsHeartbeat { MemberEpoch: MemberEpochs.Leave } heartbeat => Leave(draft, heartbeat),
+        StreamsHeartbeat { MemberEpoch: MemberEpochs.Leave or MemberEpochs.LeaveForAWhile } heartbeat => Leave(draft, heartbeat),
         StreamsHeartbeat heartbeat => Heartbeat(draft, heartbeat, nowMs),
+        UpdateTopologyDescription update => StoreDescription(draft, update),
         GroupRequest.Join => GroupReply.Refuse(request, CoordinatorError.InconsistentGroupProtocol),
         _ => GroupReply.Refuse(request, CoordinatorError.UnknownMemberId),
     };
@@ -80,13 +88,18 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
         {
             if (group is { Members.IsEmpty: false, Topology: { } topology } && group.TargetEpoch < group.Epoch)
             {
-                ChangesOf(draft).Assign(topology, settings().StandbyReplicas, nowMs);
+                ChangesOf(draft).Assign(topology, settings(), nowMs);
             }
         }
         else if (group.Members.TryGetValue(memberId, out var member) && (duty != MemberDuty.Revoke || member.Current.State == StreamsMemberState.UnrevokedTasks))
         {
             draft.NoteGone(memberId, duty == MemberDuty.Heartbeat ? RebalanceCause.MemberSilent : RebalanceCause.MemberLate);
             ChangesOf(draft).Remove(memberId);
+        }
+
+        if (!draft.State.Members.ContainsKey(memberId))
+        {
+            reports.Remove(memberId);
         }
     }
 
@@ -105,27 +118,59 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
 
     private static StreamsHeartbeatReply Refuse(CoordinatorError error, string message) => StreamsHeartbeatReply.Failed(error, message);
 
-    private StreamsGroupChanges ChangesOf(GroupDraft<StreamsGroupLog> draft) => new(GroupId, draft, topologies, assignorFailures);
+    private StreamsGroupChanges ChangesOf(GroupDraft<StreamsGroupLog> draft) => new(GroupId, draft, topologies, assignorFailures, reports);
+
+    private TopologyDescriptionUpdated StoreDescription(GroupDraft<StreamsGroupLog> draft, UpdateTopologyDescription request)
+    {
+        var group = draft.State;
+        if (!group.Members.ContainsKey(request.MemberId))
+        {
+            return new(CoordinatorError.UnknownMemberId, $"Member {request.MemberId} is not a member of group {GroupId}.");
+        }
+
+        if (request.TopologyEpoch != group.Topology?.Epoch)
+        {
+            return new(CoordinatorError.InvalidRequest,
+                $"Topology epoch {request.TopologyEpoch} does not match the group's topology epoch {group.Topology?.Epoch}.");
+        }
+
+        if (!request.Description.AsSpan().SequenceEqual(group.Description))
+        {
+            draft.Add(new StreamsGroupRecord.Topology(GroupId, group.Topology) { Description = request.Description });
+        }
+
+        return new(CoordinatorError.None);
+    }
 
     private StreamsHeartbeatReply Leave(GroupDraft<StreamsGroupLog> draft, StreamsHeartbeat request)
     {
-        if (!draft.State.Members.ContainsKey(request.MemberId))
+        var member = draft.State.FindMember(request.MemberId, request.InstanceId);
+        if (member?.Id != request.MemberId)
         {
-            return Refuse(CoordinatorError.UnknownMemberId, $"Member {request.MemberId} is not a member of group {GroupId}.");
+            return StreamsRequestCheck.NotAMember(GroupId, member, request);
         }
 
-        stoppedBy = request.IsShutdown ? request.MemberId : stoppedBy;
-        Deadlines.Clear(request.MemberId, MemberDuty.Heartbeat);
-        Deadlines.Clear(request.MemberId, MemberDuty.Revoke);
-        draft.NoteGone(request.MemberId, RebalanceCause.MemberLeft);
-        ChangesOf(draft).Remove(request.MemberId);
-        return new StreamsHeartbeatReply(CoordinatorError.None, null, MemberEpochs.Leave, 0, null, [], 0, null, []);
+        stoppedBy = request.IsShutdown ? member.Id : stoppedBy;
+        Deadlines.Clear(member.Id, MemberDuty.Revoke);
+        if (request.MemberEpoch == MemberEpochs.LeaveForAWhile)
+        {
+            ChangesOf(draft).Suspend(member);
+        }
+        else
+        {
+            Deadlines.Clear(member.Id, MemberDuty.Heartbeat);
+            reports.Remove(member.Id);
+            draft.NoteGone(member.Id, RebalanceCause.MemberLeft);
+            ChangesOf(draft).Remove(member.Id);
+        }
+
+        return new StreamsHeartbeatReply(CoordinatorError.None, null, request.MemberEpoch, 0, null, [], 0, null, []);
     }
 
     private StreamsHeartbeatReply Heartbeat(GroupDraft<StreamsGroupLog> draft, StreamsHeartbeat request, long nowMs)
     {
         var (now, group) = (settings(), draft.State);
-        var (known, isFirst) = (group.Members.GetValueOrDefault(request.MemberId), group.Members.IsEmpty);
+        var (known, isFirst) = (group.FindMember(request.MemberId, request.InstanceId), group.Members.IsEmpty);
         if (StreamsRequestCheck.Member(GroupId, group, known, request, now.MaxSize) is { } refusal)
         {
             return refusal;
@@ -140,34 +185,73 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
 
         var changes = ChangesOf(draft);
         var details = Updated(known?.Details ?? StreamsMemberDetails.None, request);
-        changes.Take(request.MemberId, details, topology, now.StandbyReplicas);
+        if (known is not null && request is { MemberEpoch: MemberEpochs.Join, InstanceId: not null })
+        {
+            reports.Remove(known.Id);
+            changes.Replace(known, request.MemberId);
+        }
+
+        reports.Update(request, known?.Current.Assigned.Warmup ?? [], nowMs);
+        changes.Take(request.MemberId, details, topology, now);
+        changes.CheckWarmups(request.MemberId, now, nowMs);
         if (isFirst && now.InitialRebalanceDelayMs > 0 && !Deadlines.IsSet(Everybody, MemberDuty.Gather))
         {
             Deadlines.Set(Everybody, MemberDuty.Gather, nowMs + now.InitialRebalanceDelayMs);
         }
 
         var delay = DelayOf(draft.State, now, nowMs);
-        if (delay is null && draft.State.TargetEpoch < draft.State.Epoch && changes.Assign(topology, now.StandbyReplicas, nowMs) is { } failure)
+        if (delay is null && draft.State.TargetEpoch < draft.State.Epoch && changes.Assign(topology, now, nowMs) is { } failure)
         {
             draft.TakeBack();
+            reports.Remove(request.MemberId);
             return Refuse(CoordinatorError.UnknownServerError, failure);
         }
 
-        var isChanged = changes.Reconcile(request.MemberId, request.Owned, Deadlines.IsSet(Everybody, MemberDuty.Gather)) || request.MemberEpoch == MemberEpochs.Join;
+        var isChanged = changes.Reconcile(request.MemberId, request.Owned, Deadlines.IsSet(Everybody, MemberDuty.Gather));
         var member = draft.State.Members[request.MemberId];
         Deadlines.Set(member.Id, MemberDuty.Heartbeat, nowMs + now.SessionTimeoutMs);
         ExpectRevocation(member, nowMs);
         stoppedBy = request.IsShutdown ? request.MemberId : stoppedBy;
-        endpointEpoch += isChanged && IsStored && details.Endpoint is not null ? 1 : 0;
-        var intervalMs = delay is null ? now.Pace.IntervalMs(member.Id, draft.State.Target, draft.State.Members.Count, nowMs) : now.Pace.WaitingMs(draft.State.Members.Count);
+        endpointEpoch += IsStored && (details.Endpoint != known?.Details.Endpoint || (isChanged && details.Endpoint is not null)) ? 1 : 0;
+
+        // A member that is still in its previous epoch has lost a response, and with it any change to its tasks.
+        isChanged |= request.MemberEpoch == MemberEpochs.Join
+            || (request.MemberEpoch != known?.Current.Epoch && !member.Current.Assigned.Equals(request.Owned));
+        return Accept(draft.State, request, now, delay, nowMs) with { Tasks = isChanged ? member.Current.Assigned : null };
+    }
+
+    private StreamsHeartbeatReply Accept(
+        StreamsGroupLog group, StreamsHeartbeat request, StreamsGroupSettings now, StreamsStatus? delay, long nowMs)
+    {
+        var (member, topology, size) = (group.Members[request.MemberId], group.Topology!, group.Members.Count);
+        var configured = topologies.Of(topology);
+        var status = StatusOf(topology, member.Details, delay, configured).ToList();
+        if (request.Version > 0 && now.RackTags.Where(tag => member.Details.TagValue(tag) is null).ToList() is [_, ..] missing)
+        {
+            status.Add(new StreamsStatus(StreamsStatusCode.MissingClientTags,
+                $"Missing required client tags for rack-aware standby assignment: [{string.Join(", ", missing)}]. "
+                + "Configure them via 'client.tag.<tagKey>' in your Streams config."));
+        }
+
+        var intervalMs = delay is null ? now.Pace.IntervalMs(member.Id, group.Target, size, nowMs) : now.Pace.WaitingMs(size);
+        var knowsEndpoints = endpointEpoch == request.EndpointEpoch && (IsStored || member.Details.Endpoint is null);
         return new StreamsHeartbeatReply(
-            CoordinatorError.None, null, member.Current.Epoch, intervalMs, isChanged ? member.Current.Assigned : null, [.. StatusOf(topology, details, delay, configured)],
-            endpointEpoch, endpointEpoch == request.EndpointEpoch ? null : EndpointsOf(draft.State, topology), configured.MissingTopics);
+            CoordinatorError.None, null, member.Current.Epoch, intervalMs, null, status,
+            endpointEpoch, knowsEndpoints ? null : EndpointsOf(group, topology), configured.MissingTopics)
+        {
+            TaskOffsetIntervalMs = reports.IntervalMsOf(member.Id, now),
+            AcceptableRecoveryLag = now.AcceptableRecoveryLag,
+            IsDescriptionRequired = request.Version > 0 && group.Description is null && member.Details.TopologyEpoch == topology.Epoch
+                && descriptionBackoff.TryRequest(nowMs),
+        };
     }
 
     private static StreamsMemberDetails Updated(StreamsMemberDetails known, StreamsHeartbeat request) => new(
-        request.RackId ?? known.RackId, request.ClientId, request.ClientHost, request.RebalanceTimeoutMs == -1 ? known.RebalanceTimeoutMs : request.RebalanceTimeoutMs,
-        request.Topology?.Epoch ?? known.TopologyEpoch, request.ProcessId ?? known.ProcessId, request.Endpoint ?? known.Endpoint, request.Tags ?? known.Tags);
+        request.RackId ?? known.RackId, request.ClientId, request.ClientHost,
+        request.RebalanceTimeoutMs == -1 ? known.RebalanceTimeoutMs : request.RebalanceTimeoutMs,
+        request.Topology?.Epoch ?? known.TopologyEpoch, request.ProcessId ?? known.ProcessId,
+        request.MemberEpoch == MemberEpochs.Join ? request.Endpoint : request.Endpoint ?? known.Endpoint, request.Tags ?? known.Tags)
+    { InstanceId = request.InstanceId ?? known.InstanceId };
 
     /// <summary>Why there is no new target yet; null when one is due, or there is one.</summary>
     private StreamsStatus? DelayOf(StreamsGroupLog group, StreamsGroupSettings now, long nowMs) =>
@@ -202,7 +286,8 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
     private EndpointPartitions[] EndpointsOf(StreamsGroupLog group, StreamsTopology topology) =>
     [
         .. group.Members.Values.Where(static member => member.Details.Endpoint is not null).Select(member => new EndpointPartitions(
-            member.Details.Endpoint!, topologies.PartitionsOf(topology, member.Current.Assigned.Active), topologies.PartitionsOf(topology, member.Current.Assigned.Standby))),
+            member.Details.Endpoint!, topologies.PartitionsOf(topology, member.Current.Assigned.Active),
+            topologies.PartitionsOf(topology, member.Current.Assigned.Standby.Union(member.Current.Assigned.Warmup)))),
     ];
 
     /// <summary>A member that does not give up its tasks in time is removed. The time begins when it is told.</summary>
@@ -220,7 +305,15 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
 
     private DescribedStreamsGroup Describe() => new(
         CoordinatorError.None, State, Log.Epoch, Log.TargetEpoch, Log.Topology is { } topology ? Decided(topology) : null,
-        [.. Log.Members.Values.Select(member => new DescribedStreamsMember(member.Id, member.Current.Epoch, member.Details, member.Current.Assigned, Log.TargetOf(member.Id)))]);
+        [.. Log.Members.Values.Select(Describe)])
+    { Description = Log.Description };
+
+    private DescribedStreamsMember Describe(StreamsMember member) =>
+        new(member.Id, member.Current.Epoch, member.Details, member.Current.Assigned, Log.TargetOf(member.Id))
+        {
+            TaskOffsets = reports.OffsetsOf(member.Id),
+            TaskEndOffsets = reports.EndOffsetsOf(member.Id),
+        };
 
     private StreamsTopology Decided(StreamsTopology topology)
     {

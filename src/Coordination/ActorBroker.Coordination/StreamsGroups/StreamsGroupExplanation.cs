@@ -25,7 +25,7 @@ internal sealed class StreamsGroupExplanation(StreamsGroupLog group, ITopicCatal
                 .Select(static other => other.Id).Take(MemberExplanation.MaxWaitsFor),
         ];
         return new MemberExplanation(
-            member.Id, null, member.Details.ClientId, member.Details.ClientHost, sessionEndMs - sessionTimeoutMs,
+            member.Id, member.Details.InstanceId, member.Details.ClientId, member.Details.ClientHost, sessionEndMs - sessionTimeoutMs,
             missing, missing == MissingStep.GiveUp ? deadlines.Find(member.Id, MemberDuty.Revoke) ?? sessionEndMs : missing == MissingStep.None ? null : sessionEndMs,
             missing == MissingStep.GiveUp ? PartitionsOf(member.Current.Revoking.Active) : PartitionSet.Empty, waitsFor);
     }

@@ -22,6 +22,9 @@ internal sealed record StreamsGroupLog : IGroupLogState<StreamsGroupLog>
     /// <summary>Null before the first member.</summary>
     public StreamsTopology? Topology { get; private init; }
 
+    /// <summary>Gets the encoded topology description; null if none is stored.</summary>
+    public byte[]? Description { get; private init; }
+
     /// <summary>By member id.</summary>
     public ImmutableSortedDictionary<string, StreamsMember> Members { get; private init; } = ImmutableSortedDictionary.Create<string, StreamsMember>(StringComparer.Ordinal);
 
@@ -46,11 +49,20 @@ internal sealed record StreamsGroupLog : IGroupLogState<StreamsGroupLog>
 
     public StreamsTasks TargetOf(string memberId) => Targets.GetValueOrDefault(memberId, StreamsTasks.None);
 
+    /// <summary>Returns the holder of the instance id if one is given, otherwise the member with that id; null if there is none.</summary>
+    public StreamsMember? FindMember(string memberId, string? instanceId)
+    {
+        var member = Members.GetValueOrDefault(memberId);
+        return instanceId is null || member?.Details.InstanceId == instanceId
+            ? member
+            : Members.Values.FirstOrDefault(other => other.Details.InstanceId == instanceId);
+    }
+
     public StreamsGroupLog Apply(ModernGroupRecord record) => record switch
     {
         StreamsGroupRecord.Epoch epoch => this with { Group = epoch.Value },
         StreamsGroupRecord.TargetEpoch target => this with { Target = target.Value },
-        StreamsGroupRecord.Topology topology => this with { Topology = topology.Value },
+        StreamsGroupRecord.Topology topology => this with { Topology = topology.Value, Description = topology.Description },
         StreamsGroupRecord.Member { Value: { } details } member => With(Find(member.MemberId) with { Details = details }),
         StreamsGroupRecord.Member member => this with { Members = Members.Remove(member.MemberId) },
         StreamsGroupRecord.Current { Value: { } tasks } current => With(Find(current.MemberId) with { Current = tasks }),
@@ -58,7 +70,7 @@ internal sealed record StreamsGroupLog : IGroupLogState<StreamsGroupLog>
         StreamsGroupRecord.Current => this,
         StreamsGroupRecord.Target { Value: { } tasks } target => this with { Targets = Targets.SetItem(target.MemberId, tasks) },
         StreamsGroupRecord.Target target => this with { Targets = Targets.Remove(target.MemberId) },
-        _ => throw new ArgumentException("It is no record of a streams group.", nameof(record)),
+        _ => throw new ArgumentException("Not a streams group record.", nameof(record)),
     };
 
     private StreamsMember Find(string memberId) => Members.GetValueOrDefault(memberId) ?? new StreamsMember(memberId, StreamsMemberDetails.None, CurrentTasks.None);

@@ -11,7 +11,11 @@ public abstract record StreamsGroupRecord(string GroupId) : ModernGroupRecord(Gr
     public sealed record Epoch(string GroupId, StreamsGroupEpoch? Value) : StreamsGroupRecord<StreamsGroupEpoch>(GroupId, Value);
 
     /// <summary>What the application reads, keeps and writes.</summary>
-    public sealed record Topology(string GroupId, StreamsTopology? Value) : StreamsGroupRecord<StreamsTopology>(GroupId, Value);
+    public sealed record Topology(string GroupId, StreamsTopology? Value) : StreamsGroupRecord<StreamsTopology>(GroupId, Value)
+    {
+        /// <summary>Gets the encoded topology description (KIP-1331); null if no member has sent one.</summary>
+        public byte[]? Description { get; init; }
+    }
 
     /// <summary>What a member says of itself.</summary>
     public sealed record Member(string GroupId, string MemberId, StreamsMemberDetails? Value) : StreamsGroupRecord<StreamsMemberDetails>(GroupId, Value);
@@ -37,7 +41,11 @@ public abstract record StreamsGroupRecord<T>(string GroupId, T? Value) : Streams
 /// <param name="TopicsHash">Of the topology's topics, for comparison only; 0 for none.</param>
 /// <param name="ValidatedTopologyEpoch">The epoch of the topology when all its topics were as it needs them; -1 when they are not.</param>
 /// <param name="StandbyReplicas">By which the last assignment went; null when unknown.</param>
-public sealed record StreamsGroupEpoch(int Value, long TopicsHash, int ValidatedTopologyEpoch, int? StandbyReplicas);
+public sealed record StreamsGroupEpoch(int Value, long TopicsHash, int ValidatedTopologyEpoch, int? StandbyReplicas)
+{
+    /// <summary>Gets the comma-separated rack tags of the last assignment.</summary>
+    public string RackTags { get; init; } = "";
+}
 
 /// <param name="RebalanceTimeoutMs">How long it may take to give up tasks; -1 until it said so.</param>
 /// <param name="TopologyEpoch">Of the version of the application that it runs.</param>
@@ -47,6 +55,16 @@ public sealed record StreamsMemberDetails(
     string? RackId, string ClientId, string ClientHost, int RebalanceTimeoutMs, int TopologyEpoch, string ProcessId, StreamsEndpoint? Endpoint, ValueList<KeyValuePair<string, string>> Tags)
 {
     public static StreamsMemberDetails None { get; } = new(null, "", "", -1, -1, "", null, []);
+
+    /// <summary>Gets the instance id of a static member; null for a dynamic member.</summary>
+    public string? InstanceId { get; init; }
+
+    internal string? TagValue(string name) => Tags.FirstOrDefault(tag => tag.Key == name).Value;
+
+    /// <summary>Returns whether a change to these details needs a new assignment. A static member may restart on another host.</summary>
+    internal bool NeedsRebalanceAfter(StreamsMemberDetails? before) => before is null || InstanceId is null
+        ? this != before
+        : (ProcessId, RackId, TopologyEpoch) != (before.ProcessId, before.RackId, before.TopologyEpoch) || !Tags.Equals(before.Tags);
 }
 
 public sealed record StreamsEndpoint(string Host, ushort Port);

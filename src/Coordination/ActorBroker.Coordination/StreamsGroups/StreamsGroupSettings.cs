@@ -26,5 +26,17 @@ public sealed record StreamsGroupSettings
     /// <summary><c>group.streams.max.size</c>, in members.</summary>
     public int MaxSize { get; init; } = int.MaxValue;
 
+    /// <summary><c>streams.num.warmup.replicas</c>: the maximum number of warm-up tasks in the group.</summary>
+    public int WarmupReplicas { get; init; } = 2;
+
+    /// <summary><c>streams.acceptable.recovery.lag</c>: the lag in records at which a task has caught up.</summary>
+    public long AcceptableRecoveryLag { get; init; } = 10_000;
+
+    /// <summary><c>streams.task.offset.interval.ms</c>: how often members report their task offsets.</summary>
+    public int TaskOffsetIntervalMs { get; init; } = 60_000;
+
+    /// <summary><c>streams.rack.aware.assignment.tags</c>: the client tags that name a rack. Without tags, the rack id is used.</summary>
+    public IReadOnlyList<string> RackTags { get; init; } = [];
+
     internal HeartbeatPace Pace => new(RebalanceHeartbeatIntervalMs, HeartbeatIntervalMs);
 }

@@ -1,9 +1,10 @@
+using ActorBroker.Coordination.Assignors;
 using ActorBroker.Coordination.Groups;
 
 namespace ActorBroker.Coordination.StreamsGroups;
 
 /// <summary>A member of a streams group is alive, and says what it has; it is told what it may have. It also joins and leaves by this (KIP-1071).</summary>
-/// <param name="MemberEpoch">0 to join, -1 to leave.</param>
+/// <param name="MemberEpoch">0 to join, -1 to leave, -2 for the temporary leave of a static member.</param>
 /// <param name="EndpointEpoch">Of the endpoints that the member knows; -1 for none.</param>
 /// <param name="RebalanceTimeoutMs">-1 when unchanged.</param>
 /// <param name="Topology">Of who joins; null for all others.</param>
@@ -26,6 +27,18 @@ public sealed record StreamsHeartbeat(
     ValueList<KeyValuePair<string, string>>? Tags,
     bool IsShutdown) : ModernGroupRequest(Token, GroupType.Streams)
 {
+    /// <summary>Gets the instance id of a static member.</summary>
+    internal string? InstanceId { get; init; }
+
+    /// <summary>Gets the API version. Version 1 adds topology descriptions, the recovery lag and the status for missing tags.</summary>
+    internal int Version { get; init; }
+
+    /// <summary>Gets the sum of the changelog offsets of each task with local state; null when unchanged.</summary>
+    internal IReadOnlyDictionary<TaskId, long>? TaskOffsets { get; init; }
+
+    /// <summary>Gets the sum of the changelog end offsets of each task that is being restored; null when unchanged.</summary>
+    internal IReadOnlyDictionary<TaskId, long>? TaskEndOffsets { get; init; }
+
     public override bool CreatesGroup => MemberEpoch == 0;
 
     public override StreamsHeartbeatReply Refuse(CoordinatorError error) => StreamsHeartbeatReply.Failed(error, null);
@@ -46,6 +59,12 @@ public sealed record StreamsHeartbeatReply(
     IReadOnlyList<EndpointPartitions>? Endpoints,
     IReadOnlyList<StreamsTopic> MissingTopics) : ModernGroupReply(Error, Message)
 {
+    internal int TaskOffsetIntervalMs { get; init; }
+
+    internal long AcceptableRecoveryLag { get; init; } = -1;
+
+    internal bool IsDescriptionRequired { get; init; }
+
     public static StreamsHeartbeatReply Failed(CoordinatorError error, string? message) => new(error, message, 0, 0, null, [], 0, null, []);
 
     public override StreamsHeartbeatReply Refuse(CoordinatorError error) => Failed(error, null);

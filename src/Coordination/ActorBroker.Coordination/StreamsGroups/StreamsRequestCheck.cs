@@ -12,12 +12,20 @@ internal static class StreamsRequestCheck
     {
         if (request.MemberEpoch == MemberEpochs.Join)
         {
-            return group.Members.Count < maxSize ? null : Refuse(CoordinatorError.GroupMaxSizeReached, $"The streams group has reached its maximum capacity of {maxSize} members.");
+            if (request.InstanceId is not null && known is { Current.Epoch: not MemberEpochs.LeaveForAWhile })
+            {
+                return Refuse(CoordinatorError.UnreleasedInstanceId, $"Static member {request.MemberId} with instance id "
+                    + $"{request.InstanceId} cannot join the group because the instance id is owned by {known.Id} member.");
+            }
+
+            return known is not null || group.Members.ContainsKey(request.MemberId) || group.Members.Count < maxSize
+                ? null
+                : Refuse(CoordinatorError.GroupMaxSizeReached, $"The streams group has reached its maximum capacity of {maxSize} members.");
         }
 
-        if (known is null)
+        if (known?.Id != request.MemberId)
         {
-            return Refuse(CoordinatorError.UnknownMemberId, $"Member {request.MemberId} is not a member of group {groupId}.");
+            return NotAMember(groupId, known, request);
         }
 
         var current = known.Current;
@@ -26,11 +34,23 @@ internal static class StreamsRequestCheck
             return Refuse(CoordinatorError.FencedMemberEpoch, "The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.");
         }
 
-        var error = MemberEpochs.Check(request.MemberEpoch, current.Epoch, current.PreviousEpoch, request.Owned?.IsSubsetOf(current.Assigned) ?? false);
+        // The lost response may have changed the role of a standby or warm-up task.
+        var ownsOnlyAssigned = request.Owned is { } owned && (owned.IsSubsetOf(current.Assigned)
+            || (owned.Active.IsSubsetOf(current.Assigned.Active) && !owned.All.Except(current.Assigned.All).Any()));
+        var error = MemberEpochs.Check(request.MemberEpoch, current.Epoch, current.PreviousEpoch, ownsOnlyAssigned);
         return error == CoordinatorError.None ? null : Refuse(error,
             $"The streams group member has a {(request.MemberEpoch > current.Epoch ? "greater" : "smaller")} member epoch ({request.MemberEpoch}) than the one known by the group coordinator ({current.Epoch}). "
             + "The member must abandon all its partitions and rejoin.");
     }
+
+    /// <summary>Returns the rejection of a sender that is not a member.</summary>
+    /// <param name="holder">The member that has the sender's instance id, if any.</param>
+    public static StreamsHeartbeatReply NotAMember(string groupId, StreamsMember? holder, StreamsHeartbeat request) => holder is null
+        ? Refuse(CoordinatorError.UnknownMemberId, request.InstanceId is null
+            ? $"Member {request.MemberId} is not a member of group {groupId}."
+            : $"Instance id {request.InstanceId} is unknown.")
+        : Refuse(CoordinatorError.FencedInstanceId,
+            $"Static member {request.MemberId} with instance id {request.InstanceId} was fenced by member {holder.Id}.");
 
     /// <summary>Whether the topology can be run, is the group's, and has the tasks that the member owns.</summary>
     /// <param name="ofGroup">Null when the member brings the first one.</param>

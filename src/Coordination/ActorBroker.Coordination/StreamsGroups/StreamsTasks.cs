@@ -6,7 +6,7 @@ namespace ActorBroker.Coordination.StreamsGroups;
 /// <summary>The tasks of a member, by what it does with them.</summary>
 /// <param name="Active">Those that it processes.</param>
 /// <param name="Standby">Those whose state it keeps ready for the case that another member fails.</param>
-/// <param name="Warmup">Those whose state it fetches, to process them afterwards. No assignor gives any yet.</param>
+/// <param name="Warmup">Those whose state it fetches, to process them afterwards.</param>
 public sealed record StreamsTasks(ImmutableSortedSet<TaskId> Active, ImmutableSortedSet<TaskId> Standby, ImmutableSortedSet<TaskId> Warmup)
 {
     public static StreamsTasks None { get; } = new([], [], []);

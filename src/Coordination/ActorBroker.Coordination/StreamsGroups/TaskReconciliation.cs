@@ -24,8 +24,15 @@ internal sealed class TaskReconciliation(StreamsGroupLog group, StreamsMember me
     private CurrentTasks Approach(int epoch)
     {
         var assigned = member.Current.Assigned;
-        var kept = assigned.Intersect(target);
-        var revoking = assigned.Except(target);
+        var held = assigned.All.ToImmutableSortedSet();
+        var wanted = target.All.ToImmutableSortedSet();
+
+        // A task changes its role in place, so its state stays open. A copy keeps replicating until it can become active.
+        var kept = new StreamsTasks(
+            assigned.Active.Intersect(target.Active),
+            target.Standby.Intersect(held).Union(assigned.Standby.Intersect(target.Active)),
+            target.Warmup.Intersect(held).Union(assigned.Warmup.Intersect(target.Active)));
+        var revoking = new StreamsTasks(assigned.Active.Except(target.Active), assigned.Standby.Except(wanted), assigned.Warmup.Except(wanted));
         if (!revoking.IsEmpty && StillOwns(revoking))
         {
             return With(epoch, StreamsMemberState.UnrevokedTasks, kept, revoking);
@@ -33,7 +40,8 @@ internal sealed class TaskReconciliation(StreamsGroupLog group, StreamsMember me
 
         var missing = target.Except(kept);
         var free = missing.IsEmpty ? missing : missing.Except(Unreleased());
-        return With(targetEpoch, free.Equals(missing) ? StreamsMemberState.Stable : StreamsMemberState.UnreleasedTasks, kept.Union(free), StreamsTasks.None);
+        var state = free.Equals(missing) ? StreamsMemberState.Stable : StreamsMemberState.UnreleasedTasks;
+        return With(targetEpoch, state, kept.Union(free).Except(new StreamsTasks([], free.Active, free.Active)), StreamsTasks.None);
     }
 
     /// <summary>What cannot be given to the member now, by role.</summary>
@@ -41,7 +49,7 @@ internal sealed class TaskReconciliation(StreamsGroupLog group, StreamsMember me
     {
         var processed = ImmutableSortedSet.CreateBuilder<TaskId>();
         var inProcess = ImmutableSortedSet.CreateBuilder<TaskId>();
-        foreach (var other in group.Members.Values)
+        foreach (var other in group.Members.Values.Where(other => other.Id != member.Id))
         {
             var held = other.Current.Assigned.Union(other.Current.Revoking);
             processed.UnionWith(held.Active);

@@ -52,7 +52,7 @@ internal sealed class TopologySetup
 
         if (topology.Subtopologies.GroupBy(static part => part.Id).FirstOrDefault(static same => same.Count() > 1) is { } twofold)
         {
-            return Fault($"Subtopology {twofold.Key} is there more than once.");
+            return Fault($"Subtopology {twofold.Key} appears more than once.");
         }
 
         var stray = topology.Subtopologies.FirstOrDefault(static part => part.CopartitionGroups.Any(group =>

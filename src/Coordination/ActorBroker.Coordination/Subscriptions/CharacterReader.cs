@@ -52,7 +52,7 @@ internal sealed class CharacterReader(PatternScanner scanner)
         {
             if (scanner.AtEnd)
             {
-                throw new PatternException($"the class of characters that begins at {start + 1} is not closed");
+                throw new PatternException($"the character class that starts at {start + 1} is not closed");
             }
 
             set |= TakePosixClass() ?? TakeNamedClass() ?? TakeRange();
@@ -78,7 +78,7 @@ internal sealed class CharacterReader(PatternScanner scanner)
         }
 
         var last = TakeCharacter();
-        return last >= first ? Range(first, last) : throw new PatternException($"the range {scanner.Since(start)} ends before it begins");
+        return last >= first ? Range(first, last) : throw new PatternException($"the range {scanner.Since(start)} ends before it starts");
     }
 
     private AsciiSet? TakePosixClass()
@@ -143,7 +143,7 @@ internal sealed class CharacterReader(PatternScanner scanner)
         return isNegated ? ~folded : folded;
     }
 
-    private PatternException NoSuchClass(int start) => new($"{scanner.Since(start)} is no class of characters");
+    private PatternException NoSuchClass(int start) => new($"{scanner.Since(start)} is not a valid character class");
 
     private int TakeCharacter()
     {
@@ -187,5 +187,5 @@ internal sealed class CharacterReader(PatternScanner scanner)
         return more.Length == 0 && first != '0' ? throw UnknownEscape(start) : Convert.ToInt32((char)first + more, 8);
     }
 
-    private PatternException UnknownEscape(int start) => new($"{scanner.Since(start)} means nothing in RE2");
+    private PatternException UnknownEscape(int start) => new($"{scanner.Since(start)} is not valid in RE2");
 }

@@ -11,7 +11,7 @@ namespace ActorBroker.Coordination.Subscriptions;
 internal sealed class PatternTranslator
 {
     /// <summary>What is wrong with an expression that would take much memory.</summary>
-    public const string TooLarge = "it is too large with its repetitions written out";
+    public const string TooLarge = "it is too large when its repetitions are expanded";
 
     /// <summary>In characters and classes, with repetitions that have a count written out.</summary>
     private const int MaxSize = 10_000;
@@ -48,7 +48,9 @@ internal sealed class PatternTranslator
             }
         }
 
-        return groups.Count == 0 ? output.Append(@")\z").ToString() : throw new PatternException($"the group that begins at {groups.Peek().Position} is not closed");
+        return groups.Count == 0
+            ? output.Append(@")\z").ToString()
+            : throw new PatternException($"the group that starts at {groups.Peek().Position} is not closed");
     }
 
     private void TranslateNext()
@@ -125,7 +127,7 @@ internal sealed class PatternTranslator
         scanner.TryTake("?");
         if (last is not { } atom)
         {
-            throw new PatternException($"there is nothing before {scanner.Since(start)} that could be repeated");
+            throw new PatternException($"there is nothing to repeat before {scanner.Since(start)}");
         }
 
         if (endOfRepetition == start && start > 0)
@@ -168,7 +170,7 @@ internal sealed class PatternTranslator
             {
                 return min <= MaxRepetitions && (max is null || (max >= min && max <= MaxRepetitions))
                     ? new Repetition(scanner.Since(start), Math.Max(max ?? min, 1))
-                    : throw new PatternException($"{scanner.Since(start)} is no count from 0 to {MaxRepetitions}");
+                    : throw new PatternException($"{scanner.Since(start)} is not a repetition count from 0 to {MaxRepetitions}");
             }
         }
 
@@ -188,7 +190,7 @@ internal sealed class PatternTranslator
     {
         if (groups.Count == MaxDepth)
         {
-            throw new PatternException($"it has groups in more than {MaxDepth} others");
+            throw new PatternException($"its groups are nested more than {MaxDepth} levels deep");
         }
 
         var start = scanner.Position - 1;
@@ -198,7 +200,7 @@ internal sealed class PatternTranslator
         }
         else if (scanner.TryTake("=") || scanner.TryTake("!") || scanner.TryTake("<=") || scanner.TryTake("<!"))
         {
-            throw new PatternException($"{scanner.Since(start)} looks ahead or back, which RE2 does not");
+            throw new PatternException($"{scanner.Since(start)} is a lookahead or lookbehind, which RE2 does not support");
         }
         else if (scanner.TryTake("P<") || scanner.TryTake("<"))
         {
@@ -206,7 +208,7 @@ internal sealed class PatternTranslator
             var isName = name is { Length: > 0 } && name.All(static character => char.IsAsciiLetterOrDigit(character) || character == '_');
             if (!isName || !groupNames.Add(name!))
             {
-                throw new PatternException($"{scanner.Since(start)} has no name for a group, or one that another group has");
+                throw new PatternException($"{scanner.Since(start)} has an invalid or duplicate group name");
             }
 
             Push(start);
@@ -245,7 +247,7 @@ internal sealed class PatternTranslator
             break;
         }
 
-        throw new PatternException($"{scanner.Since(start)} means nothing in RE2");
+        throw new PatternException($"{scanner.Since(start)} is not valid in RE2");
     }
 
     private void Push(int position)
@@ -259,7 +261,7 @@ internal sealed class PatternTranslator
     {
         if (!groups.TryPop(out var group))
         {
-            throw new PatternException($"the parenthesis at {scanner.Position} closes nothing");
+            throw new PatternException($"the parenthesis at {scanner.Position} is unmatched");
         }
 
         output.Append(')');

@@ -42,7 +42,7 @@ public abstract record TransactionReply(CoordinatorError Error)
             Init => new Init(error, ProducerIdentity.None),
             AddPartitions => new AddPartitions(error),
             End => new End(error, ProducerIdentity.None),
-            _ => throw new ArgumentOutOfRangeException(nameof(promised), promised, "Not promised for a write."),
+            _ => throw new ArgumentOutOfRangeException(nameof(promised), promised, "This reply does not depend on a write."),
         };
     }
 }

@@ -27,6 +27,8 @@ internal sealed class DeadLetterBatch(DeadLetterOrigin origin, DeadLetters lette
     /// <summary>The last offset that is in the batch, or has no record any more.</summary>
     public Offset Last { get; private set; } = letters.First - 1;
 
+    public int Count => builder.Count;
+
     /// <summary>Null when none of the records is there any more.</summary>
     public byte[]? Bytes => builder.Count == 0 ? null : builder.BuildArray();
 

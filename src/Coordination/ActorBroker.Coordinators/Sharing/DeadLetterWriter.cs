@@ -24,6 +24,8 @@ internal sealed class DeadLetterWriter(
 
     private static readonly DeadLettersWritten Failed = new(Offset.Unknown);
 
+    public DeadLetterMetrics Metrics { get; } = new(cluster);
+
     /// <summary>Writes the first of the records, as many as make a batch.</summary>
     /// <param name="config">Null when the group has no such topic any more: then there is nothing to write.</param>
     public async Task<DeadLettersWritten> WriteAsync(string groupId, Partition source, DeadLetters letters, DeadLetterConfig? config)
@@ -40,6 +42,7 @@ internal sealed class DeadLetterWriter(
 
         if (ProblemOf(config) is { } problem)
         {
+            Metrics.Count(groupId, records: 0, hasFailed: true);
             return new DeadLettersWritten(Offset.Unknown, problem);
         }
 
@@ -83,9 +86,10 @@ internal sealed class DeadLetterWriter(
     }
 
     private string? ProblemOf(DeadLetterConfig config) =>
-        !config.Topic.StartsWith(config.TopicPrefix, StringComparison.Ordinal) ? $"its name does not begin with '{config.TopicPrefix}' (errors.deadletterqueue.topic.name.prefix)"
+        !config.Topic.StartsWith(config.TopicPrefix, StringComparison.Ordinal)
+            ? $"its name does not start with '{config.TopicPrefix}' (errors.deadletterqueue.topic.name.prefix)"
         : cluster.Image.FindTopic(config.Topic) is null ? "there is no such topic"
-        : !AllowsDeadLetters(config.Topic) ? $"it does not allow that ({TopicConfigNames.DeadLetterQueueGroupEnable})"
+        : !AllowsDeadLetters(config.Topic) ? $"it does not accept dead letters ({TopicConfigNames.DeadLetterQueueGroupEnable})"
         : null;
 
     private bool AllowsDeadLetters(string topic) =>
@@ -98,6 +102,7 @@ internal sealed class DeadLetterWriter(
         var error = batch.Last < letters.First ? ReplicaError.Unreadable
             : batch.Bytes is { } bytes ? await appends.RunAsync(new TopicIdPartition(topic, target.Index), target.Leader, bytes).ConfigureAwait(false)
             : ReplicaError.None;
+        Metrics.Count(origin.GroupId, error == ReplicaError.None ? batch.Count : 0, hasFailed: error != ReplicaError.None);
         return (error, batch.Last);
     }
 }

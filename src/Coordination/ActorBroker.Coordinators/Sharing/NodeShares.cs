@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using ActorBroker.Coordination.ShareGroups;
 using ActorBroker.Engine;
 using ActorBroker.Metadata;
@@ -19,8 +20,11 @@ public sealed class NodeShares
 {
     private const string ServiceName = "share-service";
 
-    private NodeShares(SharePartitions partitions, ShareStates states, ShareGroups groups, LeaderAppends appends)
+    private readonly DeadLetterMetrics metrics;
+
+    private NodeShares(SharePartitions partitions, ShareStates states, ShareGroups groups, LeaderAppends appends, DeadLetterMetrics metrics)
     {
+        this.metrics = metrics;
         Appends = appends;
         Partitions = partitions;
         States = states;
@@ -34,6 +38,8 @@ public sealed class NodeShares
     public ShareGroups Groups { get; }
 
     public LeaderAppends Appends { get; }
+
+    public void DeclareMetrics(Meter meter) => metrics.Declare(meter);
 
     /// <summary>Has the states of a group's partitions made, and tells the group.</summary>
     public void Begin(BeginShareStates task, IActorRef group) => _ = ShareGroups.BeginAsync(States, task, group);
@@ -57,6 +63,7 @@ public sealed class NodeShares
         await startPart(ActorProps.Of(() => new ShareServiceActor(coordinators, partitions)), ServiceName).ConfigureAwait(false);
         var settings = new LiveGroupSettings(cluster, live);
         var manager = await startPart(ActorProps.Of(() => new ShareManagerActor(partitions, new SharePartitionParts(states, deadLetters, settings.OfShareGroup, clocks.Policy))), "shares").ConfigureAwait(false);
-        return new NodeShares(new SharePartitions(manager, settings.OfShareGroup), states, new ShareGroups(groups, states), appends);
+        return new NodeShares(
+            new SharePartitions(manager, settings.OfShareGroup), states, new ShareGroups(groups, states), appends, deadLetters.Metrics);
     }
 }

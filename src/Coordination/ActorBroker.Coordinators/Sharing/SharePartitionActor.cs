@@ -123,7 +123,7 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
                 OnLoaded(loaded);
                 break;
             case Status.Failure failure:
-                throw new InvalidOperationException("The state could not be asked for.", failure.Cause);
+                throw new InvalidOperationException("Failed to request the share state.", failure.Cause);
             case Stored stored when core is not null:
                 OnStored(core, stored.Reply);
                 break;

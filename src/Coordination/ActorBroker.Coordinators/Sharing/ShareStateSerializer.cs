@@ -107,13 +107,15 @@ public sealed class ShareStateSerializer(ExtendedActorSystem system) : Serialize
                 EndAnswer => new PartitionEnd(new Offset(reader.ReadInt64())),
                 DeadLetters => new AppendDeadLetters(reader.ReadUuid(), ReadPartition(ref reader), reader.ReadInt32(), reader.ReadBytes(compact: true).ToArray()),
                 DeadLettersAnswer => new DeadLettersAppended(ReadName(ref reader, ReplicaError.Offline)),
-                _ => throw new SerializationException($"'{manifest}' is no message about the state of a share partition"),
+                _ => throw new SerializationException($"'{manifest}' is not a share state message"),
             };
-            return reader.Remaining == 0 ? message : throw new SerializationException($"{reader.Remaining} bytes follow a message about the state of a share partition");
+            return reader.Remaining == 0
+                ? message
+                : throw new SerializationException($"{reader.Remaining} unexpected bytes follow a share state message");
         }
         catch (ProtocolException e)
         {
-            throw new SerializationException($"a message about the state of a share partition cannot be read: {e.Message}", e);
+            throw new SerializationException($"a share state message cannot be read: {e.Message}", e);
         }
     }
 
@@ -163,7 +165,7 @@ public sealed class ShareStateSerializer(ExtendedActorSystem system) : Serialize
             Kind.Write => new ShareStateRequest.Write(token, reader.ReadInt32(), new LeaderEpoch(reader.ReadInt32()), new Offset(reader.ReadInt64()), reader.ReadInt32(), ReadBatches(ref reader)),
             Kind.Delete => new ShareStateRequest.Delete(token),
             Kind.Summarize => new ShareStateRequest.Summarize(token),
-            _ => throw new SerializationException($"{kind} is no request to the coordinator of a share partition"),
+            _ => throw new SerializationException($"{kind} is not a share coordinator request"),
         };
     }
 

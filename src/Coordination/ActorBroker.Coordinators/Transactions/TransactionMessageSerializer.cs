@@ -82,7 +82,7 @@ public sealed class TransactionMessageSerializer(ExtendedActorSystem system) : S
     {
         if (!Types.TryGetValue(manifest, out var type))
         {
-            throw new SerializationException($"'{manifest}' is no message about transactions");
+            throw new SerializationException($"'{manifest}' is not a transaction message");
         }
 
         try
@@ -90,7 +90,9 @@ public sealed class TransactionMessageSerializer(ExtendedActorSystem system) : S
             var reader = new ProtocolReader(bytes);
             reader.EnterMessage(type.Name);
             var message = Read(ref reader, manifest);
-            return reader.Remaining == 0 ? message : throw new SerializationException($"{reader.Remaining} bytes follow a {type.Name}");
+            return reader.Remaining == 0
+                ? message
+                : throw new SerializationException($"{reader.Remaining} unexpected bytes follow a {type.Name}");
         }
         catch (ProtocolException e)
         {
@@ -180,5 +182,6 @@ public sealed class TransactionMessageSerializer(ExtendedActorSystem system) : S
 
     private static CoordinatorError ReadVerdict(string name) => Enum.TryParse<CoordinatorError>(name, out var error) && Enum.IsDefined(error) ? error : CoordinatorError.UnknownServerError;
 
-    private static ArgumentException Unknown(object message) => new($"{message.GetType().Name} is no message about transactions", nameof(message));
+    private static ArgumentException Unknown(object message) =>
+        new($"{message.GetType().Name} is not a transaction message", nameof(message));
 }

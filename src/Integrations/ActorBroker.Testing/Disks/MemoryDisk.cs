@@ -46,7 +46,7 @@ internal sealed class MemoryDisk(long capacityBytes = long.MaxValue, TimeProvide
             {
                 if (mode is FileOpenMode.Existing or FileOpenMode.Reading)
                 {
-                    throw new FileNotFoundException($"there is no file {path}", path);
+                    throw new FileNotFoundException($"file {path} does not exist", path);
                 }
 
                 folder.Files[name] = file = new MemoryFile(this);
@@ -101,7 +101,7 @@ internal sealed class MemoryDisk(long capacityBytes = long.MaxValue, TimeProvide
             var target = FolderOf(to, out var newName);
             if (!FolderOf(from, out var oldName).Files.Remove(oldName, out var file))
             {
-                throw new FileNotFoundException($"there is no file {from}", from);
+                throw new FileNotFoundException($"file {from} does not exist", from);
             }
 
             if (target.Files.TryGetValue(newName, out var replaced) && replaced != file)
@@ -120,12 +120,12 @@ internal sealed class MemoryDisk(long capacityBytes = long.MaxValue, TimeProvide
             var target = FolderOf(to, out var newName);
             if (target.Folders.ContainsKey(newName) || target.Files.ContainsKey(newName))
             {
-                throw new IOException($"{to} exists already");
+                throw new IOException($"{to} already exists");
             }
 
             if (!FolderOf(from, out var oldName).Folders.Remove(oldName, out var folder))
             {
-                throw new DirectoryNotFoundException($"there is no directory {from}");
+                throw new DirectoryNotFoundException($"directory {from} does not exist");
             }
 
             target.Folders[newName] = folder;
@@ -158,7 +158,7 @@ internal sealed class MemoryDisk(long capacityBytes = long.MaxValue, TimeProvide
     {
         lock (gate)
         {
-            var folder = Find(directory) ?? throw new DirectoryNotFoundException($"there is no directory {directory}");
+            var folder = Find(directory) ?? throw new DirectoryNotFoundException($"directory {directory} does not exist");
             return
             [
                 .. folder.Files.Select(static file => new FileEntry(file.Key, false, file.Value.Length, file.Value.LastWriteMs)),
@@ -237,7 +237,7 @@ internal sealed class MemoryDisk(long capacityBytes = long.MaxValue, TimeProvide
     private MemoryFolder FolderOf(string path, out string name)
     {
         name = Path.GetFileName(path);
-        return Find(Path.GetDirectoryName(path)!) ?? throw new DirectoryNotFoundException($"there is no directory for {path}");
+        return Find(Path.GetDirectoryName(path)!) ?? throw new DirectoryNotFoundException($"the parent directory of {path} does not exist");
     }
 
     private sealed class Unlock(MemoryDisk disk, string path) : IDisposable

@@ -68,6 +68,7 @@ internal static class ErrorAnswers
                     Topics = [.. commit.Topics.Select(topic => new TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic
                     {
                         Name = topic.Name,
+                        TopicId = topic.TopicId,
                         Partitions = [.. topic.Partitions.Select(partition => new TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition { PartitionIndex = partition.PartitionIndex, ErrorCode = error })],
                     })],
                 };

@@ -2,18 +2,18 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Testing;
 
-/// <summary>Which requests a fault is for: those to which everything applies that is given.</summary>
-/// <param name="Topic">The request is about this topic.</param>
-/// <param name="Partition">And about this partition of it.</param>
-/// <param name="ClientId">The client calls itself so.</param>
-/// <param name="Node">This node gets the request.</param>
+/// <summary>Limits a fault to the requests that match all specified criteria.</summary>
+/// <param name="Topic">The topic that the request must refer to.</param>
+/// <param name="Partition">The partition of that topic.</param>
+/// <param name="ClientId">The client id of the sender.</param>
+/// <param name="Node">The id of the node that receives the request.</param>
 public sealed record FaultScope(string? Topic = null, int? Partition = null, string? ClientId = null, int? Node = null)
 {
     internal bool Includes(SeenRequest request) => (Node is null || Node == request.Node) && (ClientId is null || ClientId == request.ClientId)
         && (Topic is null || request.Partitions.Any(partition => partition.Topic == Topic && (Partition is null || partition.Partition == Partition)));
 }
 
-/// <summary>Something that goes wrong for clients, and whether it has.</summary>
+/// <summary>An injected fault, which can be observed and stopped.</summary>
 public sealed class Fault
 {
     /// <summary>Times of what lasts until it is stopped.</summary>
@@ -35,10 +35,10 @@ public sealed class Fault
         Action = action;
     }
 
-    /// <summary>How often it has happened.</summary>
+    /// <summary>Gets the number of times the fault has fired.</summary>
     public int Count => Volatile.Read(ref count);
 
-    /// <summary>Whether it has happened at all.</summary>
+    /// <summary>Gets whether the fault has fired at least once.</summary>
     public bool HasFired => Count > 0;
 
     internal ApiKey? Api { get; }
@@ -53,8 +53,10 @@ public sealed class Fault
     /// <summary>Called by <see cref="Stop"/>.</summary>
     internal Action Stopped { get; set; } = static () => { };
 
-    /// <summary>Done when it has happened for the first time.</summary>
-    /// <exception cref="KafkaExpectationException">It does not within that real time.</exception>
+    /// <summary>Waits until the fault has fired at least once.</summary>
+    /// <exception cref="KafkaExpectationException">
+    /// The fault did not fire within the timeout, measured in real time.
+    /// </exception>
     public async Task WhenFiredAsync(TimeSpan within)
     {
         try
@@ -63,11 +65,11 @@ public sealed class Fault
         }
         catch (TimeoutException)
         {
-            throw new KafkaExpectationException($"not within {within.TotalSeconds:0.###} s: {this}");
+            throw new KafkaExpectationException($"The fault did not fire within {within.TotalSeconds:0.###} s: {this}");
         }
     }
 
-    /// <summary>It does not happen any more.</summary>
+    /// <summary>Stops the fault.</summary>
     public void Stop()
     {
         Volatile.Write(ref left, 0);
@@ -77,7 +79,8 @@ public sealed class Fault
     public override string ToString()
     {
         var more = Math.Max(0, Volatile.Read(ref left));
-        return $"{what}{(Api is { } api ? $" of {api}" : "")}{(Scope == Anywhere ? "" : $" ({Scope})")}, which happened {Count} times and may {(more == Endless ? "go on" : $"{more} times more")}";
+        return $"{what}{(Api is { } api ? $" for {api}" : "")}{(Scope == Anywhere ? "" : $" ({Scope})")}, which fired {Count} times and "
+            + $"may {(more == Endless ? "fire indefinitely" : $"fire {more} more times")}";
     }
 
     /// <summary>It has happened.</summary>

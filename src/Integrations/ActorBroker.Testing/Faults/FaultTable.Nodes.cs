@@ -2,16 +2,17 @@ using ActorBroker.Testing.Remoting;
 
 namespace ActorBroker.Testing;
 
-/// <summary>What goes wrong with whole nodes, until the fault is stopped.</summary>
+/// <summary>Faults that affect whole nodes until they are stopped.</summary>
 public sealed partial class FaultTable
 {
     /// <summary>
-    /// A node answers nothing and hears nothing until <see cref="Fault.Stop"/>; connections stay, and new ones are taken. The others miss it at once, without the seconds that silence has to last in a real cluster.
-    /// When they went on without it, it finds that out as soon as it hears them, and joins them anew.
+    /// Stops all traffic to and from a node until <see cref="Fault.Stop"/> is called. Connections stay open, and new
+    /// connections are accepted. Other nodes detect the failure immediately, without the usual timeout. If the cluster
+    /// continued without the node, the node rejoins when it resumes.
     /// </summary>
-    /// <param name="isMissed">False for a pause that is too short for others to notice.</param>
-    /// <returns>It has fired when somebody wanted something of the node.</returns>
-    /// <exception cref="ArgumentException">There is no such node.</exception>
+    /// <param name="isMissed">False simulates a pause that is too short for other nodes to detect.</param>
+    /// <returns>The fault, which fires when traffic is sent to the node.</returns>
+    /// <exception cref="ArgumentException">The node does not exist.</exception>
     public Fault Pause(int node, bool isMissed = true)
     {
         CheckNodes([node], nameof(node));
@@ -24,29 +25,39 @@ public sealed partial class FaultTable
         return fault;
     }
 
-    /// <summary>Some nodes and the others hear nothing of each other until <see cref="Fault.Stop"/>. Each side misses the other at once.</summary>
-    /// <param name="fromClients">Whether clients cannot reach these nodes either.</param>
-    /// <returns>It has fired when something did not get through.</returns>
-    /// <exception cref="ArgumentException">There are no such nodes, or nobody else.</exception>
+    /// <summary>
+    /// Isolates the given nodes from the other nodes until <see cref="Fault.Stop"/> is called. Both sides detect the
+    /// network partition immediately.
+    /// </summary>
+    /// <param name="fromClients">Whether the nodes are also isolated from clients.</param>
+    /// <returns>The fault, which fires when it blocks traffic.</returns>
+    /// <exception cref="ArgumentException">A node does not exist, or one side of the partition is empty.</exception>
     public Fault Partition(IReadOnlyCollection<int> nodes, bool fromClients = false)
     {
         CheckNodes(nodes, nameof(nodes));
         if (nodes.Distinct().Count() is var count && (count == 0 || (count == this.nodes().Count && !fromClients)))
         {
-            throw new ArgumentException($"a cut has nodes on both sides: name from 1 to {this.nodes().Count - 1} of the cluster's {this.nodes().Count}", nameof(nodes));
+            throw new ArgumentException(
+                $"A network partition needs nodes on both sides. Specify 1 to {this.nodes().Count - 1} of the cluster's "
+                + $"{this.nodes().Count} nodes.", nameof(nodes));
         }
 
         var fault = Cut(
-            $"the cut around {(count == 1 ? "node" : "nodes")} {string.Join(", ", nodes)}",
+            $"the network partition around {(count == 1 ? "node" : "nodes")} {string.Join(", ", nodes)}",
             (one, other) => one == ClusterWires.Clients || other == ClusterWires.Clients ? fromClients && (nodes.Contains(one) || nodes.Contains(other)) : nodes.Contains(one) != nodes.Contains(other));
         KeepMissing(fault, from: nodes.Contains, whom: id => !nodes.Contains(id));
         KeepMissing(fault, from: id => !nodes.Contains(id), whom: nodes.Contains);
         return fault;
     }
 
-    /// <summary>A node's disk has no room for records until <see cref="Fault.Stop"/>: producers are refused, and the node goes on with the room that it keeps for itself.</summary>
-    /// <returns>It has fired when the node has seen it, which is at once for one that runs.</returns>
-    /// <exception cref="ArgumentException">There is no such node.</exception>
+    /// <summary>
+    /// Simulates a full disk until <see cref="Fault.Stop"/> is called. The node rejects produce requests and keeps
+    /// running on its reserved space.
+    /// </summary>
+    /// <returns>
+    /// The fault, which fires when the node detects the full disk. A running node detects it immediately.
+    /// </returns>
+    /// <exception cref="ArgumentException">The node does not exist.</exception>
     public Fault FillDisk(int node)
     {
         CheckNodes([node], nameof(node));
@@ -99,7 +110,8 @@ public sealed partial class FaultTable
     {
         if (wanted.Where(id => id < 1 || id > nodes().Count).ToList() is { Count: > 0 } unknown)
         {
-            throw new ArgumentException($"there is no node {string.Join(", ", unknown)}: the cluster has the nodes 1 to {nodes().Count}", parameter);
+            throw new ArgumentException(
+                $"Unknown node {string.Join(", ", unknown)}: the cluster has nodes 1 to {nodes().Count}", parameter);
         }
     }
 }

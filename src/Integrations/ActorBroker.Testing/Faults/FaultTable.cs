@@ -5,7 +5,10 @@ using ActorBroker.Testing.Remoting;
 
 namespace ActorBroker.Testing;
 
-/// <summary>What goes wrong between clients and nodes, and between nodes. Of several faults for one request the first one counts that may still happen.</summary>
+/// <summary>
+/// Injects faults between clients and nodes, and among nodes. If several faults match a request, the first active fault
+/// applies.
+/// </summary>
 public sealed partial class FaultTable
 {
     /// <summary>The client id of what looks at the cluster for the test: nothing goes wrong for it, and nobody sees it.</summary>
@@ -33,26 +36,34 @@ public sealed partial class FaultTable
         }
     }
 
-    /// <summary>Answers requests with an error and does not carry them out. A request about several partitions gets it for all of them.</summary>
-    /// <exception cref="ArgumentException">There is no such topic, or the API's answer has no place for an error.</exception>
+    /// <summary>
+    /// Responds to requests with an error instead of processing them. The error applies to every partition in the
+    /// request.
+    /// </summary>
+    /// <exception cref="ArgumentException">
+    /// The topic does not exist, or the API's response cannot carry an error.
+    /// </exception>
     public Fault Answer(ApiKey api, ErrorCode error, int times = 1, FaultScope? scope = null) => ErrorAnswers.Has(api)
-        ? Add(new Fault(api, Check(scope), times, $"the answer {error}", new FaultAction(Error: error)))
-        : throw new ArgumentException($"clients expect no error in the answer to {api}; use {nameof(CloseConnection)} or {nameof(Delay)}", nameof(api));
+        ? Add(new Fault(api, Check(scope), times, $"the error response {error}", new FaultAction(Error: error)))
+        : throw new ArgumentException(
+            $"Cannot inject an error into the response to {api}; use {nameof(CloseConnection)} or {nameof(Delay)}", nameof(api));
 
-    /// <summary>Carries requests out, and ends their connections instead of answering.</summary>
-    /// <exception cref="ArgumentException">There is no such topic.</exception>
-    public Fault LoseAnswer(ApiKey api, int times = 1, FaultScope? scope = null) => Add(new Fault(api, Check(scope), times, "the lost answer", new FaultAction(LosesAnswer: true)));
+    /// <summary>Processes requests, then closes the connection instead of responding.</summary>
+    /// <exception cref="ArgumentException">The topic does not exist.</exception>
+    public Fault LoseAnswer(ApiKey api, int times = 1, FaultScope? scope = null) =>
+        Add(new Fault(api, Check(scope), times, "the lost response", new FaultAction(LosesAnswer: true)));
 
-    /// <summary>Carries requests out later, in real time. What comes behind them on their connections waits as well.</summary>
-    /// <exception cref="ArgumentException">There is no such topic.</exception>
-    public Fault Delay(ApiKey api, TimeSpan by, int times = 1, FaultScope? scope = null) => Add(new Fault(api, Check(scope), times, $"the delay by {by}", new FaultAction(Delay: by)));
+    /// <summary>Delays requests in real time. Later requests on the same connection also wait.</summary>
+    /// <exception cref="ArgumentException">The topic does not exist.</exception>
+    public Fault Delay(ApiKey api, TimeSpan by, int times = 1, FaultScope? scope = null) =>
+        Add(new Fault(api, Check(scope), times, $"the delay of {by}", new FaultAction(Delay: by)));
 
-    /// <summary>Ends the connections of requests that come, and does not carry them out.</summary>
-    /// <param name="api">Null for whichever.</param>
-    /// <exception cref="ArgumentException">There is no such topic.</exception>
+    /// <summary>Closes the connection when a matching request arrives, without processing the request.</summary>
+    /// <param name="api">The API to match; null for any.</param>
+    /// <exception cref="ArgumentException">The topic does not exist.</exception>
     public Fault CloseConnection(ApiKey? api = null, int times = 1, FaultScope? scope = null) => Add(new Fault(api, Check(scope), times, "the closed connection", new FaultAction(Closes: true)));
 
-    /// <summary>Nothing goes wrong any more.</summary>
+    /// <summary>Stops all faults.</summary>
     public void Clear()
     {
         foreach (var fault in Interlocked.Exchange(ref faults, []))
@@ -89,7 +100,9 @@ public sealed partial class FaultTable
     {
         if (scope?.Topic is { } topic && image() is { } known && known.FindTopic(topic) is not { } found)
         {
-            throw new ArgumentException($"there is no topic '{topic}' that anything could go wrong with{TestKafkaOptions.Nearest(topic, known.Topics.Keys)}; create it first", nameof(scope));
+            throw new ArgumentException(
+                $"Cannot inject a fault for the unknown topic '{topic}'{TestKafkaOptions.Nearest(topic, known.Topics.Keys)}; "
+                + "create it first", nameof(scope));
         }
 
         return scope ?? new FaultScope();

@@ -33,7 +33,7 @@ internal sealed class FaultyHandler(IApiHandler inner, FaultTable faults, int no
         }
         else if (action.Closes || action.Error is not null)
         {
-            context.Refuse("a test wants it so");
+            context.Refuse("fault injected by a test");
         }
         else if (action.Delay > TimeSpan.Zero)
         {

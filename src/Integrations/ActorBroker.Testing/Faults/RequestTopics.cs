@@ -29,7 +29,8 @@ internal static class RequestTopics
             FetchRequest fetch => [.. fetch.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(NameOf(topic.Topic, topic.TopicId), partition.Partition)))],
             ListOffsetsRequest offsets => [.. offsets.Topics.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)))],
             OffsetCommitRequest commit => [.. commit.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(NameOf(topic.Name, topic.TopicId), partition.PartitionIndex)))],
-            TxnOffsetCommitRequest commit => [.. commit.Topics.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)))],
+            TxnOffsetCommitRequest commit => [.. commit.Topics.SelectMany(topic =>
+                topic.Partitions.Select(partition => new TopicPartition(NameOf(topic.Name, topic.TopicId), partition.PartitionIndex)))],
             AddPartitionsToTxnRequest added => [.. added.V3AndBelowTopics.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition)))],
             MetadataRequest { Topics: { } topics } => [.. topics.Select(topic => new TopicPartition(NameOf(topic.Name, topic.TopicId), WholeTopic))],
             CreateTopicsRequest create => [.. create.Topics.Select(static topic => new TopicPartition(topic.Name, WholeTopic))],

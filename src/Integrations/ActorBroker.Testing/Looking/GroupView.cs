@@ -3,13 +3,13 @@ using ActorBroker.Model;
 
 namespace ActorBroker.Testing;
 
-/// <summary>A consumer group at one moment.</summary>
-/// <param name="State">Kafka's name of it, as <c>Stable</c>; <c>Dead</c> for a group that does not exist.</param>
-/// <param name="Committed">The offsets that the group goes on from.</param>
-/// <param name="Lag">By partition with a committed offset: the records behind it.</param>
+/// <summary>A snapshot of a consumer group.</summary>
+/// <param name="State">The group state, such as <c>Stable</c>; <c>Dead</c> if the group does not exist.</param>
+/// <param name="Committed">The committed offsets.</param>
+/// <param name="Lag">The lag in records of each partition that has a committed offset.</param>
 public sealed record GroupView(string GroupId, string State, IReadOnlyList<GroupMember> Members, IReadOnlyDictionary<TopicPartition, long> Committed, IReadOnlyDictionary<TopicPartition, long> Lag)
 {
-    /// <summary>Records behind all committed offsets.</summary>
+    /// <summary>Gets the total lag of all partitions that have a committed offset.</summary>
     public long TotalLag => Lag.Values.Sum();
 
     public override string ToString() =>

@@ -1,4 +1,4 @@
 namespace ActorBroker.Testing;
 
-/// <summary>Something that a test expects of a cluster is not so; the message says what is there instead.</summary>
+/// <summary>A test's expectation about the cluster was not met. The message describes the actual state.</summary>
 public sealed class KafkaExpectationException(string message) : Exception(message);

@@ -8,8 +8,8 @@ using Akka.Remote.Transport;
 namespace ActorBroker.Testing.Remoting;
 
 /// <summary>
-/// Carries the messages of control between nodes of one process, without sockets and threads of its own. The port of the address is taken all the same: that somebody listens there is how nodes know that another one
-/// lives, and no two clusters have one address.
+/// Carries control messages between in-process nodes without sockets or dedicated threads. It still binds the address's
+/// port, which lets nodes detect that a peer is alive and keeps cluster addresses unique.
 /// </summary>
 public sealed class MemoryTransport : Transport
 {
@@ -25,7 +25,7 @@ public sealed class MemoryTransport : Transport
     private readonly TaskCompletionSource<IAssociationEventListener> listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<MemoryHandle, bool> handles = new();
 
-    /// <summary>Made by the actor system, which is told so in its settings.</summary>
+    /// <summary>Creates the transport. The actor system calls this constructor.</summary>
     public MemoryTransport(ActorSystem system, Config config)
     {
         (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, "tcp", MaxMessageBytes);
@@ -69,7 +69,7 @@ public sealed class MemoryTransport : Transport
     {
         if (!Listening.TryGetValue(remoteAddress, out var remote))
         {
-            throw new InvalidAssociationException($"nobody listens at {remoteAddress}");
+            throw new InvalidAssociationException($"no node is listening at {remoteAddress}");
         }
 
         var taken = await remote.listener.Task.ConfigureAwait(false);

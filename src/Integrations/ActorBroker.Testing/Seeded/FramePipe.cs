@@ -24,7 +24,7 @@ internal sealed class FramePipe(Action<byte[]?> written)
         {
             if (isEnded)
             {
-                throw new IOException("the connection has ended");
+                throw new IOException("the connection is closed");
             }
 
             partial.Write(bytes);

@@ -5,8 +5,9 @@ using ActorBroker.Testing.Seeded;
 namespace ActorBroker.Testing;
 
 /// <summary>
-/// A test whose order a seed decides. Its clients speak to a node of this process without sockets, one word at a time; which is next, and which requests or answers are lost, follows from the seed, so that a
-/// failure comes again with its seed. One at a time in a process, and nothing beside it: it waits until nothing else goes on.
+/// A deterministic test run. Its clients exchange messages with an in-process node one at a time, without sockets. The
+/// seed determines the message order and which requests or responses are lost, so the same seed reproduces a failure.
+/// Do not run anything in parallel with it: the run waits for the process to be idle.
 /// </summary>
 public sealed class SeededRun : IDisposable
 {
@@ -26,17 +27,21 @@ public sealed class SeededRun : IDisposable
 
     public int Seed { get; }
 
-    /// <summary>The cluster, of one node. What it is asked directly goes by sockets, and does not appear in the trace.</summary>
+    /// <summary>Gets the single-node cluster. Direct calls to it use sockets and do not appear in the trace.</summary>
     public TestKafka Kafka { get; }
 
-    /// <summary>What clients said and heard until now.</summary>
+    /// <summary>Gets the requests and responses recorded so far.</summary>
     public IReadOnlyList<string> Trace => network.Trace;
 
     /// <summary>Runs a test.</summary>
-    /// <param name="seed">The one to repeat; null for any.</param>
-    /// <param name="faultRate">Which part of the requests is lost, itself or its answer, with its connection: from 0 to 1.</param>
-    /// <returns>The trace: the same each time for the same test and seed.</returns>
-    /// <exception cref="SeededRunException">The test failed; the message has the seed, what was lost, and where the trace is.</exception>
+    /// <param name="seed">The seed to reproduce; null for a random seed.</param>
+    /// <param name="faultRate">
+    /// The fraction of requests, from 0 to 1, for which the request or response is lost and the connection is closed.
+    /// </param>
+    /// <returns>The trace, which is identical for the same test and seed.</returns>
+    /// <exception cref="SeededRunException">
+    /// The test failed. The message includes the seed, the lost messages and the path of the trace file.
+    /// </exception>
     public static async Task<IReadOnlyList<string>> RunAsync(Func<SeededRun, Task> test, int? seed = null, double faultRate = 0, Action<TestKafkaOptions>? configure = null)
     {
         await using var kafka = await TestKafka.StartAsync(options =>
@@ -44,7 +49,7 @@ public sealed class SeededRun : IDisposable
             configure?.Invoke(options);
             if (options is not { Brokers: 1, Tls: false, Users.Count: 0 })
             {
-                throw new ArgumentException("a run by a seed has one node, without TLS and users", nameof(configure));
+                throw new ArgumentException("A seeded run requires a single node without TLS or users.", nameof(configure));
             }
         }).ConfigureAwait(false);
         await FindCoordinatorsAsync(kafka).ConfigureAwait(false);
@@ -65,26 +70,30 @@ public sealed class SeededRun : IDisposable
         }
     }
 
-    /// <summary>Runs a test as a trace says that it was run.</summary>
-    /// <param name="trace">The file that <see cref="SeededRunException.TraceFile"/> names.</param>
+    /// <summary>Reruns a test with the seed and fault rate from a trace file.</summary>
+    /// <param name="trace">The path from <see cref="SeededRunException.TraceFile"/>.</param>
     /// <inheritdoc cref="RunAsync"/>
     public static Task<IReadOnlyList<string>> ReplayAsync(string trace, Func<SeededRun, Task> test, Action<TestKafkaOptions>? configure = null)
     {
         var lines = File.ReadLines(trace).Take(2).ToArray();
         return lines is [var first, var second] && first.StartsWith(SeedLine, StringComparison.Ordinal) && second.StartsWith(RateLine, StringComparison.Ordinal)
             ? RunAsync(test, int.Parse(first[SeedLine.Length..], CultureInfo.InvariantCulture), double.Parse(second[RateLine.Length..], CultureInfo.InvariantCulture), configure)
-            : throw new ArgumentException($"{trace} is no trace of a run: it does not begin with its seed and the rate of its faults", nameof(trace));
+            : throw new ArgumentException(
+                $"{trace} is not a valid trace file: it does not start with a seed and a fault rate", nameof(trace));
     }
 
-    /// <summary>A producer whose words go by the seed.</summary>
-    /// <param name="name">Its client id, one for each client of the run.</param>
+    /// <summary>Creates a producer whose traffic is scheduled by the seed.</summary>
+    /// <param name="name">The client id, which must be unique within the run.</param>
     public KafkaProducer Producer(string name, string? transactionalId = null) => new(new ProducerOptions
     {
         BootstrapServers = Kafka.BootstrapServers, ClientId = name, Connect = ConnectAs(name), Random = new SharedRandom(Seed), TransactionalId = transactionalId, LingerMs = 0,
         RetryBackoffMs = 0, RetryBackoffMaxMs = 0, ReconnectBackoffMs = 0, ReconnectBackoffMaxMs = 0,
     });
 
-    /// <summary>A consumer whose words go by the seed. It commits when it is told to, and reads from the beginning.</summary>
+    /// <summary>
+    /// Creates a consumer whose traffic is scheduled by the seed. It starts at the earliest offset and does not commit
+    /// automatically.
+    /// </summary>
     /// <inheritdoc cref="Producer"/>
     public KafkaConsumer Consumer(string name, string? groupId = null, bool readCommitted = false) => new(new ConsumerOptions
     {
@@ -93,7 +102,7 @@ public sealed class SeededRun : IDisposable
         RetryBackoffMs = 0, RetryBackoffMaxMs = 0, ReconnectBackoffMs = 0, ReconnectBackoffMaxMs = 0,
     });
 
-    /// <summary>Ends all connections. <see cref="RunAsync"/> does it.</summary>
+    /// <summary>Closes all connections. <see cref="RunAsync"/> calls this method automatically.</summary>
     public void Dispose() => network.Dispose();
 
     /// <summary>Has the coordinators of groups and transactions ready, since how often clients ask for one that is not yet depends on the machine.</summary>

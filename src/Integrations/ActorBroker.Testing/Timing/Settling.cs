@@ -24,7 +24,9 @@ internal static class Settling
                 quiet = -1;
                 if (TimeProvider.System.GetElapsedTime(began) > Limit)
                 {
-                    throw new TimeoutException($"the nodes did not come to rest within {Limit.TotalSeconds} s: the last one seen busy was '{busy.Part}', for which {busy.Waiting} messages waited; do clients still produce?");
+                    throw new TimeoutException(
+                        $"The nodes did not become idle within {Limit.TotalSeconds} s. The last busy component was '{busy.Part}', with "
+                        + $"{busy.Waiting} queued messages. Check whether clients are still producing.");
                 }
             }
 

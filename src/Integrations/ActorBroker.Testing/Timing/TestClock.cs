@@ -27,7 +27,8 @@ internal sealed class TestClock : TimeProvider, IDisposable
     {
         if (by < TimeSpan.Zero)
         {
-            throw new ArgumentOutOfRangeException(nameof(by), by, "time goes on only, as nodes rely on it: for an earlier time start another cluster");
+            throw new ArgumentOutOfRangeException(nameof(by), by,
+                "Time can only move forward. Start a new cluster to return to an earlier time.");
         }
 
         Interlocked.Add(ref aheadTicks, by.Ticks);

@@ -122,7 +122,9 @@ public sealed partial class ReplicaManagerActor
     {
         if (ended.Equals(region))
         {
-            hasRegionEnded = settings.Region is not null ? true : throw new InvalidOperationException("the shard of this node's replicas has ended");
+            hasRegionEnded = settings.Region is not null
+                ? true
+                : throw new InvalidOperationException("the shard of this node's replicas has terminated");
         }
         else if (byActor.Remove(ended, out var partition))
         {

@@ -47,14 +47,19 @@ public sealed class ReplicaMetrics
         Topics("kafka.server.brokertopicmetrics.messagesin", TopicCount.MessagesIn, "Records appended");
         Topics("kafka.server.brokertopicmetrics.bytesin", TopicCount.BytesIn, "Bytes appended");
         Topics("kafka.server.brokertopicmetrics.bytesout", TopicCount.BytesOut, "Bytes fetched by clients");
-        Topics("kafka.server.brokertopicmetrics.bytesrejected", TopicCount.BytesRejected, "Bytes refused because a batch was too large");
-        Topics("kafka.server.brokertopicmetrics.totalproducerequests", TopicCount.ProduceRequests, "Partitions of produce requests");
-        Topics("kafka.server.brokertopicmetrics.failedproducerequests", TopicCount.FailedProduceRequests, "Partitions of produce requests that were refused");
-        Topics("kafka.server.brokertopicmetrics.totalfetchrequests", TopicCount.FetchRequests, "Partitions of fetch requests");
-        Topics("kafka.server.brokertopicmetrics.failedfetchrequests", TopicCount.FailedFetchRequests, "Partitions of fetch requests that were refused");
-        Topics("kafka.server.brokertopicmetrics.fetchmessageconversions", TopicCount.FetchConversions, "Partitions read in a format of old clients");
-        Topics("kafka.server.brokertopicmetrics.invalidmessagecrcrecords", TopicCount.CorruptRecords, "Batches refused because they were damaged");
-        Topics("kafka.server.brokertopicmetrics.invalidoffsetorsequencerecords", TopicCount.OutOfOrderRecords, "Batches refused because those before them are missing");
+        Topics("kafka.server.brokertopicmetrics.bytesrejected", TopicCount.BytesRejected, "Bytes rejected because a batch was too large");
+        Topics("kafka.server.brokertopicmetrics.totalproducerequests", TopicCount.ProduceRequests, "Partitions in produce requests");
+        Topics("kafka.server.brokertopicmetrics.failedproducerequests", TopicCount.FailedProduceRequests,
+            "Rejected partitions in produce requests");
+        Topics("kafka.server.brokertopicmetrics.totalfetchrequests", TopicCount.FetchRequests, "Partitions in fetch requests");
+        Topics("kafka.server.brokertopicmetrics.failedfetchrequests", TopicCount.FailedFetchRequests,
+            "Rejected partitions in fetch requests");
+        Topics("kafka.server.brokertopicmetrics.fetchmessageconversions", TopicCount.FetchConversions,
+            "Partition reads down-converted for old clients");
+        Topics("kafka.server.brokertopicmetrics.invalidmessagecrcrecords", TopicCount.CorruptRecords,
+            "Batches rejected because they were corrupt");
+        Topics("kafka.server.brokertopicmetrics.invalidoffsetorsequencerecords", TopicCount.OutOfOrderRecords,
+            "Batches rejected because earlier batches are missing");
     }
 
     /// <summary>One for each topic, and one without a topic for the node, as Kafka has them.</summary>
@@ -65,53 +70,74 @@ public sealed class ReplicaMetrics
             var (topics, total) = partitions.Traffic.Read(count);
             return topics.Select(static topic => new Measurement<long>(topic.Value, new KeyValuePair<string, object?>("topic", topic.Topic))).Append(new Measurement<long>(total));
         },
-        description: $"{description}, by topic, and in all");
+        description: $"{description}, by topic and in total");
 
     private void DeclareManager()
     {
         Gauge("kafka.server.replicamanager.leadercount", () => Led.Count(), "Partitions that the node leads");
         Gauge("kafka.server.replicamanager.partitioncount", () => partitions.Count, "Partitions with a replica on the node");
-        Gauge("kafka.server.replicamanager.offlinereplicacount", () => partitions.All.Count(static partition => partition.IsOffline), "Replicas that failed and stay so until the node is restarted");
-        Gauge("kafka.server.replicamanager.underreplicatedpartitions", () => Led.Count(static partition => IsUnderReplicated(partition.Standing.Image)), "Led partitions of which not all replicas are in sync");
-        Gauge("kafka.server.replicamanager.underminisrpartitioncount", () => Led.Count(IsUnderMinIsr), "Led partitions with fewer replicas in sync than min.insync.replicas: they refuse acks=all");
-        Gauge("kafka.server.replicamanager.atminisrpartitioncount", () => Led.Count(IsAtMinIsr), "Led partitions with just min.insync.replicas in sync");
-        Gauge("kafka.server.replicamanager.reassigningpartitions", () => Led.Count(static partition => partition.Standing.Image.IsReassigning), "Led partitions whose replicas are being moved");
-        Gauge("kafka.server.replicamanager.produceridcount", () => partitions.All.Sum(static partition => partition.Log?.ProducerCount ?? 0), "Idempotent producers that the node remembers, once for each partition");
+        Gauge("kafka.server.replicamanager.offlinereplicacount", () => partitions.All.Count(static partition => partition.IsOffline),
+            "Replicas that failed and stay offline until the node is restarted");
+        Gauge("kafka.server.replicamanager.underreplicatedpartitions",
+            () =>
+                Led.Count(static partition => IsUnderReplicated(partition.Standing.Image)),
+                "Under-replicated partitions that the node leads");
+        Gauge("kafka.server.replicamanager.underminisrpartitioncount", () => Led.Count(IsUnderMinIsr),
+            "Partitions that the node leads with fewer in-sync replicas than min.insync.replicas; they reject acks=all");
+        Gauge("kafka.server.replicamanager.atminisrpartitioncount", () => Led.Count(IsAtMinIsr),
+            "Partitions that the node leads with exactly min.insync.replicas in sync");
+        Gauge("kafka.server.replicamanager.reassigningpartitions",
+            () =>
+                Led.Count(static partition => partition.Standing.Image.IsReassigning),
+                "Partitions that the node leads and that are being reassigned");
+        Gauge("kafka.server.replicamanager.produceridcount",
+            () =>
+                partitions.All.Sum(static partition => partition.Log?.ProducerCount ?? 0),
+                "Idempotent producers that the node tracks, counted once per partition");
     }
 
     private void DeclarePartitions()
     {
         Partitions("kafka.cluster.partition.underreplicated", true, static partition => IsUnderReplicated(partition.Standing.Image) ? 1 : 0, "1 when not all replicas are in sync");
         Partitions("kafka.cluster.partition.underminisr", true, static partition => IsUnderMinIsr(partition) ? 1 : 0, "1 when fewer replicas are in sync than min.insync.replicas");
-        Partitions("kafka.cluster.partition.atminisr", true, static partition => IsAtMinIsr(partition) ? 1 : 0, "1 when just min.insync.replicas are in sync");
-        Partitions("kafka.cluster.partition.insyncreplicascount", true, static partition => partition.Standing.Image.Isr.Length, "Replicas in sync");
+        Partitions("kafka.cluster.partition.atminisr", true, static partition => IsAtMinIsr(partition) ? 1 : 0,
+            "1 when exactly min.insync.replicas are in sync");
+        Partitions("kafka.cluster.partition.insyncreplicascount", true, static partition => partition.Standing.Image.Isr.Length,
+            "In-sync replicas");
         Partitions("kafka.cluster.partition.replicascount", true, static partition => partition.Standing.Image.Replicas.Length, "Replicas");
         Partitions(
             "kafka.cluster.partition.laststableoffsetlag", true, static partition => partition.Log?.View is { } view ? view.HighWatermark - view.LastStableOffset : 0,
-            "Offsets that undecided transactions keep from readers of committed records");
+            "Offsets that open transactions hold back from read_committed consumers");
         Partitions("kafka.log.log.logstartoffset", false, static partition => partition.Log?.View.LogStartOffset.Value ?? 0, "The first offset that can be read");
         Partitions("kafka.log.log.logendoffset", false, static partition => partition.Log?.View.LogEndOffset.Value ?? 0, "The offset of the next record");
-        Partitions("kafka.log.log.size", false, static partition => partition.SizeInBytes, "Bytes of the segments");
+        Partitions("kafka.log.log.size", false, static partition => partition.SizeInBytes, "Total segment size in bytes");
         Partitions("kafka.log.log.numlogsegments", false, static partition => partition.Log?.View.SegmentCount ?? 0, "Segments");
-        Gauge("actorbroker.partitions.unlisted", () => Math.Max(0, partitions.Count - maxPartitions), "Partitions without figures of their own, since there are more than metrics.max-partitions");
+        Gauge("actorbroker.partitions.unlisted", () => Math.Max(0, partitions.Count - maxPartitions),
+            "Partitions without per-partition metrics because metrics.max-partitions is exceeded");
     }
 
     private void DeclareReplication(ReplicationCounts counts)
     {
-        Counter("kafka.server.replicamanager.isrshrinks", counts.IsrShrinks, "Times that the node's leaders took replicas out of the ISR");
-        Counter("kafka.server.replicamanager.isrexpands", counts.IsrExpands, "Times that the node's leaders took replicas into the ISR");
-        Counter("kafka.server.replicamanager.failedisrupdates", counts.FailedIsrUpdates, "Changes of the ISR that the controller refused or did not answer");
-        Counter("kafka.server.brokertopicmetrics.replicationbytesin", counts.BytesIn, "Bytes that the node's followers got");
+        Counter("kafka.server.replicamanager.isrshrinks", counts.IsrShrinks, "ISR shrinks by the node's leaders");
+        Counter("kafka.server.replicamanager.isrexpands", counts.IsrExpands, "ISR expansions by the node's leaders");
+        Counter("kafka.server.replicamanager.failedisrupdates", counts.FailedIsrUpdates,
+            "ISR changes that the controller rejected or did not respond to");
+        Counter("kafka.server.brokertopicmetrics.replicationbytesin", counts.BytesIn, "Bytes that the node's followers received");
         Counter("kafka.server.brokertopicmetrics.replicationbytesout", counts.BytesOut, "Bytes that the node's leaders sent");
         meter.CreateObservableGauge(
             "kafka.server.replicafetchermanager.maxlag", () => new Measurement<long>(MaxLag(), new KeyValuePair<string, object?>("clientId", "Replica")),
-            description: "Offsets by which the follower is behind that is furthest, of those of the node's leaders");
+            description: "Maximum follower lag, in offsets, across the partitions that the node leads");
         meter.CreateDurations(
-            "actorbroker.failover.takeover", "Milliseconds from the news that the node leads a partition to the moment from which it does", () => [new TaggedDurations(counts.Takeovers)]);
+            "actorbroker.failover.takeover", "Milliseconds from a leadership notification until the node leads the partition",
+            () => [new TaggedDurations(counts.Takeovers)]);
         meter.CreateDurations(
-            "actorbroker.failover.told", "Milliseconds from the news that a broker is fenced until the node first tells a client who leads", () => [new TaggedDurations(partitions.Failover.UntilTold)]);
+            "actorbroker.failover.told",
+            "Milliseconds from the notification that a broker is fenced until the node first reports the new leaders to a client",
+            () => [new TaggedDurations(partitions.Failover.UntilTold)]);
         meter.CreateDurations(
-            "actorbroker.failover.append", "Milliseconds from that news to the first append to a partition that the node took over", () => [new TaggedDurations(partitions.Failover.UntilAppended)]);
+            "actorbroker.failover.append",
+            "Milliseconds from the notification that a broker is fenced to the first append to a partition that the node took over",
+            () => [new TaggedDurations(partitions.Failover.UntilAppended)]);
     }
 
     /// <summary>The partitions with figures of their own: the same ones each time, and looked up once for all figures.</summary>

@@ -77,7 +77,7 @@ internal sealed class DamageRepair(ReplicaContext replica)
 
         try
         {
-            if ((answer.Batches.IsEmpty ? "it does not have them whole" : replica.Log.TryRepair(span!, answer.Batches)) is { } problem)
+            if ((answer.Batches.IsEmpty ? "it has no intact copy" : replica.Log.TryRepair(span!, answer.Batches)) is { } problem)
             {
                 CarryOut(core.Refused(problem, replica.Now));
                 return;

@@ -52,7 +52,7 @@ internal static class DirectoryMove
             // The other directory's matter again: the log is where it was, unless it was the one to fail.
             if (replica.Log != from || from.Directory.IsOffline)
             {
-                replica.Fail(new IOException($"the move to {move.Target.Directory.Path} could not be ended: {e.Message}", e));
+                replica.Fail(new IOException($"the move to {move.Target.Directory.Path} could not be completed: {e.Message}", e));
             }
 
             return new MoveEnded(false, e.Message);

@@ -54,8 +54,9 @@ public sealed class FailoverTimeline
         var steps = open!;
         open = null;
         var led = steps.Partitions == 0 ? "this node took over no partition" : $"this node led {steps.Partitions} more partition(s) {After(steps.LastLed)}, "
-            + (steps.Appended == 0 ? "which have had no append yet" : $"the first append to them came {After(steps.Appended)}");
-        return $"{led}; {(steps.Told == 0 ? "no client has asked here who leads" : $"the first client was told {After(steps.Told)}")}";
+            + (steps.Appended == 0 ? "which have had no appends yet" : $"the first append to them came {After(steps.Appended)}");
+        return $"{led}; "
+            + $"{(steps.Told == 0 ? "no client has requested the new leaders from this node" : $"the first client was notified {After(steps.Told)}")}";
 
         string After(long at) => $"after {Stopwatch.GetElapsedTime(steps.Applied, at).TotalMilliseconds:0} ms";
     }

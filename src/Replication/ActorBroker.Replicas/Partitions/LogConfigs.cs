@@ -21,6 +21,7 @@ public static class LogConfigs
         RetentionMs = topic.RetentionMs,
         RetentionBytes = topic.RetentionBytes,
         FileDeleteDelayMs = topic.FileDeleteDelayMs,
+        MaxDecompressedMessageBytes = topic.MaxDecompressedMessageBytes,
         DeleteRetentionMs = topic.DeleteRetentionMs,
         MinCleanableDirtyRatio = topic.MinCleanableDirtyRatio,
         MinCompactionLagMs = topic.MinCompactionLagMs,

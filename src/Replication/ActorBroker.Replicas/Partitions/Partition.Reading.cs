@@ -86,7 +86,9 @@ public sealed partial class Partition
     }
 
     /// <summary>The log as it is now, for several questions about one state of it; null while the partition is not served here.</summary>
-    public PartitionOffsets? Offsets => standing is { Log.View: { } view } now ? new PartitionOffsets(view, now.Image.LeaderEpoch) : null;
+    public PartitionOffsets? Offsets => standing is { Log.View: { } view } now
+        ? new PartitionOffsets(view, now.Image.LeaderEpoch) { MaxRecordBytes = now.Log.Config.MaxDecompressedMessageBytes }
+        : null;
 
     internal static Offset End(LogView view, ReadIsolation isolation) => isolation switch
     {

@@ -15,6 +15,8 @@ public sealed class PartitionOffsets
         this.leaderEpoch = leaderEpoch;
     }
 
+    internal int MaxRecordBytes { get; init; } = int.MaxValue;
+
     /// <summary>Whether the high watermark has not yet reached the first offset of the leader's own epoch: until then it may lie behind what was committed.</summary>
     public bool IsBehindItsEpoch =>
         view.LeaderEpochs.Entries is [.., var newest] && newest.Epoch == leaderEpoch && view.HighWatermark < newest.StartOffset;
@@ -32,7 +34,14 @@ public sealed class PartitionOffsets
 
     /// <summary>The record with the largest timestamp (KIP-734).</summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
-    public FoundOffset OfMaxTimestamp(ReadIsolation isolation) => Found(view.FindMaxTimestamp(), isolation);
+    /// <exception cref="InvalidDataException">The batch has a record above <c>max.decompressed.message.bytes</c>.</exception>
+    public FoundOffset OfMaxTimestamp(ReadIsolation isolation) => Found(view.FindMaxTimestamp(MaxRecordBytes), isolation);
+
+    /// <summary>Searches by timestamp on behalf of a client, which is subject to <c>max.decompressed.message.bytes</c>.</summary>
+    /// <exception cref="IOException">The log cannot be read.</exception>
+    /// <exception cref="InvalidDataException">The batch has a record above the limit.</exception>
+    public FoundOffset SearchWithinLimit(long timestampMs, ReadIsolation isolation) =>
+        Found(view.FindOffsetForTimestamp(timestampMs, MaxRecordBytes), isolation);
 
     /// <summary>First offsets of the segments and the end, ascending: what version 0 of ListOffsets lists.</summary>
     public IReadOnlyList<long> SegmentStarts(ReadIsolation isolation)

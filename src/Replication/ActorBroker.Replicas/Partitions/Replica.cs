@@ -100,7 +100,9 @@ internal sealed class Replica
         else if (append.MayOvertakeRefused && append.OvertakesRefused(context.Log.IsNextOfItsProducer(append.Batches.Span)))
         {
             // Not "out of order": librdkafka gives up at that, if the batch was also under way on a connection that broke.
-            append.Complete(AppendOutcome.Failed(ReplicaError.NotLeader, "An earlier batch of the producer was refused, and has to come first."));
+            append.Complete(
+                AppendOutcome.Failed(ReplicaError.NotLeader,
+                    "An earlier batch from this producer was rejected and must be written first."));
         }
         else
         {

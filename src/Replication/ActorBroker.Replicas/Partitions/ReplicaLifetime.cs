@@ -223,7 +223,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
     {
         if (Partition is not null && !isDeleted)
         {
-            Close(ReplicaPhase.Stopped, Standing.Failure ?? "the replica has stopped; after an internal error the node's log says which");
+            Close(ReplicaPhase.Stopped, Standing.Failure ?? "the replica has stopped; check the node's log for an internal error");
         }
         else if (early is { } question)
         {

@@ -19,7 +19,7 @@ internal static class StorageErrors
         AppendStatus.InvalidBatches => ReplicaError.InvalidBatches,
         AppendStatus.DiskFull => ReplicaError.DiskFull,
         AppendStatus.StorageError => ReplicaError.Offline,
-        _ => throw new UnreachableException($"{status} is no status of an append"),
+        _ => throw new UnreachableException($"{status} is not a valid append status"),
     };
 
     /// <summary>For people: what happened, and where.</summary>

@@ -20,6 +20,7 @@ internal static class ValidationConfigs
         TimestampBeforeMaxMs = topic.MessageTimestampBeforeMaxMs,
         TimestampAfterMaxMs = topic.MessageTimestampAfterMaxMs,
         MaxMessageBytes = topic.MaxMessageBytes,
+        MaxDecompressedMessageBytes = topic.MaxDecompressedMessageBytes,
         SegmentBytes = topic.SegmentBytes,
         IsCompacted = topic.IsCompacted,
     };

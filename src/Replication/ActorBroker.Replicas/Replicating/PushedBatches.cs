@@ -44,12 +44,12 @@ internal static class PushedBatches
             {
                 if (!batch.IsCrcValid)
                 {
-                    return $"the batch at offset {batch.BaseOffset} does not fit its CRC";
+                    return $"the batch at offset {batch.BaseOffset} does not match its CRC";
                 }
 
                 if (batch.BaseOffset < next && !(mayHoldStart && batch.LastOffset >= next))
                 {
-                    return $"a batch begins at offset {batch.BaseOffset} where {next} is expected";
+                    return $"a batch starts at offset {batch.BaseOffset} where {next} is expected";
                 }
 
                 if (batch.LeaderEpoch > push.Stream.LeaderEpoch.Value)
@@ -62,8 +62,8 @@ internal static class PushedBatches
             mayHoldStart = false;
         }
 
-        return entries.Position != batches.Length ? $"the bytes after offset {next} are no batch"
-            : next != push.End.Value ? $"the records end at offset {next} and not at {push.End}"
+        return entries.Position != batches.Length ? $"the bytes after offset {next} are not a valid batch"
+            : next != push.End.Value ? $"the records end at offset {next} instead of {push.End}"
             : null;
     }
 }

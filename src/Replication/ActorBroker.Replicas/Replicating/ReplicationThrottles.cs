@@ -18,8 +18,10 @@ public sealed class ReplicationThrottles
     public const string MeterName = "ActorBroker.Replication";
 
     private static readonly Meter Meter = new(MeterName);
-    private static readonly Tally Sent = Meter.CreateTally("actorbroker.replication.throttled.sent", "By", "Pushed to throttled replicas that catch up");
-    private static readonly Tally Received = Meter.CreateTally("actorbroker.replication.throttled.received", "By", "Received by throttled replicas of this node that catch up");
+    private static readonly Tally Sent =
+        Meter.CreateTally("actorbroker.replication.throttled.sent", "By", "Bytes pushed to throttled replicas that are catching up");
+    private static readonly Tally Received = Meter.CreateTally("actorbroker.replication.throttled.received", "By",
+        "Bytes received by this node's throttled replicas that are catching up");
 
     private static readonly BrokerOptions Defaults = new();
     private const long ShareLifetimeMs = 1_000;

@@ -154,7 +154,7 @@ public sealed class FailureActor : HandlerActor, IWithTimers
         isAsking = false;
         if (answer.Verdict is not { IsOk: true })
         {
-            ReplicaTrace.FailuresNotTold(ActorLogger.Of(Context), failed.Count, answer.Verdict?.Message ?? "it did not answer");
+            ReplicaTrace.FailuresNotTold(ActorLogger.Of(Context), failed.Count, answer.Verdict?.Message ?? "it did not respond");
         }
 
         // The answer may be here before the image that shows it.

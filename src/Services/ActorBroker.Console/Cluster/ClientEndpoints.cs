@@ -8,7 +8,7 @@ namespace ActorBroker.WebConsole.Cluster;
 internal static class ClientEndpoints
 {
     public static void Map(RouteTable routes) => routes.Get(
-        "/clients", "What clients measure themselves. They push what subscriptions name (kafka-client-metrics).", static () => ClusterJson.Default.IReadOnlyListClientFigures, ListAsync);
+        "/clients", "Lists clients and the metrics that they push (KIP-714).", static () => ClusterJson.Default.IReadOnlyListClientFigures, ListAsync);
 
     private static async Task<IReadOnlyList<ClientFigures>> ListAsync(ConsoleRequest request)
     {

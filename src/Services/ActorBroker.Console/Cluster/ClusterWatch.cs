@@ -145,7 +145,8 @@ internal sealed class ClusterWatch(KafkaAdmin admin)
     private async Task LoadGroupsAsync()
     {
         var groups = await admin.Survey.GroupsAsync().ConfigureAwait(false);
-        Update(before => before with { Groups = [.. groups.Select(group => GroupLag.Of(group, before.Ends ?? new Dictionary<TopicPartition, long>()))] });
+        var lags = await GroupLag.MeasureAsync(admin, groups, picture, CancellationToken.None).ConfigureAwait(false);
+        Update(before => before with { Groups = lags });
     }
 
     private async Task LoadSettingsAsync()

@@ -29,7 +29,7 @@ internal static class HistoryEndpoints
     private static readonly long[] Steps = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_800_000, 3_600_000];
 
     public static void Map(RouteTable routes) => routes.Get(
-        "/history?subject&minutes", "Rates, sizes and lags over time: of cluster, node/1, topic/orders, group/readers. The subject may be repeated.", static () => ClusterJson.Default.IReadOnlyListHistory, ReadAsync);
+        "/history?subject&minutes", "Returns rate, size and lag history. The subject is cluster, node/ID, topic/NAME or group/NAME, and can be repeated.", static () => ClusterJson.Default.IReadOnlyListHistory, ReadAsync);
 
     private static async Task<IReadOnlyList<History>> ReadAsync(ConsoleRequest request)
     {
@@ -37,7 +37,7 @@ internal static class HistoryEndpoints
         var subjects = request.QueryAll("subject").Distinct().ToArray();
         if (subjects.Length is 0 or > MostSubjects)
         {
-            throw ProblemException.BadInput($"history is of 1 to {MostSubjects} subjects", "subject=cluster, subject=node/1, subject=topic/orders, subject=group/readers");
+            throw ProblemException.BadInput($"Specify between 1 and {MostSubjects} subjects.", "Examples: subject=cluster, subject=node/1, subject=topic/orders, subject=group/readers.");
         }
 
         foreach (var subject in subjects)
@@ -93,7 +93,7 @@ internal static class HistoryEndpoints
             [Node, _] => (AclResourceType.Cluster, ""),
             ["topic", var topic] => (AclResourceType.Topic, topic),
             ["group", var group] => (AclResourceType.Group, group),
-            _ => throw ProblemException.BadInput($"there is no history of '{subject}'", "there are cluster, node/1, topic/orders, group/readers"),
+            _ => throw ProblemException.BadInput($"Unknown history subject '{subject}'.", "Use cluster, node/ID, topic/NAME or group/NAME."),
         };
         request.EnsureMayDescribe(type, name);
     }

@@ -28,14 +28,14 @@ internal static class NodeEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/nodes", "The nodes with their disks and what they take.", static () => ClusterJson.Default.IReadOnlyListNode, static request => ReadAsync(request, null));
-        routes.Get("/nodes/{id}", "One node, with its parts and what waits for them.", static () => ClusterJson.Default.Node, ReadOneAsync);
+        routes.Get("/nodes", "Lists nodes with their disks and resource usage.", static () => ClusterJson.Default.IReadOnlyListNode, static request => ReadAsync(request, null));
+        routes.Get("/nodes/{id}", "Describes a node, including its actors and mailbox sizes.", static () => ClusterJson.Default.Node, ReadOneAsync);
     }
 
     private static async Task<Node> ReadOneAsync(ConsoleRequest request)
     {
         var id = request.RouteNumber("id");
-        return (await ReadAsync(request, id).ConfigureAwait(false)).FirstOrDefault() ?? throw ProblemException.NotFound($"there is no node {id}");
+        return (await ReadAsync(request, id).ConfigureAwait(false)).FirstOrDefault() ?? throw ProblemException.NotFound($"Node {id} does not exist.");
     }
 
     private static async Task<IReadOnlyList<Node>> ReadAsync(ConsoleRequest request, int? only)

@@ -10,8 +10,9 @@ internal static class OverviewEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/overview", "How the cluster is, and what to do about it.", static () => ClusterJson.Default.Overview, static request => request.Overview().GetAsync());
-        routes.Events("/events", "Server-sent events: overview when it has changed, rates about every two seconds.", SendAsync);
+        routes.Get("/overview", "Returns the cluster's health and recommended actions.", static () => ClusterJson.Default.Overview, static request => request.Overview().GetAsync());
+        routes.Events("/events", "Streams server-sent events: overview on every change, and rates about every two seconds.", SendAsync,
+            static () => ClusterJson.Default.Rates);
     }
 
     private static async Task SendAsync(ConsoleRequest request, EventStream stream)
@@ -53,10 +54,9 @@ internal static class OverviewEndpoints
     /// <summary>Of what the user may see.</summary>
     private static Rates RatesOf(ConsoleRequest request, Traffic traffic)
     {
-        var (node, who) = (request.Services.Node, request.User.Principal);
-        var topics = traffic.Topics.Values.Where(topic => node.MayDescribe(who, AclResourceType.Topic, topic.Topic)).ToArray();
+        var topics = traffic.Topics.Values.Where(topic => request.MayDescribe(AclResourceType.Topic, topic.Topic)).ToArray();
         return new Rates(
             traffic.AtMs, topics.Sum(static topic => topic.BytesIn), topics.Sum(static topic => topic.BytesOut), topics.Sum(static topic => topic.RecordsIn),
-            traffic.Groups.Values.Where(group => node.MayDescribe(who, AclResourceType.Group, group.Group)).ToDictionary(static group => group.Group, static group => group.Lag));
+            traffic.Groups.Values.Where(group => request.MayDescribe(AclResourceType.Group, group.Group)).ToDictionary(static group => group.Group, static group => group.Lag));
     }
 }

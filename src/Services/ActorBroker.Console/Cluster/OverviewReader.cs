@@ -82,9 +82,9 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
 
     private static string SentenceOf(Finding[] findings, int nodes, int topics) => findings switch
     {
-        [] => $"All is well: {Count(nodes, "node")}, {Count(topics, "topic")}, and all replicas are in sync.",
+        [] => $"The cluster is healthy: {Count(nodes, "node")}, {Count(topics, "topic")}, all replicas in sync.",
         [var only] => $"{Capital(only.What)}.",
-        _ => $"{Capital(findings[0].What)}. {Count(findings.Length - 1, "more thing")} to look at.",
+        _ => $"{Capital(findings[0].What)}. {Count(findings.Length - 1, "more issue")} found.",
     };
 
     private static string Count(int count, string what) => $"{count.ToString(CultureInfo.InvariantCulture)} {what}{(count == 1 ? "" : "s")}";

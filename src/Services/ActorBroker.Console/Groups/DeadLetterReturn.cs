@@ -20,11 +20,11 @@ internal static class DeadLetterReturn
         // Nobody sees these records here, so nothing of them is hidden.
         var reader = new MessageReader(request.User.Client(), request.User.Admin, new MessagePresenter(new RecordMask([], body.Topic), null));
         var letter = await reader.ReadOneAsync(body.Topic, body.Partition, body.Offset, request.Cancellation).ConfigureAwait(false)
-            ?? throw ProblemException.NotFound($"{body.Topic}-{body.Partition} has no record at offset {body.Offset}");
+            ?? throw ProblemException.NotFound($"{body.Topic}-{body.Partition} has no record at offset {body.Offset}.");
         var topic = Header(letter, "topic");
         if (topic is null || Header(letter, "group") != request.Route("group"))
         {
-            throw ProblemException.BadInput($"this record is no dead letter of group '{request.Route("group")}'");
+            throw ProblemException.BadInput($"This record is not a dead letter of group '{request.Route("group")}'.");
         }
 
         var record = letter;
@@ -33,7 +33,7 @@ internal static class DeadLetterReturn
             // The group does not copy records: the original one is still in its place, or lost.
             record = int.TryParse(Header(letter, "partition"), CultureInfo.InvariantCulture, out var partition) && long.TryParse(Header(letter, "offset"), CultureInfo.InvariantCulture, out var offset)
                 ? await reader.ReadOneAsync(topic, partition, offset, request.Cancellation).ConfigureAwait(false) : null;
-            record = record ?? throw ProblemException.NotFound("the dead letter has no copy of the record, and its topic has it no more");
+            record = record ?? throw ProblemException.NotFound("The dead letter contains no copy of the record, and the original has been deleted.");
         }
 
         await using var producer = new KafkaProducer(request.User.Producer());

@@ -11,10 +11,12 @@ internal static class GroupEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/groups", "All groups.", static () => GroupJson.Default.IReadOnlyListGroupRow, ListAsync);
-        routes.Get("/groups/{group}", "A group with its members, offsets and last rebalances.", static () => GroupJson.Default.GroupDetails, DescribeAsync);
-        routes.Change("DELETE", "/groups/{group}", "Deletes a group without members, with its offsets.", static () => GroupJson.Default.DeletedGroup, DeleteAsync);
-        routes.Ask("/groups/{group}/reset", "Moves a group without members to other offsets, or with dryRun says what that would do.", static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
+        routes.Get("/groups", "Lists groups.", static () => GroupJson.Default.IReadOnlyListGroupRow, ListAsync);
+        routes.Get("/groups/{group}", "Describes a group's members, offsets, uncommitted partitions and recent rebalances.", static () => GroupJson.Default.GroupDetails, DescribeAsync);
+        routes.Get("/groups/{group}/topology", "The processors of a streams group. The lists are empty if no description is stored.",
+            static () => GroupJson.Default.TopologyDescription, TopologyAsync);
+        routes.Change("DELETE", "/groups/{group}", "Deletes an empty group and its offsets.", static () => GroupJson.Default.DeletedGroup, DeleteAsync);
+        routes.Ask("/groups/{group}/reset", "Resets the offsets of an empty group. Set dryRun to preview the result.", static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
     }
 
     /// <summary>A group with its offsets.</summary>
@@ -31,17 +33,19 @@ internal static class GroupEndpoints
         }
 
         var offsets = await admin.ListGroupOffsetsAsync(name, cancellation: request.Cancellation).ConfigureAwait(false);
-        return group.State == GroupDescription.Dead && offsets.Count == 0 ? throw ProblemException.NotFound($"there is no group '{name}'") : new SurveyedGroup(group, offsets);
+        return group.State == GroupDescription.Dead && offsets.Count == 0 ? throw ProblemException.NotFound($"Group '{name}' does not exist.") : new SurveyedGroup(group, offsets);
     }
 
     /// <summary>What a page shows of one group.</summary>
     public static async Task<GroupDetails> DetailsAsync(ConsoleRequest request, SurveyedGroup group)
     {
         var story = TellAsync(request, group.Description);
-        var topics = group.Offsets.Select(static one => one.Partition.Topic).Concat(group.Description.Members.SelectMany(static member => member.Assignment.Select(static one => one.Topic))).Distinct().ToList();
+        var topics = GroupLag.TopicsOf(group);
         var described = topics.Count == 0 ? [] : await request.User.Admin.DescribeTopicsAsync(topics, request.Cancellation).ConfigureAwait(false);
         var ends = await request.User.Admin.Survey.OffsetsAsync(described, OffsetSpec.Latest, cancellation: request.Cancellation).ConfigureAwait(false);
-        return GroupTable.Details(group, ends, await story.ConfigureAwait(false));
+        var picture = new ClusterPicture(described) { Ends = ends };
+        var lags = await GroupLag.MeasureAsync(request.User.Admin, [group], picture, request.Cancellation).ConfigureAwait(false);
+        return GroupTable.Details(lags[0], ends, await story.ConfigureAwait(false));
     }
 
     private static Task<GroupStory?> TellAsync(ConsoleRequest request, GroupDescription group) => request.Services.Node.TellGroupAsync(group.GroupId, group.Coordinator.NodeId, request.Cancellation);
@@ -51,16 +55,25 @@ internal static class GroupEndpoints
         var picture = await request.Watch().LookAsync(request.Cancellation).ConfigureAwait(false);
 
         // The first picture comes with the topics alone.
-        var groups = picture.Groups ?? [.. (await request.User.Admin.Survey.GroupsAsync(cancellation: request.Cancellation).ConfigureAwait(false)).Select(group => GroupLag.Of(group, picture.Ends ?? new Dictionary<TopicPartition, long>()))];
+        var groups = picture.Groups;
+        if (groups is null)
+        {
+            var surveyed = await request.User.Admin.Survey.GroupsAsync(cancellation: request.Cancellation).ConfigureAwait(false);
+            groups = await GroupLag.MeasureAsync(request.User.Admin, surveyed, picture, request.Cancellation).ConfigureAwait(false);
+        }
+
         return [.. groups.Select(GroupTable.Row)];
     }
 
     private static async Task<GroupDetails> DescribeAsync(ConsoleRequest request) => await DetailsAsync(request, await FindAsync(request).ConfigureAwait(false)).ConfigureAwait(false);
 
+    private static async Task<TopologyDescription> TopologyAsync(ConsoleRequest request) =>
+        await request.User.Admin.DescribeTopologyAsync(request.Route("group"), request.Cancellation).ConfigureAwait(false) ?? new([], []);
+
     private static async Task<DeletedGroup> DeleteAsync(ConsoleRequest request)
     {
         var result = (await request.User.Admin.DeleteGroupsAsync([request.Route("group")], request.Cancellation).ConfigureAwait(false)).Single();
-        ProblemException.ThrowIf(result.Error, result.Error == ErrorCode.NonEmptyGroup ? $"group '{result.Item}' has members" : $"group '{result.Item}'");
+        ProblemException.ThrowIf(result.Error, result.Error == ErrorCode.NonEmptyGroup ? $"group '{result.Item}' has active members" : $"group '{result.Item}'");
         request.Watch().GroupsChanged();
         return new DeletedGroup(result.Item);
     }
@@ -76,7 +89,7 @@ internal static class GroupEndpoints
         var group = (await FindAsync(request).ConfigureAwait(false)).Description;
         if (group.Members.Count > 0 && !body.DryRun)
         {
-            throw ProblemException.Conflict($"group '{group.GroupId}' has {group.Members.Count} members", "offsets can only be moved while nobody reads: stop its consumers first");
+            throw ProblemException.Conflict($"Group '{group.GroupId}' has active members ({group.Members.Count}).", "Stop the group's consumers before resetting its offsets.");
         }
 
         var moves = new OffsetMoves(request.User.Admin);
@@ -98,7 +111,7 @@ internal static class GroupEndpoints
             to?.Time is { } time ? OffsetTarget.Time(time) : null,
             to?.By is { } by ? OffsetTarget.By(by) : null,
         ];
-        return given.OfType<OffsetTarget>().ToList() is [var only] ? only : throw ProblemException.BadInput("to has one of earliest, latest, offset, time and by", "{\"to\": {\"earliest\": true}, \"dryRun\": true}");
+        return given.OfType<OffsetTarget>().ToList() is [var only] ? only : throw ProblemException.BadInput("'to' must specify exactly one of earliest, latest, offset, time and by.", "{\"to\": {\"earliest\": true}, \"dryRun\": true}");
     }
 
     private static async Task<IReadOnlyCollection<TopicPartition>> PartitionsAsync(ConsoleRequest request, IReadOnlyDictionary<string, IReadOnlyList<int>?> topics)
@@ -109,7 +122,7 @@ internal static class GroupEndpoints
             ProblemException.ThrowIf(topic.Error, $"topic '{topic.Name}'");
             var wanted = topics[topic.Name] ?? [.. topic.Partitions.Select(static partition => partition.Partition)];
             partitions.AddRange(wanted.All(one => one >= 0 && one < topic.Partitions.Count) ? wanted.Select(one => new TopicPartition(topic.Name, one))
-                : throw ProblemException.BadInput($"topic '{topic.Name}' has the partitions 0 to {topic.Partitions.Count - 1}"));
+                : throw ProblemException.BadInput($"The partition must be between 0 and {topic.Partitions.Count - 1} for topic '{topic.Name}'."));
         }
 
         return partitions;

@@ -12,18 +12,18 @@ internal static class GroupTable
 
     public static GroupRow Row(GroupLag group)
     {
-        var (description, offsets) = group.Group;
+        var description = group.Group.Description;
         return new GroupRow(
-            description.GroupId, description.Type, description.State, description.Members.Count, Topics(description, offsets),
+            description.GroupId, description.Type, description.State, description.Members.Count, GroupLag.TopicsOf(group.Group),
             group.Lag.Count == 0 ? null : group.Lag.Values.Sum(), description.Coordinator.NodeId, description.ProtocolType);
     }
 
     /// <param name="ends">High watermarks.</param>
     /// <param name="story">Null when the coordinator cannot be asked.</param>
-    public static GroupDetails Details(SurveyedGroup group, IReadOnlyDictionary<TopicPartition, long> ends, GroupStory? story)
+    public static GroupDetails Details(GroupLag group, IReadOnlyDictionary<TopicPartition, long> ends, GroupStory? story)
     {
-        var row = Row(GroupLag.Of(group, ends));
-        var description = group.Description;
+        var row = Row(group);
+        var description = group.Group.Description;
         return new GroupDetails(
             row.Group, row.Type, row.State, row.Members, row.Topics, row.Lag, row.Coordinator, row.Protocol, OrNull(description.Epoch), OrNull(description.AssignmentEpoch),
             [.. description.Members.Select(static member => new MemberRow(
@@ -33,30 +33,25 @@ internal static class GroupTable
             story?.Why ?? [.. GroupWaits.Of(description, MaxWaitsFor).Where(static one => one.GivesUp.Count > 0 || one.HasToAsk).Select(Sentence)]);
     }
 
-    private static List<OffsetRow> Offsets(SurveyedGroup group, IReadOnlyDictionary<TopicPartition, long> ends)
+    private static List<OffsetRow> Offsets(GroupLag group, IReadOnlyDictionary<TopicPartition, long> ends)
     {
-        var owners = group.Description.Members.SelectMany(static member => member.Assignment.Select(partition => (partition, member.MemberId)))
+        var owners = group.Group.Description.Members.SelectMany(static member => member.Assignment.Select(partition => (partition, member.MemberId)))
             .GroupBy(static one => one.partition).ToDictionary(static one => one.Key, static one => string.Join(", ", one.Select(static member => member.MemberId)));
-        var known = group.Offsets.ToDictionary(static one => one.Partition);
-        return [.. known.Keys.Union(owners.Keys).OrderBy(static one => one.Topic, StringComparer.Ordinal).ThenBy(static one => one.Partition).Select(partition =>
+        var known = group.Group.Offsets.ToDictionary(static one => one.Partition);
+        return [.. known.Keys.Union(owners.Keys).Union(group.Uncommitted.Keys).OrderBy(static one => one.Topic, StringComparer.Ordinal).ThenBy(static one => one.Partition).Select(partition =>
         {
             var offset = known.GetValueOrDefault(partition);
             long? committed = offset is { Offset: >= 0 } ? offset.Offset : null;
             long? end = ends.TryGetValue(partition, out var found) ? found : null;
             return new OffsetRow(
-                partition.Topic, partition.Partition, committed, end, offset?.Lag ?? (end - committed is { } lag ? Math.Max(0, lag) : null), OrNull(offset?.LeaderEpoch ?? -1),
+                partition.Topic, partition.Partition, committed, end, offset?.Lag ?? (end - committed is { } lag ? Math.Max(0, lag) : group.Uncommitted.GetValueOrDefault(partition)),
+                OrNull(offset?.LeaderEpoch ?? -1),
                 string.IsNullOrEmpty(offset?.Metadata) ? null : offset.Metadata, owners.GetValueOrDefault(partition));
         })];
     }
 
-    private static string[] Topics(GroupDescription group, IReadOnlyList<CommittedOffset> offsets) =>
-    [
-        .. group.Members.SelectMany(static member => member.Subscribed.Concat(member.Assignment.Select(static partition => partition.Topic)))
-            .Concat(offsets.Select(static offset => offset.Partition.Topic)).Distinct().Order(StringComparer.Ordinal),
-    ];
-
-    private static string Sentence(GroupWaits member) => $"{member.Member.ClientId} ({member.Member.MemberId}) has to "
-        + (member.GivesUp.Count > 0 ? $"give up {string.Join(", ", member.GivesUp.Take(MaxWaitsFor))}{(member.GivesUp.Count > MaxWaitsFor ? ", …" : "")}" : "ask for its new partitions");
+    private static string Sentence(GroupWaits member) => $"{member.Member.ClientId} ({member.Member.MemberId}) must "
+        + (member.GivesUp.Count > 0 ? $"revoke {string.Join(", ", member.GivesUp.Take(MaxWaitsFor))}{(member.GivesUp.Count > MaxWaitsFor ? ", …" : "")}" : "request its new assignment");
 
     private static IReadOnlyList<Place> Places(IReadOnlyList<TopicPartition> partitions) => [.. partitions.Select(static one => new Place(one.Topic, one.Partition))];
 

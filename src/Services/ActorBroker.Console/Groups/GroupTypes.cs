@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Client;
 
 namespace ActorBroker.WebConsole.Groups;
 
 /// <summary>A group in the list of all.</summary>
-/// <param name="Lag">Records that came after what it has committed; null when it has committed nothing.</param>
+/// <param name="Lag">The total lag, including uncommitted partitions; null if unknown.</param>
 /// <param name="Coordinator">A node id.</param>
 public record GroupRow(string Group, string Type, string State, int Members, IReadOnlyList<string> Topics, long? Lag, int Coordinator, string Protocol);
 
@@ -48,4 +49,5 @@ public sealed record DeletedGroup(string Group);
 [JsonSerializable(typeof(ResetBody))]
 [JsonSerializable(typeof(IReadOnlyList<ResetRow>))]
 [JsonSerializable(typeof(DeletedGroup))]
+[JsonSerializable(typeof(TopologyDescription))]
 internal sealed partial class GroupJson : JsonSerializerContext;

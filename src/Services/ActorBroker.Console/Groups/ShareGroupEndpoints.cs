@@ -16,8 +16,8 @@ internal static class ShareGroupEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/share-groups/{group}", "A share group with what is stored of its records.", static () => ShareGroupJson.Default.ShareGroupDetails, DescribeAsync);
-        routes.Change("POST", "/share-groups/{group}/resend", "Sends a dead letter back to the topic that it came from.", static () => ShareGroupJson.Default.ResendBody, static () => ShareGroupJson.Default.ResentMessage, DeadLetterReturn.SendAsync);
+        routes.Get("/share-groups/{group}", "Describes a share group and the delivery state of its records.", static () => ShareGroupJson.Default.ShareGroupDetails, DescribeAsync);
+        routes.Change("POST", "/share-groups/{group}/resend", "Resends a dead letter to its original topic.", static () => ShareGroupJson.Default.ResendBody, static () => ShareGroupJson.Default.ResentMessage, DeadLetterReturn.SendAsync);
     }
 
     private static async Task<ShareGroupDetails> DescribeAsync(ConsoleRequest request)
@@ -25,7 +25,7 @@ internal static class ShareGroupEndpoints
         var group = await GroupEndpoints.FindAsync(request).ConfigureAwait(false);
         if (group.Description.Type != "share")
         {
-            throw ProblemException.NotFound($"'{group.Description.GroupId}' is no share group but one of type {group.Description.Type}");
+            throw ProblemException.NotFound($"'{group.Description.GroupId}' is a {group.Description.Type} group, not a share group.");
         }
 
         var details = await GroupEndpoints.DetailsAsync(request, group).ConfigureAwait(false);

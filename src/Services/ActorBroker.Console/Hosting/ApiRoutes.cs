@@ -7,6 +7,7 @@ using ActorBroker.WebConsole.Reassignments;
 using ActorBroker.WebConsole.Sessions;
 using ActorBroker.WebConsole.Topics;
 using ActorBroker.WebConsole.Transactions;
+using ActorBroker.WebConsole.Transfer;
 
 namespace ActorBroker.WebConsole.Hosting;
 
@@ -16,7 +17,6 @@ internal static class ApiRoutes
     public static RouteTable Create()
     {
         var routes = new RouteTable();
-        OpenApi.Map(routes);
         SessionEndpoints.Map(routes);
         OverviewEndpoints.Map(routes);
         HistoryEndpoints.Map(routes);
@@ -25,6 +25,7 @@ internal static class ApiRoutes
         TopicEndpoints.Map(routes);
         ConfigEndpoints.Map(routes);
         MessageEndpoints.Map(routes);
+        TransferEndpoints.Map(routes);
         GroupEndpoints.Map(routes);
         ShareGroupEndpoints.Map(routes);
         TransactionEndpoints.Map(routes);

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Http.Connections;
+using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Options;
-using ActorBroker.WebConsole.Http;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.WebConsole.Hosting;
@@ -17,19 +18,22 @@ public sealed class ConsoleServer(Socket listener, ConsoleOptions options, ICons
     /// <param name="first">The connection that has come already.</param>
     public async Task ServeAsync(Socket first, CancellationToken stopping)
     {
-        var server = await WebServer.StartAsync((IPEndPoint)listener.LocalEndPoint!, options, node, loggers, ApiRoutes.Create(), encryption).ConfigureAwait(false);
+        var console = new ConsoleService(node, encryption?.AsksForCertificates == true);
+        var mount = new ServiceMount(ConsoleService.Name, ConsoleService.Prefix, () => console, IsConsole: true);
+        var port = new HttpPort((IPEndPoint)listener.LocalEndPoint!, null, encryption is null ? null : encryption.AcceptAsync);
+        var server = await HttpHost.StartAsync(new ExternalNode(options, node), [mount], loggers).ConfigureAwait(false);
         await using (server.ConfigureAwait(false))
         {
-            server.Take(first);
+            server.Serve(first, port);
             while (!stopping.IsCancellationRequested)
             {
                 using var idle = CancellationTokenSource.CreateLinkedTokenSource(stopping);
                 idle.CancelAfter(IdleTime);
                 if (await TryAcceptAsync(idle.Token).ConfigureAwait(false) is { } socket)
                 {
-                    server.Take(socket);
+                    server.Serve(socket, port);
                 }
-                else if (!server.IsBusy)
+                else if (server.Connections == 0 && !console.HasSessions)
                 {
                     return;
                 }

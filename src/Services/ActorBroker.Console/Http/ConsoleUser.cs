@@ -3,7 +3,7 @@ using ActorBroker.Client;
 namespace ActorBroker.WebConsole.Http;
 
 /// <summary>
-/// Who uses the console. All clients log in as this user, with the user's own password or token: the cluster's nodes decide by their ACLs, and the console has no rights of its own to lend.
+/// A user of the console. All clients act as this user, so the cluster's ACLs apply.
 /// </summary>
 internal sealed class ConsoleUser : IAsyncDisposable
 {
@@ -18,6 +18,7 @@ internal sealed class ConsoleUser : IAsyncDisposable
         {
             BootstrapServers = BootstrapServers,
             Security = Security,
+            Connect = Connect,
             ClientId = ClientId,
             ApiTimeoutMs = 15_000,
             BootstrapTimeoutMs = 10_000,
@@ -32,6 +33,9 @@ internal sealed class ConsoleUser : IAsyncDisposable
     public string BootstrapServers { get; }
 
     public ClientSecurity? Security { get; }
+
+    /// <summary>Gets the in-process transport; null if the clients log in through a listener with <see cref="Security"/>.</summary>
+    public Func<string, int, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
     /// <summary>By which the cluster's log, quotas and audit know the console.</summary>
     public string ClientId => "actorbroker-console";

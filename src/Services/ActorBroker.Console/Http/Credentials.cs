@@ -1,5 +1,8 @@
+using System.Net;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.Model.Services;
 
 namespace ActorBroker.WebConsole.Http;
 
@@ -18,6 +21,21 @@ internal static class Credentials
 
     public static bool HasTokens(IReadOnlyList<string> mechanisms) => mechanisms.Contains(TokenMechanism);
 
+    /// <summary>Verifies a login in the node, without retaining the password.</summary>
+    /// <exception cref="ProblemException">The credentials are incomplete or invalid.</exception>
+    public static async Task<VerifiedCredential> VerifyAsync(
+        IServiceNode node, ConsoleAccess access, Login login, IPAddress from, CancellationToken cancellation)
+    {
+        var (gateway, listener) = (node.Gateway!, node.ClientListener.Name);
+        var verification = login switch
+        {
+            { Token.Length: > 0 } when HasTokens(access.Mechanisms) => gateway.VerifyTokenAsync(listener, login.Token, from, cancellation),
+            { User.Length: > 0, Password: { } password } => gateway.VerifyPasswordAsync(listener, login.User, password, from, cancellation),
+            _ => throw Incomplete(access),
+        };
+        return await verification.ConfigureAwait(false) ?? throw Refused();
+    }
+
     /// <returns>The user, and when the login is over; null for no end of its own.</returns>
     /// <exception cref="ProblemException">The cluster refused.</exception>
     public static async Task<(ConsoleUser User, DateTimeOffset? Ends)> LogInAsync(ConsoleAccess access, Login login, CancellationToken cancellation)
@@ -31,7 +49,7 @@ internal static class Credentials
 
         if (login is not { User.Length: > 0, Password: not null })
         {
-            throw ProblemException.BadInput(HasTokens(access.Mechanisms) ? "a login has user and password, or token" : "a login has user and password");
+            throw Incomplete(access);
         }
 
         foreach (var mechanism in PasswordMechanisms.Intersect(access.Mechanisms))
@@ -54,7 +72,7 @@ internal static class Credentials
     public static async Task<ConsoleUser> LogInAsync(IConsoleNode node, ConsoleAccess access, string principal, long lifetimeMs, CancellationToken cancellation)
     {
         var (id, password) = await node.MakeTokenAsync(principal, lifetimeMs).ConfigureAwait(false)
-            ?? throw new ProblemException(400, "DELEGATION_TOKEN_AUTH_DISABLED", "the cluster makes no tokens for logins by certificate", "delegation-tokens.secret-key, the same on all nodes, allows it");
+            ?? throw new ProblemException(400, "DELEGATION_TOKEN_AUTH_DISABLED", "Certificate login requires delegation tokens, which are disabled.", "Set delegation-tokens.secret-key to the same value on all nodes.");
         var mechanism = PasswordMechanisms.Intersect(access.Mechanisms).First(static name => name != "PLAIN");
         var sasl = new ClientSasl { Mechanism = mechanism, UserName = id, Password = password, IsDelegationToken = true };
         for (var tries = 0; tries < TokenTries; tries++)
@@ -71,7 +89,10 @@ internal static class Credentials
         throw Refused();
     }
 
-    private static ProblemException Refused() => new(401, "SASL_AUTHENTICATION_FAILED", "the cluster refused this login");
+    private static ProblemException Incomplete(ConsoleAccess access) => ProblemException.BadInput(
+        HasTokens(access.Mechanisms) ? "Specify either a user and password, or a token." : "Specify a user and password.");
+
+    private static ProblemException Refused() => new(401, "SASL_AUTHENTICATION_FAILED", "Login failed: the cluster rejected the credentials.");
 
     /// <returns>Null when the cluster refused.</returns>
     private static async Task<ConsoleUser?> TryAsync(ConsoleAccess access, string principal, ClientSasl sasl, CancellationToken cancellation)
@@ -105,7 +126,7 @@ internal static class Credentials
         }
         catch (Exception e) when (e is FormatException or JsonException or IndexOutOfRangeException or KeyNotFoundException or InvalidOperationException or ArgumentException)
         {
-            throw ProblemException.BadInput("this is no JSON Web Token");
+            throw ProblemException.BadInput("The token is not a valid JSON Web Token.");
         }
     }
 }

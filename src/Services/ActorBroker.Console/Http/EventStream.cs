@@ -21,7 +21,8 @@ internal sealed class EventStream(ConsoleRequest request, CancellationToken ende
 
     internal static async Task ServeAsync(ConsoleRequest request, Func<ConsoleRequest, EventStream, Task> handle)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, request.Services.Stopping, request.User.Ended);
+        using var hosted = request.Hosted.CreateStreamCancellation();
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(hosted.Token, request.User.Ended);
         var response = request.Http.Response;
         response.ContentType = "text/event-stream";
         response.Headers.CacheControl = "no-store";

@@ -39,7 +39,7 @@ internal static class PageFiles
         {
             response.StatusCode = StatusCodes.Status404NotFound;
             response.ContentType = "text/plain; charset=utf-8";
-            return response.Body.WriteAsync(isFile ? "There is no such file.\n"u8.ToArray() : "This program was built without the page. The API is at /api/v1.\n"u8.ToArray(), context.RequestAborted).AsTask();
+            return response.Body.WriteAsync(isFile ? "File not found.\n"u8.ToArray() : "This build does not include the web interface. The API is at /api/v1.\n"u8.ToArray(), context.RequestAborted).AsTask();
         }
 
         response.Headers.ETag = Tag;

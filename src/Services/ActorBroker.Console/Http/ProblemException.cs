@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Client;
+using ActorBroker.Http;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.WebConsole.Http;
@@ -10,21 +11,16 @@ namespace ActorBroker.WebConsole.Http;
 public sealed record Problem(string Error, string Message, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Hint = null);
 
 /// <summary>Ends a request with an answer that says why.</summary>
-internal sealed class ProblemException(int status, string error, string message, string? hint = null) : Exception(message)
+internal sealed class ProblemException(int status, string error, string message, string? hint = null)
+    : HttpProblem(status, error, message, hint)
 {
-    /// <summary>Of HTTP.</summary>
-    public int Status => status;
-
-    public Problem Problem => new(error, Message, hint);
+    public Problem Problem => new(Error, Message, Hint);
 
     public static ProblemException BadInput(string message, string? hint = null) => new(400, "BAD_INPUT", message, hint);
 
     public static ProblemException NotFound(string message) => new(404, "NOT_FOUND", message);
 
     public static ProblemException Conflict(string message, string? hint = null) => new(409, "CONFLICT", message, hint);
-
-    /// <param name="health">What the node does, in words.</param>
-    public static ProblemException NotServing(string health) => new(503, "NOT_SERVING", health, "with many partitions a start takes a while; any other node of the cluster shows the same console");
 
     /// <summary>For an error of a single item, which the client returns and does not throw.</summary>
     public static void ThrowIf(ErrorCode error, string? message)
@@ -37,15 +33,4 @@ internal sealed class ProblemException(int status, string error, string message,
 
     /// <summary>What the cluster refused.</summary>
     public static ProblemException Of(KafkaException refused) => new(StatusOf(refused.Error), refused.Error.KafkaName(), refused.Message);
-
-    private static int StatusOf(ErrorCode error) => error switch
-    {
-        ErrorCode.SaslAuthenticationFailed => 401,
-        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed
-            or ErrorCode.DelegationTokenAuthorizationFailed => 403,
-        ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.GroupIdNotFound or ErrorCode.ResourceNotFound or ErrorCode.TransactionalIdNotFound => 404,
-        ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup or ErrorCode.ReassignmentInProgress or ErrorCode.DuplicateResource or ErrorCode.ConcurrentTransactions => 409,
-        ErrorCode.ThrottlingQuotaExceeded => 429,
-        _ => error.IsRetriable() ? 502 : 400,
-    };
 }

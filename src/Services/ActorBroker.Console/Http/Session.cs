@@ -1,15 +1,41 @@
+using ActorBroker.Http.Access;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+
 namespace ActorBroker.WebConsole.Http;
 
-/// <summary>A login, from one browser.</summary>
-/// <param name="Csrf">What only our page knows, and shows with each change.</param>
-/// <param name="Ends">When it is over whatever happens: the end of the token, or of the longest session.</param>
-internal sealed record Session(ConsoleUser User, string Csrf, DateTimeOffset Ends)
+/// <summary>A browser's login.</summary>
+internal sealed class Session : IAsyncDisposable
 {
-    private long lastUsedTicks = DateTimeOffset.UtcNow.Ticks;
+    private long lastUsedMs = Environment.TickCount64;
+    private volatile bool isClosed;
 
-    public bool HasEnded(DateTimeOffset now, TimeSpan idle) => now >= Ends || now.Ticks - Interlocked.Read(ref lastUsedTicks) > idle.Ticks;
+    public Session(VerifiedCredential login, ConsoleOptions options)
+    {
+        var latest = DateTimeOffset.UtcNow.AddMilliseconds(options.SessionMaxMs);
+        Credential = new VerifiedCredential(
+            login.Principal, login.Expires < latest ? login.Expires : latest,
+            () => !isClosed && Environment.TickCount64 - Volatile.Read(ref lastUsedMs) <= options.SessionIdleMs && login.IsCurrent());
+    }
 
-    public void Use(DateTimeOffset now) => Interlocked.Exchange(ref lastUsedTicks, now.Ticks);
+    /// <summary>Gets a credential that is valid until logout, expiry or a change of the password.</summary>
+    public VerifiedCredential Credential { get; }
+
+    /// <summary>Gets the token that the page must send with each change.</summary>
+    public required string Csrf { get; init; }
+
+    /// <summary>Gets the user's own clients, if the in-process transport was unavailable at login.</summary>
+    public ConsoleUser? ListenerUser { get; init; }
+
+    public bool HasEnded => !CredentialCache.IsValid(Credential);
+
+    public void Use() => Volatile.Write(ref lastUsedMs, Environment.TickCount64);
+
+    public ValueTask DisposeAsync()
+    {
+        isClosed = true;
+        return ListenerUser?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 }
 
 /// <summary>What a login needs: a name with a password, or a token.</summary>

@@ -2,21 +2,25 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.Http.Access;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;
 
 /// <summary>Who has logged in at this node. Sessions are in memory only, and end with the web server.</summary>
 /// <param name="asksForCertificates">Whether browsers may show certificates.</param>
-internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bool asksForCertificates) : IAsyncDisposable
+internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool asksForCertificates) : IAsyncDisposable
 {
     public const string CsrfHeader = "X-CSRF-Token";
 
     private const long MaxSweepIntervalMs = 5_000;
 
     private readonly ConcurrentDictionary<string, Session> sessions = [];
-    private readonly LoginLimit limit = new(TimeProvider.System);
+    private readonly LoginLimit limit = new(TimeProvider.System, host.Options.Http.MaxFailedLogins);
+    private readonly ConsoleOptions options = host.Options.Console;
     private readonly string openCsrf = NewSecret();
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
@@ -29,24 +33,45 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
     /// <summary>Another port of this machine may be another node's console, and browsers keep cookies by host only.</summary>
     private string CookieName => $"actorbroker-{node.NodeId}";
 
-    /// <summary>Who asks.</summary>
-    /// <exception cref="ProblemException">Nobody has logged in, or the request does not come from our page.</exception>
-    public async ValueTask<ConsoleUser> FindAsync(HttpRequest request, bool isChange)
+    /// <summary>Gets whether the in-process transport reaches every node. If not, users log in through the listener.</summary>
+    private bool UsesTransport => host.Gateway is { ReachesAllNodes: true };
+
+    /// <summary>Authenticates a request by its cookie, its Authorization header or its certificate.</summary>
+    /// <exception cref="HttpProblem">The request is not authenticated, or another site may have sent it.</exception>
+    public async ValueTask<ConsoleUser> FindUserAsync(ServiceRequest request, bool hasJsonBody)
     {
         var access = Access();
-        await EndOldAsync().ConfigureAwait(false);
+        var session = Authenticate(request.Http.Request);
+        var credential = host.Gateway is null ? session?.Credential : await request.AuthenticateAsync().ConfigureAwait(false);
+        if (credential is null && access.Mechanisms.Count > 0)
+        {
+            throw new ProblemException(401, "LOGIN_REQUIRED", "Log in to continue.");
+        }
+
+        var isAnonymous = credential?.Principal is null or Caller.Anonymous;
+        if (isAnonymous && request.Http.Request.Method != "GET")
+        {
+            CheckCsrf(request.Http.Request);
+        }
+        else if (session is null && hasJsonBody)
+        {
+            request.RequireJsonContentType();
+        }
+
+        return session?.ListenerUser ?? (isAnonymous && !UsesTransport ? Anybody(access) : request.Caller.Shared(CreateUser));
+    }
+
+    /// <summary>Returns the session of the request's cookie, or null.</summary>
+    /// <exception cref="ProblemException">The request is not a GET, and lacks the session's CSRF token.</exception>
+    public Session? Authenticate(HttpRequest request)
+    {
         var session = Find(request);
-        if (session is null && access.Mechanisms.Count > 0)
+        if (session is not null && request.Method != "GET")
         {
-            throw new ProblemException(401, "LOGIN_REQUIRED", "log in first");
+            CheckCsrf(request);
         }
 
-        if (isChange && !IsSame(request.Headers[CsrfHeader].ToString(), session?.Csrf ?? openCsrf))
-        {
-            throw new ProblemException(403, "CSRF", $"a request that changes something carries the header {CsrfHeader}", "GET /api/v1/session has its value in csrf");
-        }
-
-        return session?.User ?? Anybody(access);
+        return session;
     }
 
     /// <param name="session">Null for nobody's.</param>
@@ -56,10 +81,11 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
     {
         var access = Access();
         var mechanisms = access.Mechanisms;
-        string[] ways = [.. Credentials.HasPasswords(mechanisms) ? ["password"] : Array.Empty<string>(), .. Credentials.HasTokens(mechanisms) ? ["token"] : Array.Empty<string>(), .. asksForCertificates && access.TakesDelegationTokens ? ["certificate"] : Array.Empty<string>()];
+        string[] ways = [.. Credentials.HasPasswords(mechanisms) ? ["password"] : Array.Empty<string>(), .. Credentials.HasTokens(mechanisms) ? ["token"] : Array.Empty<string>(), .. asksForCertificates && (UsesTransport || access.TakesDelegationTokens) ? ["certificate"] : Array.Empty<string>()];
+        var isRequired = mechanisms.Count > 0 || HttpAuthenticator.IsRequiredBy(host.ClientListener);
         return new SessionInfo(
-            session?.User.Principal, ways, mechanisms.Count > 0, options.ReadOnly, session?.Csrf ?? openCsrf, node.Version, node.ClusterId, node.NodeId,
-            mechanisms.Count == 0 ? "Nobody has to log in here, so the console can be reached from this machine only." : null,
+            session?.Credential.Principal, ways, isRequired, options.ReadOnly, session?.Csrf ?? openCsrf, node.Version, node.ClusterId, node.NodeId,
+            !isRequired ? "Authentication is disabled, so the console is only reachable from this machine." : null,
             routes);
     }
 
@@ -70,33 +96,47 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         var access = Access();
         if (access.Mechanisms.Count == 0)
         {
-            throw ProblemException.BadInput("nobody needs to log in here");
+            throw ProblemException.BadInput(HttpAuthenticator.IsRequiredBy(host.ClientListener)
+                ? $"The listener {host.ClientListener.Name} accepts neither passwords nor tokens (console.client-listener)."
+                : "Authentication is disabled; no login is needed.");
         }
 
-        var from = http.Connection.RemoteIpAddress?.ToString() ?? "";
+        var address = http.Connection.RemoteIpAddress!;
+        var from = address.ToString();
         limit.Enter(from);
         await CheckCountAsync().ConfigureAwait(false);
+        if (UsesTransport)
+        {
+            var verified = await Credentials.VerifyAsync(host, access, login, address, http.RequestAborted).ConfigureAwait(false);
+            limit.Succeeded(from);
+            return await BeginAsync(http, verified, null).ConfigureAwait(false);
+        }
+
         var (user, ends) = await Credentials.LogInAsync(access, login, http.RequestAborted).ConfigureAwait(false);
         limit.Succeeded(from);
-        return await BeginAsync(http, user, ends).ConfigureAwait(false);
+        return await BeginAsync(http, HttpAuthenticator.Permanent(user.Principal!) with { Expires = ends }, user).ConfigureAwait(false);
     }
 
     /// <summary>Who has shown a certificate need not do anything else to log in.</summary>
     /// <returns>Null for who has none.</returns>
-    public async Task<Session?> FindOrLogInAsync(HttpContext http)
+    public async Task<Session?> FindOrLogInAsync(ServiceRequest request)
     {
+        var http = request.Http;
         if (Find(http.Request) is { } session)
         {
             return session;
         }
 
-        if (http.Features.Get<ConnectionPrincipal>() is not { Name: var principal } || node.Access is not { TakesDelegationTokens: true } access)
+        if (request.CertificatePrincipal is not { } principal || node.Access is not { } access
+            || !(UsesTransport || access.TakesDelegationTokens))
         {
             return null;
         }
 
         await CheckCountAsync().ConfigureAwait(false);
-        return await BeginAsync(http, await Credentials.LogInAsync(node, access, principal, options.SessionMaxMs, http.RequestAborted).ConfigureAwait(false), null).ConfigureAwait(false);
+        var user = UsesTransport ? null
+            : await Credentials.LogInAsync(node, access, principal, options.SessionMaxMs, http.RequestAborted).ConfigureAwait(false);
+        return await BeginAsync(http, HttpAuthenticator.Permanent(principal), user).ConfigureAwait(false);
     }
 
     /// <exception cref="ProblemException">There are as many users as may be.</exception>
@@ -105,17 +145,15 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         await EndOldAsync().ConfigureAwait(false);
         if (sessions.Count >= options.MaxSessions)
         {
-            throw new ProblemException(429, "TOO_MANY_SESSIONS", $"{options.MaxSessions} users have logged in already", "console.max-sessions allows more");
+            throw new ProblemException(429, "TOO_MANY_SESSIONS", $"The limit of {options.MaxSessions} sessions has been reached.", "Try again later, or increase console.max-sessions.");
         }
     }
 
-    /// <param name="ends">When the login is over; null for no end of its own.</param>
-    private async Task<Session> BeginAsync(HttpContext http, ConsoleUser user, DateTimeOffset? ends)
+    private async Task<Session> BeginAsync(HttpContext http, VerifiedCredential login, ConsoleUser? listenerUser)
     {
         var id = NewSecret();
-        var longest = DateTimeOffset.UtcNow.AddMilliseconds(options.SessionMaxMs);
         await EndAsync(http).ConfigureAwait(false);
-        var session = new Session(user, NewSecret(), ends < longest ? ends.Value : longest);
+        var session = new Session(login, options) { Csrf = NewSecret(), ListenerUser = listenerUser };
         sessions[Key(id)] = session;
         lock (gate)
         {
@@ -131,7 +169,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
     {
         if (http.Request.Cookies[CookieName] is { } id && sessions.TryRemove(Key(id), out var session))
         {
-            await session.User.DisposeAsync().ConfigureAwait(false);
+            await session.DisposeAsync().ConfigureAwait(false);
             SetCookie(http.Response, "", 0);
         }
     }
@@ -141,7 +179,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
     {
         if (!IsSame(request.Headers[CsrfHeader].ToString(), Find(request)?.Csrf ?? openCsrf))
         {
-            throw new ProblemException(403, "CSRF", $"this request carries the header {CsrfHeader}", "GET /api/v1/session has its value in csrf");
+            throw new ProblemException(403, "CSRF", $"The {CsrfHeader} header is missing or invalid.", "Use the csrf field returned by GET /api/v1/session.");
         }
     }
 
@@ -151,7 +189,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         await (sweeping ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var session in sessions.Values)
         {
-            await session.User.DisposeAsync().ConfigureAwait(false);
+            await session.DisposeAsync().ConfigureAwait(false);
         }
 
         if (anybody is not null)
@@ -160,6 +198,8 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
         }
     }
 
+    private static ConsoleUser CreateUser(Caller caller) => new(caller.Principal, caller.BootstrapServers, null) { Connect = caller.Connect };
+
     private static string NewSecret() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
 
     /// <summary>What is looked up is a hash, so that the time of a look-up says nothing of ids.</summary>
@@ -167,7 +207,7 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
 
     private static bool IsSame(string given, string expected) => CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(given), Encoding.UTF8.GetBytes(expected));
 
-    private ConsoleAccess Access() => node.Access ?? throw ProblemException.NotServing(node.Health.Text);
+    private ConsoleAccess Access() => node.Access ?? throw HttpProblem.NotServing(node.Health.Text);
 
     private ConsoleUser Anybody(ConsoleAccess access)
     {
@@ -183,17 +223,14 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
 
     private Session? Find(HttpRequest request)
     {
-        var now = DateTimeOffset.UtcNow;
-        if (request.Cookies[CookieName] is not { } id || !sessions.TryGetValue(Key(id), out var session) || session.HasEnded(now, Idle))
+        if (request.Cookies[CookieName] is not { } id || !sessions.TryGetValue(Key(id), out var session) || session.HasEnded)
         {
             return null;
         }
 
-        session.Use(now);
+        session.Use();
         return session;
     }
-
-    private TimeSpan Idle => TimeSpan.FromMilliseconds(options.SessionIdleMs);
 
     /// <summary>Releases the credentials and connections of expired sessions even if no further request arrives.</summary>
     private async Task SweepAsync()
@@ -209,9 +246,9 @@ internal sealed class SessionTable(ConsoleOptions options, IConsoleNode node, bo
     {
         foreach (var (key, session) in sessions)
         {
-            if (session.HasEnded(DateTimeOffset.UtcNow, Idle) && sessions.TryRemove(key, out _))
+            if (session.HasEnded && sessions.TryRemove(key, out _))
             {
-                await session.User.DisposeAsync().ConfigureAwait(false);
+                await session.DisposeAsync().ConfigureAwait(false);
             }
         }
     }

@@ -26,11 +26,11 @@ internal sealed class MessageEndpoints
     public static void Map(RouteTable routes)
     {
         var self = new MessageEndpoints();
-        routes.Get("/topics/{topic}/messages" + Query, "Records of a topic: from=beginning, end, offset:17, time:1700000000000 (ms) or the cursor of an earlier answer.", static () => MessageJson.Default.MessagePage, self.ReadAsync);
-        routes.Raw("/topics/{topic}/messages/{partition}/{offset}/value", "The whole value of one record, as it is stored.", self.DownloadAsync);
-        routes.Events("/topics/{topic}/tail" + Query, "Records as they come: events record, dropped (what had no room) and problem, after which nothing follows.", self.FollowAsync);
-        routes.Change("POST", "/topics/{topic}/messages", "Writes a record.", static () => MessageJson.Default.NewMessage, static () => MessageJson.Default.StoredMessage, MessageWriter.WriteAsync);
-        routes.Ask("/filter/check", "Whether a filter for records can be understood.", static () => MessageJson.Default.FilterText, static () => MessageJson.Default.FilterCheck, static (_, body) => Task.FromResult(Check(body.Filter)));
+        routes.Get("/topics/{topic}/messages" + Query, "Returns a page of records. Set from to beginning, end, offset:N, time:UNIX_MS or the cursor of a previous response.", static () => MessageJson.Default.MessagePage, self.ReadAsync);
+        routes.Raw("/topics/{topic}/messages/{partition}/{offset}/value", "Downloads the complete value of a record.", self.DownloadAsync);
+        routes.Events("/topics/{topic}/tail" + Query, "Streams new records as server-sent events: record, dropped (over the rate limit) and problem (ends the stream).", self.FollowAsync);
+        routes.Change("POST", "/topics/{topic}/messages", "Produces a record.", static () => MessageJson.Default.NewMessage, static () => MessageJson.Default.StoredMessage, MessageWriter.WriteAsync);
+        routes.Ask("/filter/check", "Validates a record filter.", static () => MessageJson.Default.FilterText, static () => MessageJson.Default.FilterCheck, static (_, body) => Task.FromResult(Check(body.Filter)));
     }
 
     private async Task<MessagePage> ReadAsync(ConsoleRequest request)
@@ -74,12 +74,12 @@ internal sealed class MessageEndpoints
         var (topic, partition) = (request.Route("topic"), request.RouteNumber("partition"));
         if (!long.TryParse(request.Route("offset"), out var offset) || offset < 0)
         {
-            throw ProblemException.BadInput("offset is a number");
+            throw ProblemException.BadInput("'offset' must be a non-negative integer.");
         }
 
         using var turn = await reading.EnterAsync(request.Cancellation).ConfigureAwait(false);
-        var record = await ReaderOf(request).ReadOneAsync(topic, partition, offset, request.Cancellation).ConfigureAwait(false) ?? throw ProblemException.NotFound($"{topic}-{partition} has no record at offset {offset}");
-        var value = record.Value ?? throw ProblemException.NotFound("this record has no value: it is null");
+        var record = await ReaderOf(request).ReadOneAsync(topic, partition, offset, request.Cancellation).ConfigureAwait(false) ?? throw ProblemException.NotFound($"{topic}-{partition} has no record at offset {offset}.");
+        var value = record.Value ?? throw ProblemException.NotFound("The record is a tombstone: its value is null.");
         var response = request.Http.Response;
         response.ContentType = "application/octet-stream";
         response.ContentLength = value.Length;
@@ -104,21 +104,28 @@ internal sealed class MessageEndpoints
         }
     }
 
-    private static MessageQuery QueryOf(ConsoleRequest request)
+    private static MessageQuery QueryOf(ConsoleRequest request) => new(
+        request.Route("topic"),
+        request.Query("partition") is { Length: > 0 } ? request.QueryNumber("partition", 0, 0, int.MaxValue) : null,
+        ParsePosition(request.Query("from") ?? "end"),
+        request.QueryNumber("limit", DefaultLimit, 1, MessageQuery.MaxLimit),
+        ParseFilter(request.Query("filter")));
+
+    /// <exception cref="ProblemException">The position is invalid.</exception>
+    public static ReadPosition ParsePosition(string position) => ReadPosition.TryParse(position) ?? throw ProblemException.BadInput(
+        $"'{position}' is not a valid position.",
+        "Use beginning, end, offset:17, time:1700000000000 (Unix milliseconds) or the cursor of a previous response.");
+
+    /// <exception cref="ProblemException">The filter is invalid.</exception>
+    public static FilterExpression ParseFilter(string? filter)
     {
-        var from = request.Query("from") ?? "end";
         try
         {
-            return new MessageQuery(
-                request.Route("topic"),
-                request.Query("partition") is { Length: > 0 } ? request.QueryNumber("partition", 0, 0, int.MaxValue) : null,
-                ReadPosition.TryParse(from) ?? throw ProblemException.BadInput($"'{from}' is no place to read from", "from=beginning, end, offset:17, time:1700000000000 (milliseconds since 1970), or the cursor of an earlier answer"),
-                request.QueryNumber("limit", DefaultLimit, 1, MessageQuery.MaxLimit),
-                FilterExpression.Parse(request.Query("filter")));
+            return FilterExpression.Parse(filter);
         }
         catch (FilterException problem)
         {
-            throw new ProblemException(400, "BAD_FILTER", $"{problem.Message} (at character {problem.Position + 1} of the filter)");
+            throw new ProblemException(400, "BAD_FILTER", $"Invalid filter at character {problem.Position + 1}: {problem.Message}.");
         }
     }
 
@@ -130,7 +137,7 @@ internal sealed class MessageEndpoints
     private static string FormatOf(ConsoleRequest request, string part) =>
         request.Query(part) is not { Length: > 0 } format ? ValueFormats.Auto
         : ValueFormats.All.Contains(format) ? format
-        : throw ProblemException.BadInput($"'{format}' is no format", $"{part}={string.Join(", ", ValueFormats.All)}");
+        : throw ProblemException.BadInput($"Unknown {part} format '{format}'.", $"Valid formats: {string.Join(", ", ValueFormats.All)}.");
 
     private SchemaRegistry? RegistryOf(Uri? address)
     {

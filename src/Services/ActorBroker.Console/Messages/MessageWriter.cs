@@ -16,7 +16,7 @@ internal static class MessageWriter
         ProblemException.ThrowIf(topic.Error, $"topic '{name}'");
         if (message.Partition is { } partition && (partition < 0 || partition >= topic.Partitions.Count))
         {
-            throw ProblemException.BadInput($"topic '{name}' has the partitions 0 to {topic.Partitions.Count - 1}");
+            throw ProblemException.BadInput($"The partition must be between 0 and {topic.Partitions.Count - 1} for topic '{name}'.");
         }
 
         var record = new ProducerRecord(
@@ -41,12 +41,12 @@ internal static class MessageWriter
                 "text" => Encoding.UTF8.GetBytes(text),
                 "hex" => Convert.FromHexString(string.Concat(text.Where(static one => !char.IsWhiteSpace(one)))),
                 "base64" => Convert.FromBase64String(text),
-                _ => throw ProblemException.BadInput($"'{encoding}' is no encoding", "encoding is text, hex or base64"),
+                _ => throw ProblemException.BadInput($"Unknown encoding '{encoding}'.", "Use text, hex or base64."),
             };
         }
         catch (FormatException)
         {
-            throw ProblemException.BadInput($"the {what} is not written as {encoding}");
+            throw ProblemException.BadInput($"The {what} is not valid {encoding}.");
         }
     }
 }

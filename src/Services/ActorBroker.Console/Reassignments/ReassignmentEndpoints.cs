@@ -10,11 +10,11 @@ internal static class ReassignmentEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/reassignments", "The partitions that move, and how far they are.", static () => ReassignmentJson.Default.IReadOnlyListReassignmentRow, ListAsync);
-        routes.Ask("/reassignments/plan", "How partitions could be spread evenly over brokers, and what is copied for it. Changes nothing.", static () => ReassignmentJson.Default.PlanBody, static () => ReassignmentJson.Default.Plan, PlanAsync);
-        routes.Change("POST", "/reassignments", "Starts moves. A throttle is lifted when they are complete.", static () => ReassignmentJson.Default.MovesBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, StartAsync);
-        routes.Change("DELETE", "/reassignments", "Ends moves; the replicas stay where they were.", static () => ReassignmentJson.Default.PartitionsBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, CancelAsync);
-        routes.Change("POST", "/elections", "Lets the preferred replicas lead.", static () => ReassignmentJson.Default.PartitionsBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, ElectAsync);
+        routes.Get("/reassignments", "Lists ongoing reassignments and their progress.", static () => ReassignmentJson.Default.IReadOnlyListReassignmentRow, ListAsync);
+        routes.Ask("/reassignments/plan", "Proposes an even replica assignment and estimates the bytes to copy. Makes no changes.", static () => ReassignmentJson.Default.PlanBody, static () => ReassignmentJson.Default.Plan, PlanAsync);
+        routes.Change("POST", "/reassignments", "Starts reassignments. Any throttle is removed when they complete.", static () => ReassignmentJson.Default.MovesBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, StartAsync);
+        routes.Change("DELETE", "/reassignments", "Cancels reassignments and keeps the original replicas.", static () => ReassignmentJson.Default.PartitionsBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, CancelAsync);
+        routes.Change("POST", "/elections", "Elects preferred leaders.", static () => ReassignmentJson.Default.PartitionsBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, ElectAsync);
     }
 
     private static async Task<IReadOnlyList<ReassignmentRow>> ListAsync(ConsoleRequest request)
@@ -44,7 +44,7 @@ internal static class ReassignmentEndpoints
         int[] wanted = body.Brokers is { Count: > 0 } named ? [.. named.Distinct()] : [.. brokers.Select(static broker => broker.NodeId)];
         if (wanted.Except(brokers.Select(static broker => broker.NodeId)).ToArray() is { Length: > 0 } missing)
         {
-            throw ProblemException.BadInput($"there is no broker {string.Join(", ", missing)}");
+            throw ProblemException.BadInput($"Unknown broker IDs: {string.Join(", ", missing)}.");
         }
 
         var topics = body.Topics is null ? await admin.ListTopicsAsync(includeInternal: true, cancellation).ConfigureAwait(false) : await admin.DescribeTopicsAsync(body.Topics, cancellation).ConfigureAwait(false);
@@ -71,16 +71,17 @@ internal static class ReassignmentEndpoints
 
     private static async Task<IReadOnlyList<PartitionResult>> StartAsync(ConsoleRequest request, MovesBody body)
     {
+        request.EnsureMayDescribe(AclResourceType.Cluster);
         if (body.Moves.Count == 0 || body.Throttle <= 0)
         {
-            throw ProblemException.BadInput(body.Moves.Count == 0 ? "there is nothing to move" : "throttle is a number of bytes a second above 0");
+            throw ProblemException.BadInput(body.Moves.Count == 0 ? "Specify at least one partition to move." : "'throttle' must be a positive number of bytes per second.");
         }
 
         var (admin, cancellation) = (request.User.Admin, request.Cancellation);
         var topics = (await admin.DescribeTopicsAsync(body.Moves.Select(static move => move.Topic).Distinct(), cancellation).ConfigureAwait(false)).ToDictionary(static topic => topic.Name);
         var moves = body.Moves.Select(move => (
             Partition: new TopicPartition(move.Topic, move.Partition),
-            From: topics[move.Topic].Partitions.FirstOrDefault(one => one.Partition == move.Partition)?.Replicas ?? throw ProblemException.NotFound($"there is no partition {move.Topic}-{move.Partition}"),
+            From: topics[move.Topic].Partitions.FirstOrDefault(one => one.Partition == move.Partition)?.Replicas ?? throw ProblemException.NotFound($"Partition {move.Topic}-{move.Partition} does not exist."),
             move.To)).ToList();
         if (body.Throttle is { } rate)
         {

@@ -32,7 +32,7 @@ internal sealed class ReplicaSpread
     {
         if (partitions.FirstOrDefault(one => one.Replicas.Count > racks.Count) is { } large)
         {
-            throw new ArgumentException($"{large.Partition} has {large.Replicas.Count} replicas, and there are only {racks.Count} brokers for it");
+            throw new ArgumentException($"{large.Partition} has {large.Replicas.Count} replicas, more than the number of selected brokers ({racks.Count}).");
         }
 
         var placed = partitions.Select(one => one.Replicas.Where(racks.ContainsKey).ToList()).ToList();

@@ -13,10 +13,10 @@ internal static class AclEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/acls", "All rules.", static () => SecurityJson.Default.IReadOnlyListAclRow, ListAsync);
-        routes.Change("POST", "/acls", "Adds a rule; one that is there already stays.", static () => SecurityJson.Default.AclRow, static () => SecurityJson.Default.AclRow, AddAsync);
-        routes.Change("DELETE", "/acls", "Removes a rule.", static () => SecurityJson.Default.AclRow, static () => SecurityJson.Default.AclRow, RemoveAsync);
-        routes.Get("/acls/why?principal&host&operation&resourceType&resourceName", "Whether somebody may do something, and by which rule.", static () => SecurityJson.Default.Why, ExplainAsync);
+        routes.Get("/acls", "Lists ACLs.", static () => SecurityJson.Default.IReadOnlyListAclRow, ListAsync);
+        routes.Change("POST", "/acls", "Creates an ACL if it does not already exist.", static () => SecurityJson.Default.AclRow, static () => SecurityJson.Default.AclRow, AddAsync);
+        routes.Change("DELETE", "/acls", "Deletes an ACL.", static () => SecurityJson.Default.AclRow, static () => SecurityJson.Default.AclRow, RemoveAsync);
+        routes.Get("/acls/why?principal&host&operation&resourceType&resourceName", "Checks whether a principal is authorized for an operation, and returns the deciding ACL.", static () => SecurityJson.Default.Why, ExplainAsync);
     }
 
     private static async Task<IReadOnlyList<AclRow>> ListAsync(ConsoleRequest request) =>
@@ -40,7 +40,7 @@ internal static class AclEndpoints
             result.ThrowIfFailed();
             if (result.Item.Count == 0)
             {
-                throw ProblemException.NotFound("there is no such rule");
+                throw ProblemException.NotFound("The ACL does not exist.");
             }
         }
 
@@ -52,10 +52,10 @@ internal static class AclEndpoints
         request.EnsureMayDescribe(AclResourceType.Cluster);
         var (answer, problem) = request.Services.Node.Explain(
             Needed("principal"), request.Query("host") is { Length: > 0 } host ? host : null, Needed("operation"), Needed("resourceType"), request.Query("resourceName") is { Length: > 0 } name ? name : null);
-        return answer is null ? throw ProblemException.BadInput(problem ?? "the question cannot be answered")
+        return answer is null ? throw ProblemException.BadInput(problem ?? "Failed to check the permission.")
             : Task.FromResult(new Why(answer.IsAllowed, $"{(answer.IsAllowed ? "Yes" : "No")}: {answer.Reason}.", answer.Rule, answer.Command));
 
-        string Needed(string name) => request.Query(name) is { Length: > 0 } given ? given : throw ProblemException.BadInput($"{name} is missing");
+        string Needed(string name) => request.Query(name) is { Length: > 0 } given ? given : throw ProblemException.BadInput($"'{name}' is required.");
     }
 
     private static AclRow Of(AclBinding acl) => new(
@@ -65,7 +65,7 @@ internal static class AclEndpoints
     {
         if (string.IsNullOrEmpty(row.Principal) || !row.Principal.Contains(':', StringComparison.Ordinal))
         {
-            throw ProblemException.BadInput("the principal is like User:alice");
+            throw ProblemException.BadInput("The principal must have the form User:alice.");
         }
 
         var type = Value<AclResourceType>(row.ResourceType, "resource type");
@@ -76,5 +76,5 @@ internal static class AclEndpoints
     private static T Value<T>(string? text, string what)
         where T : struct, Enum =>
         Enum.TryParse<T>(text?.Replace("_", "", StringComparison.Ordinal), ignoreCase: true, out var value) && Enum.IsDefined(value) && value.ToString() is not ("Unknown" or "Any" or "Match") && !char.IsAsciiDigit(text![0]) ? value
-        : throw ProblemException.BadInput($"there is no {what} '{text}'", $"there are {string.Join(", ", Enum.GetValues<T>().Select(static value => AclRow.NameOf(value)).Except(["UNKNOWN", "ANY", "MATCH"]))}");
+        : throw ProblemException.BadInput($"Unknown {what} '{text}'.", $"Valid values: {string.Join(", ", Enum.GetValues<T>().Select(static value => AclRow.NameOf(value)).Except(["UNKNOWN", "ANY", "MATCH"]))}.");
 }

@@ -19,8 +19,8 @@ internal static class QuotaEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/quotas", "All quotas.", static () => SecurityJson.Default.IReadOnlyListQuotaRow, ListAsync);
-        routes.Change("PUT", "/quotas", "Changes the quotas of a user, a client id, both together, or an address.", static () => SecurityJson.Default.NewQuotas, static () => SecurityJson.Default.QuotaRow, ChangeAsync);
+        routes.Get("/quotas", "Lists quotas.", static () => SecurityJson.Default.IReadOnlyListQuotaRow, ListAsync);
+        routes.Change("PUT", "/quotas", "Changes the quotas of a user, a client ID, a user and client ID pair, or an IP address.", static () => SecurityJson.Default.NewQuotas, static () => SecurityJson.Default.QuotaRow, ChangeAsync);
     }
 
     private static async Task<IReadOnlyList<QuotaRow>> ListAsync(ConsoleRequest request) =>
@@ -30,14 +30,14 @@ internal static class QuotaEndpoints
     {
         if (edit.Entity is not { Count: > 0 } || edit.Entity.Keys.FirstOrDefault(static type => !Types.ContainsKey(type)) is not null)
         {
-            throw ProblemException.BadInput("a quota is for user, clientId, both, or ip");
+            throw ProblemException.BadInput("The quota entity must specify user, clientId, both, or ip.");
         }
 
         QuotaSubject[] subjects = [.. edit.Entity.Select(static one => new QuotaSubject(Types[one.Key], one.Value))];
         QuotaChange[] changes = [.. (edit.Set ?? new Dictionary<string, double>()).Select(static one => new QuotaChange(one.Key, one.Value)), .. (edit.Reset ?? []).Select(static name => new QuotaChange(name, null))];
         if (changes.Length == 0)
         {
-            throw ProblemException.BadInput("there is nothing to change: set and reset are empty");
+            throw ProblemException.BadInput("Specify at least one quota in 'set' or 'reset'.");
         }
 
         var quotas = request.User.Admin.Quotas;

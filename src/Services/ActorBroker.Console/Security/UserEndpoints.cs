@@ -22,9 +22,9 @@ internal static class UserEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/users", "The users that log in with passwords.", static () => SecurityJson.Default.IReadOnlyListUser, ListAsync);
-        routes.Change("PUT", "/users/{name}", "Gives a user a password, and makes the user if there is none.", static () => SecurityJson.Default.NewPassword, static () => SecurityJson.Default.User, SetPasswordAsync);
-        routes.Change("DELETE", "/users/{name}", "Takes all passwords from a user.", static () => SecurityJson.Default.User, DeleteAsync);
+        routes.Get("/users", "Lists SCRAM users.", static () => SecurityJson.Default.IReadOnlyListUser, ListAsync);
+        routes.Change("PUT", "/users/{name}", "Sets a user's password, and creates the user if necessary.", static () => SecurityJson.Default.NewPassword, static () => SecurityJson.Default.User, SetPasswordAsync);
+        routes.Change("DELETE", "/users/{name}", "Deletes all SCRAM credentials of a user.", static () => SecurityJson.Default.User, DeleteAsync);
     }
 
     private static async Task<IReadOnlyList<User>> ListAsync(ConsoleRequest request) =>
@@ -37,11 +37,11 @@ internal static class UserEndpoints
         {
             null or Sha512 => ScramMechanism.Sha512,
             Sha256 => ScramMechanism.Sha256,
-            _ => throw ProblemException.BadInput($"there is no mechanism '{given.Mechanism}' for passwords", $"there are {Sha256} and {Sha512}"),
+            _ => throw ProblemException.BadInput($"Unknown SCRAM mechanism '{given.Mechanism}'.", $"Use {Sha256} or {Sha512}."),
         };
         if (string.IsNullOrEmpty(given.Password))
         {
-            throw ProblemException.BadInput("the password is empty");
+            throw ProblemException.BadInput("The password must not be empty.");
         }
 
         await request.User.Admin.Users.SetPasswordAsync(name, given.Password, mechanism, cancellation: request.Cancellation).ConfigureAwait(false);
@@ -54,7 +54,7 @@ internal static class UserEndpoints
         var name = request.Route("name");
         if (await users.DescribeAsync([name], request.Cancellation).ConfigureAwait(false) is not [var found])
         {
-            throw ProblemException.NotFound($"there is no user {name} with a password");
+            throw ProblemException.NotFound($"User '{name}' has no SCRAM credentials.");
         }
 
         foreach (var credential in found.Credentials)

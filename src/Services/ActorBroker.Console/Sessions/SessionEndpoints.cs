@@ -7,13 +7,13 @@ internal static class SessionEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Open(new Route("GET", "/session", "Who is logged in, how one may log in, and what this API has.", RouteKind.Reads, null, static () => FrameJson.Default.SessionInfo, request => AnswerAsync(request, routes)) { IsOpen = true });
-        routes.Open(new Route("POST", "/session", "Logs in with user and password, or with token.", RouteKind.Reads, static () => FrameJson.Default.Login, static () => FrameJson.Default.SessionInfo, request => LogInAsync(request, routes)) { IsOpen = true });
+        routes.Open(new Route("GET", "/session", "Returns the current user, the login methods, the CSRF token and the available routes.", RouteKind.Reads, null, static () => FrameJson.Default.SessionInfo, request => AnswerAsync(request, routes)) { IsOpen = true });
+        routes.Open(new Route("POST", "/session", "Logs in with a user and password, or with a token.", RouteKind.Reads, static () => FrameJson.Default.Login, static () => FrameJson.Default.SessionInfo, request => LogInAsync(request, routes)) { IsOpen = true });
         routes.Open(new Route("DELETE", "/session", "Logs out.", RouteKind.Reads, null, static () => FrameJson.Default.SessionInfo, request => LogOutAsync(request, routes)) { IsOpen = true });
     }
 
     private static async Task AnswerAsync(ConsoleRequest request, RouteTable routes) =>
-        await AnswerAsync(request, await request.Services.Sessions.FindOrLogInAsync(request.Http).ConfigureAwait(false), routes).ConfigureAwait(false);
+        await AnswerAsync(request, await request.Services.Sessions.FindOrLogInAsync(request.Hosted).ConfigureAwait(false), routes).ConfigureAwait(false);
 
     private static async Task LogInAsync(ConsoleRequest request, RouteTable routes)
     {
@@ -31,5 +31,7 @@ internal static class SessionEndpoints
     }
 
     private static Task AnswerAsync(ConsoleRequest request, Session? session, RouteTable routes) =>
-        request.AnswerAsync(request.Services.Sessions.Describe(session, [.. routes.Routes.Select(static route => $"{route.Method} {route.Path}")]), FrameJson.Default.SessionInfo);
+        request.AnswerAsync(request.Services.Sessions.Describe(
+            session, ["GET /openapi.json", .. routes.Routes.Select(static route => $"{route.Method} {route.Path}")]),
+            FrameJson.Default.SessionInfo);
 }

@@ -13,19 +13,22 @@ internal static class UserClients
     {
         BootstrapServers = user.BootstrapServers,
         Security = user.Security,
+        Connect = user.Connect,
         ClientId = user.ClientId,
         ApiTimeoutMs = ApiTimeoutMs,
         BootstrapTimeoutMs = ApiTimeoutMs,
         RequestTimeoutMs = ApiTimeoutMs,
     };
 
-    /// <summary>For a single record, of any size that the cluster takes.</summary>
+    /// <summary>For records of any size that the cluster takes.</summary>
     /// <param name="transactionalId">Null for a producer without transactions.</param>
-    public static ProducerOptions Producer(this ConsoleUser user, string? transactionalId = null) => new()
+    /// <param name="isBulk">Enables batching and idempotence, so that retries neither reorder nor duplicate records.</param>
+    public static ProducerOptions Producer(this ConsoleUser user, string? transactionalId = null, bool isBulk = false) => new()
     {
         TransactionalId = transactionalId,
         BootstrapServers = user.BootstrapServers,
         Security = user.Security,
+        Connect = user.Connect,
         ClientId = user.ClientId,
         ApiTimeoutMs = ApiTimeoutMs,
         BootstrapTimeoutMs = ApiTimeoutMs,
@@ -34,8 +37,8 @@ internal static class UserClients
         MaxBlockMs = ApiTimeoutMs,
         MaxRequestBytes = 64 * 1024 * 1024,
         BufferMemoryBytes = 64 * 1024 * 1024,
-        EnableIdempotence = transactionalId is not null, // Partitions would remember a producer for each record.
-        LingerMs = 0,
+        EnableIdempotence = isBulk || transactionalId is not null, // Partitions would remember a producer for each record.
+        LingerMs = isBulk ? 5 : 0,
         AllowAutoCreateTopics = false,
     };
 }

@@ -34,9 +34,9 @@ internal static class ConfigEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get(Template, "Settings of a topic, broker, group, client-metrics or broker-logger; type=broker without a name has what holds for all brokers.", static () => ConfigJson.Default.IReadOnlyListConfigRow, request =>
+        routes.Get(Template, "Lists the settings of a topic, broker, group, client-metrics or broker-logger. Use type=broker without a name for cluster defaults.", static () => ConfigJson.Default.IReadOnlyListConfigRow, request =>
             DescribeAsync(request, ResourceOf(request)));
-        routes.Change("PATCH", Template, "Changes settings; refused when somebody else has changed one of ifUnchanged.", static () => ConfigJson.Default.ConfigChanges, static () => ConfigJson.Default.IReadOnlyListConfigRow, ChangeAsync);
+        routes.Change("PATCH", Template, "Changes settings. Returns 409 if a setting no longer has its value in ifUnchanged.", static () => ConfigJson.Default.ConfigChanges, static () => ConfigJson.Default.IReadOnlyListConfigRow, ChangeAsync);
     }
 
     private static ConfigResource ResourceOf(ConsoleRequest request)
@@ -48,10 +48,10 @@ internal static class ConfigEndpoints
             "group" => ConfigResourceType.Group,
             "client-metrics" => ConfigResourceType.ClientMetrics,
             "broker-logger" => ConfigResourceType.BrokerLogger,
-            _ => throw ProblemException.BadInput("type is topic, broker, group, client-metrics or broker-logger"),
+            _ => throw ProblemException.BadInput("'type' must be topic, broker, group, client-metrics or broker-logger."),
         };
         var name = request.Query("name") ?? "";
-        return name.Length > 0 || type == ConfigResourceType.Broker ? new ConfigResource(type, name) : throw ProblemException.BadInput("name is needed");
+        return name.Length > 0 || type == ConfigResourceType.Broker ? new ConfigResource(type, name) : throw ProblemException.BadInput("'name' is required.");
     }
 
     private static async Task<IReadOnlyList<ConfigRow>> DescribeAsync(ConsoleRequest request, ConfigResource resource)
@@ -80,7 +80,7 @@ internal static class ConfigEndpoints
         ];
         if (changes.Length == 0)
         {
-            throw ProblemException.BadInput("there is nothing to change", "{\"set\": {\"retention.ms\": \"60000\"}, \"reset\": [\"cleanup.policy\"]}");
+            throw ProblemException.BadInput("Specify at least one setting in 'set' or 'reset'.", "{\"set\": {\"retention.ms\": \"60000\"}, \"reset\": [\"cleanup.policy\"]}");
         }
 
         if (body.IfUnchanged is { Count: > 0 } seen)
@@ -91,7 +91,7 @@ internal static class ConfigEndpoints
         var result = (await request.User.Admin.AlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> { [resource] = changes }, cancellation: request.Cancellation).ConfigureAwait(false)).Single();
         if (result.Error == ErrorCode.InvalidUpdateVersion)
         {
-            throw Conflict("somebody else has changed these settings at the same time");
+            throw Conflict("Another user changed these settings concurrently.");
         }
 
         ProblemException.ThrowIf(result.Error, result.Message);
@@ -111,14 +111,14 @@ internal static class ConfigEndpoints
         var compared = now.Where(row => !row.Sensitive && seen.ContainsKey(row.Name)).ToArray();
         if (Array.Find(compared, row => row.Value != seen[row.Name]) is { } other)
         {
-            throw Conflict($"{other.Name} was changed meanwhile: it is {other.Value ?? "not set"} now, and was {seen[other.Name] ?? "not set"}");
+            throw Conflict($"{other.Name} has changed since you loaded it: it was {seen[other.Name] ?? "not set"} and is now {other.Value ?? "not set"}.");
         }
 
         // Levels of loggers are kept by their node alone.
         return resource.Type == ConfigResourceType.BrokerLogger ? [] : compared.Select(row => new ConfigChange(row.Name, ConfigOperation.Expect, row.Source == OwnSource(resource).KafkaName() ? row.Value : null));
     }
 
-    private static ProblemException Conflict(string message) => ProblemException.Conflict(message, "look at the settings again before you change them");
+    private static ProblemException Conflict(string message) => ProblemException.Conflict(message, "Reload the settings and try again.");
 
     /// <summary>Where values come from that were set for the resource itself.</summary>
     private static ConfigSource OwnSource(ConfigResource resource) => resource.Type switch

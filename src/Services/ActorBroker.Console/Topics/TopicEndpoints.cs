@@ -12,13 +12,13 @@ internal static class TopicEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/topics", "All topics. What takes long to find out is null in the first answer.", static () => TopicJson.Default.IReadOnlyListTopicRow, ListAsync);
-        routes.Change("POST", "/topics?validateOnly", "Creates a topic, or with validateOnly=true only says whether that would succeed.", static () => TopicJson.Default.NewTopicBody, static () => TopicJson.Default.CreatedTopicRow, CreateAsync);
-        routes.Get("/topics/{topic}", "A topic with its partitions, and the groups that read it.", static () => TopicJson.Default.TopicDetails, DescribeAsync);
-        routes.Change("DELETE", "/topics/{topic}", "Deletes a topic with all its records.", static () => TopicJson.Default.Done, DeleteAsync);
-        routes.Get("/topics/{topic}/producers?partition", "The producers that the partitions remember.", static () => TopicJson.Default.IReadOnlyListProducerRow, ProducersAsync);
-        routes.Change("POST", "/topics/{topic}/partitions", "Raises the number of partitions.", static () => TopicJson.Default.PartitionCount, static () => TopicJson.Default.PartitionCount, GrowAsync);
-        routes.Change("POST", "/topics/{topic}/delete-records", "Deletes the records before given offsets.", static () => TopicJson.Default.DeleteRecordsBody, static () => TopicJson.Default.IReadOnlyListRecordDeletion, DeleteRecordsAsync);
+        routes.Get("/topics", "Lists topics. Sizes, rates and lag can be null until they have been collected.", static () => TopicJson.Default.IReadOnlyListTopicRow, ListAsync);
+        routes.Change("POST", "/topics?validateOnly", "Creates a topic. Set validateOnly=true to validate the request without creating it.", static () => TopicJson.Default.NewTopicBody, static () => TopicJson.Default.CreatedTopicRow, CreateAsync);
+        routes.Get("/topics/{topic}", "Describes a topic, its partitions and the groups that consume it.", static () => TopicJson.Default.TopicDetails, DescribeAsync);
+        routes.Change("DELETE", "/topics/{topic}", "Deletes a topic and all its records.", static () => TopicJson.Default.Done, DeleteAsync);
+        routes.Get("/topics/{topic}/producers?partition", "Lists the active idempotent and transactional producers of a topic.", static () => TopicJson.Default.IReadOnlyListProducerRow, ProducersAsync);
+        routes.Change("POST", "/topics/{topic}/partitions", "Increases the partition count.", static () => TopicJson.Default.PartitionCount, static () => TopicJson.Default.PartitionCount, GrowAsync);
+        routes.Change("POST", "/topics/{topic}/delete-records", "Deletes the records before the given offsets.", static () => TopicJson.Default.DeleteRecordsBody, static () => TopicJson.Default.IReadOnlyListRecordDeletion, DeleteRecordsAsync);
     }
 
     /// <exception cref="ProblemException">There is none, or the user may not see it.</exception>
@@ -37,7 +37,7 @@ internal static class TopicEndpoints
 
     private static async Task<CreatedTopicRow> CreateAsync(ConsoleRequest request, NewTopicBody body)
     {
-        var validateOnly = request.Query("validateOnly") is "true" or "";
+        var validateOnly = request.QueryFlag("validateOnly");
         var topic = new NewTopic(body.Name, body.Partitions ?? -1, body.ReplicationFactor ?? -1) { Configs = body.Configs ?? new Dictionary<string, string?>() };
         var result = (await request.User.Admin.CreateTopicsAsync([topic], validateOnly, request.Cancellation).ConfigureAwait(false)).Single();
         ProblemException.ThrowIf(result.Error, result.Message);
@@ -145,7 +145,7 @@ internal static class TopicEndpoints
         var topic = await FindAsync(request).ConfigureAwait(false);
         if (body.BeforeOffsets.Count == 0 || body.BeforeOffsets.Any(one => one.Key < 0 || one.Key >= topic.Partitions.Count || one.Value < -1))
         {
-            throw ProblemException.BadInput($"beforeOffsets has offsets for some of the partitions 0 to {topic.Partitions.Count - 1}", "{\"beforeOffsets\": {\"0\": 17}}; -1 deletes all records");
+            throw ProblemException.BadInput($"'beforeOffsets' must map partitions between 0 and {topic.Partitions.Count - 1} to offsets.", "{\"beforeOffsets\": {\"0\": 17}}; -1 deletes all records");
         }
 
         var results = await request.User.Admin.DeleteRecordsAsync(body.BeforeOffsets.ToDictionary(one => new TopicPartition(topic.Name, one.Key), static one => one.Value), request.Cancellation).ConfigureAwait(false);

@@ -66,8 +66,8 @@ internal static class TopicTable
         return leaderless + lacking == 0 ? [] :
         [
             .. Count(leaderless, "has no leader", "have no leader"),
-            .. Count(unwritable, "takes no writes with acks=all", "take no writes with acks=all"),
-            .. Count(lacking, "lacks replicas in sync", "lack replicas in sync"),
+            .. Count(unwritable, "is under min ISR", "are under min ISR"),
+            .. Count(lacking, "is under-replicated", "are under-replicated"),
         ];
 
         static IEnumerable<string> Count(int partitions, string one, string several) => partitions switch

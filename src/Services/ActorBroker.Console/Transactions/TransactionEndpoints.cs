@@ -42,8 +42,8 @@ internal static class TransactionEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/transactions", "Open transactions, and those that hang in partitions though no coordinator has them.", static () => TransactionJson.Default.IReadOnlyListTransactionRow, ListAsync);
-        routes.Change("POST", "/transactions/abort", "Aborts a transaction: through its coordinator if there is one, otherwise in one partition.", static () => TransactionJson.Default.AbortBody, static () => TransactionJson.Default.Aborted, AbortAsync);
+        routes.Get("/transactions", "Lists open transactions, including hanging transactions that no coordinator tracks.", static () => TransactionJson.Default.IReadOnlyListTransactionRow, ListAsync);
+        routes.Change("POST", "/transactions/abort", "Aborts a transaction through its coordinator, or a hanging transaction in one partition.", static () => TransactionJson.Default.AbortBody, static () => TransactionJson.Default.Aborted, AbortAsync);
     }
 
     private static async Task<IReadOnlyList<TransactionRow>> ListAsync(ConsoleRequest request)
@@ -81,7 +81,7 @@ internal static class TransactionEndpoints
         ProblemException.ThrowIf(topic.Error, $"topic '{body.Topic}'");
         if (topic.Partitions.All(one => one.Partition != body.Partition))
         {
-            throw ProblemException.NotFound($"there is no partition {partition}");
+            throw ProblemException.NotFound($"Partition {partition} does not exist.");
         }
 
         foreach (var listed in await admin.Transactions.ListAsync(new TransactionFilter { ProducerIds = [body.ProducerId], States = OpenStates }, cancellation).ConfigureAwait(false))
@@ -97,7 +97,7 @@ internal static class TransactionEndpoints
         var producers = (await admin.Transactions.DescribeProducersAsync([partition], cancellation: cancellation).ConfigureAwait(false)).Single();
         ProblemException.ThrowIf(producers.Error, producers.Message);
         var producer = producers.Producers.FirstOrDefault(one => one.ProducerId == body.ProducerId && one.ProducerEpoch == body.ProducerEpoch && one.TransactionStartOffset >= 0)
-            ?? throw ProblemException.NotFound($"producer {body.ProducerId} with epoch {body.ProducerEpoch} has no open transaction in {partition}");
+            ?? throw ProblemException.NotFound($"Producer {body.ProducerId} with epoch {body.ProducerEpoch} has no open transaction in {partition}.");
         await admin.Transactions.AbortAsync(partition, producer, cancellation).ConfigureAwait(false);
         return new Aborted("marker");
     }

@@ -21,7 +21,9 @@ public sealed record MetaProperties(string ClusterId, NodeId NodeId, TopicId Dir
         var version = values.GetValueOrDefault("version", "0");
         if (version is not ("0" or "1"))
         {
-            throw new CorruptFileException(path, $"version {version} is unknown, 0 and 1 are known: another program, or another version of this one, wrote it. Run that one, or choose another directory");
+            throw new CorruptFileException(path,
+                $"version {version} is unknown (expected 0 or 1): another program or another version of ActorBroker wrote it. Run "
+                + "that program, or choose another directory");
         }
 
         var nodeKey = version == "0" ? "broker.id" : "node.id";
@@ -29,7 +31,7 @@ public sealed record MetaProperties(string ClusterId, NodeId NodeId, TopicId Dir
         if (values.TryGetValue(nodeKey, out var nodeText)
             && !int.TryParse(nodeText, NumberStyles.None, CultureInfo.InvariantCulture, out node))
         {
-            throw new CorruptFileException(path, $"{nodeKey}={nodeText} is no node id");
+            throw new CorruptFileException(path, $"{nodeKey}={nodeText} is not a valid node id");
         }
 
         if (version == "1" && (node < 0 || !values.ContainsKey("cluster.id")))
@@ -40,7 +42,7 @@ public sealed record MetaProperties(string ClusterId, NodeId NodeId, TopicId Dir
         var id = TopicId.Zero;
         if (values.TryGetValue("directory.id", out var idText) && !TopicId.TryParse(idText, out id))
         {
-            throw new CorruptFileException(path, $"directory.id={idText} is no id");
+            throw new CorruptFileException(path, $"directory.id={idText} is not a valid id");
         }
 
         return new MetaProperties(values.GetValueOrDefault("cluster.id", ""), new NodeId(node), id);

@@ -87,9 +87,9 @@ internal static class CheckpointText
 
         if (lines.Length - 2 != count)
         {
-            throw new CorruptFileException(path, $"{count} entries announced, {lines.Length - 2} found");
+            throw new CorruptFileException(path, $"{count} entries declared, {lines.Length - 2} found");
         }
 
-        return needsLineEnd && text[^1] != '\n' ? throw new CorruptFileException(path, "its last line is cut short") : lines[2..];
+        return needsLineEnd && text[^1] != '\n' ? throw new CorruptFileException(path, "its last line is truncated") : lines[2..];
     }
 }

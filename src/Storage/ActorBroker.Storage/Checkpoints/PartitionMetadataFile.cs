@@ -31,6 +31,6 @@ public static class PartitionMetadataFile
                 break;
             }
         }
-        throw new CorruptFileException(path, "no topic_id with a legal id");
+        throw new CorruptFileException(path, "topic_id is missing or invalid");
     }
 }

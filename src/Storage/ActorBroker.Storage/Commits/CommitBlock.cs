@@ -108,7 +108,7 @@ internal sealed class CommitBlock
             var count = start <= entry.Length ? BinaryPrimitives.ReadInt32BigEndian(entry[(start - sizeof(int))..]) : -1;
             if (count < 0 || count > entry.Length - start)
             {
-                throw new IOException("an entry of a commit file is longer than its block, whose checksum is right");
+                throw new IOException("an entry of a commit file is longer than its block, whose checksum is valid");
             }
 
             var place = entry[(start - PlaceBytes)..];

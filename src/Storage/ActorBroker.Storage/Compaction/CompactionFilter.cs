@@ -40,6 +40,9 @@ internal sealed class CompactionFilter(
 {
     private int stillAborted;
 
+    /// <summary>Gets the high watermark. The batch that ends there stays, so that consumers can advance to it.</summary>
+    public required Offset HighWatermark { get; init; }
+
     public long RecordsKept { get; private set; }
 
     public long RecordsDropped { get; private set; }
@@ -52,7 +55,7 @@ internal sealed class CompactionFilter(
     {
         var isWithoutData = batch.IsControl ? trail.OnControlBatch(batch) : trail.OnBatch(batch);
         // The last batch of the round stays as a mark of how far the log was compacted, and the last one of a producer for its sequence.
-        var keepsEmpty = producers.IsLastOf(batch) || batch.NextOffset == end.Value;
+        var keepsEmpty = producers.IsLastOf(batch) || batch.NextOffset == end.Value || batch.NextOffset == HighWatermark.Value;
         var horizon = batch.HasDeleteHorizon ? batch.BaseTimestamp : (long?)null;
         // Earlier releases stored a negative horizon when the sum overflowed.
         var isExpired = horizon >= 0 && horizon <= nowMs && batch.NextOffset <= limits.KeepTombstonesFrom.Value;

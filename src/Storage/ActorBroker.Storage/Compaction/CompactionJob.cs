@@ -28,6 +28,7 @@ public sealed class CompactionJob
         this.nowMs = nowMs;
         view = log.View;
         Estimate = estimate;
+        MaxRecordBytes = log.Config.MaxDecompressedMessageBytes;
         sources = [.. view.Content.Segments.TakeWhile(segment => segment.BaseOffset < estimate.EndOffset)];
         var clean = sources.Where((_, i) => view.Content.EndOf(i) <= estimate.FirstDirtyOffset).LastOrDefault();
         oldTombstonesUntilMs = clean is null ? long.MinValue : clean.LastWriteMs - log.Config.DeleteRetentionMs;
@@ -39,6 +40,8 @@ public sealed class CompactionJob
 
     /// <summary>Compacted segments with the ones that they are made from, once <see cref="Run"/> has ended.</summary>
     internal List<(Segment[] From, Segment To)> Replacements { get; } = [];
+
+    internal int MaxRecordBytes { get; }
 
     internal CompactionResult Result { get; private set; }
 
@@ -158,7 +161,7 @@ public sealed class CompactionJob
     {
         // Whole segments are rewritten, so the aborted transactions beyond the map must be known too.
         var trail = Trail(view.FirstSegmentBaseOffset, Estimate.EndOffset);
-        var filter = new CompactionFilter(map, end, trail, producers, log.Config, limits, nowMs);
+        var filter = new CompactionFilter(map, end, trail, producers, log.Config, limits, nowMs) { HighWatermark = view.HighWatermark };
         long before = 0, after = 0;
         var segments = 0;
         foreach (var group in Groups(end))
@@ -186,6 +189,7 @@ public sealed class CompactionJob
         using var reader = new SequentialBatchReader(source.Log, 0, source.Size);
         while (reader.MoveNext())
         {
+            ThrowIfOversized(reader);
             var written = writer.Position;
             if (TryView(reader, out var batch))
             {
@@ -256,6 +260,18 @@ public sealed class CompactionJob
         if (problem != RecordsProblem.None)
         {
             throw new UncleanableLogException(log.Partition, $"the batch at offset {reader.Header.BaseOffset}: {problem}");
+        }
+    }
+
+    private void ThrowIfOversized(SequentialBatchReader reader)
+    {
+        if (BatchEntry.TryRead(reader.Batch, out var entry, out _)
+            && BatchSearch.HasOversizedRecord(entry, MaxRecordBytes, limits.MaxDecompressedBytes))
+        {
+            throw new UncleanableLogException(
+                log.Partition,
+                $"a record in the batch at offset {reader.Header.BaseOffset} exceeds max.decompressed.message.bytes ({MaxRecordBytes}); "
+                + "raise that setting to resume compaction");
         }
     }
 

@@ -143,9 +143,12 @@ internal sealed class LogCompaction(
     public void Abandon(CompactionJob job, string? problem)
     {
         job.Discard();
-        Volatile.Write(ref this.problem, problem);
+        Volatile.Write(ref this.problem, job.Log.Config.MaxDecompressedMessageBytes > job.MaxRecordBytes ? null : problem);
         Volatile.Write(ref running, null);
     }
+
+    /// <summary>Allows another attempt after a failure.</summary>
+    public void Resume() => Volatile.Write(ref problem, null);
 
     /// <summary>What was compacted from the offset on is no longer in the log.</summary>
     public void MoveBackTo(Offset offset)

@@ -38,6 +38,9 @@ public sealed record LogConfig
     /// <summary>delete.retention.ms: how long compaction keeps tombstones.</summary>
     public long DeleteRetentionMs { get; init; } = 24L * 60 * 60 * 1000;
 
+    /// <summary>Gets <c>max.decompressed.message.bytes</c>, the limit on each record of a compressed batch.</summary>
+    public int MaxDecompressedMessageBytes { get; init; } = int.MaxValue;
+
     /// <summary>min.cleanable.dirty.ratio, 0 to 1.</summary>
     public double MinCleanableDirtyRatio { get; init; } = 0.5;
 

@@ -194,7 +194,7 @@ internal sealed record LogContent(
 internal readonly record struct BatchPlace(int Position, int Size, Offset BaseOffset, Offset LastOffset, int IndexEntry = -1);
 
 /// <summary>A segment does not hold a whole batch where one must start.</summary>
-internal sealed class CorruptSegmentException(string path, long position) : IOException($"{path}: no whole batch at position {position}")
+internal sealed class CorruptSegmentException(string path, long position) : IOException($"{path}: no complete batch at position {position}")
 {
     public long Position => position;
 }

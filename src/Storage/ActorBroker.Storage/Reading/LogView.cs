@@ -81,7 +81,7 @@ public sealed class LogView
 
     internal LogContent Content => content;
 
-    private TimestampSearch ByTime => new(content, LogStartOffset);
+    private TimestampSearch ByTime(int maxRecordBytes) => new(content, LogStartOffset, maxRecordBytes);
 
     /// <summary>Kafka's answer to OffsetForLeaderEpoch, see <see cref="LeaderEpochCache.EndOffsetFor"/>.</summary>
     public EpochEnd EndOffsetForEpoch(LeaderEpoch epoch) => content.Epochs.EndOffsetFor(epoch, LogEndOffset);
@@ -182,11 +182,18 @@ public sealed class LogView
     /// <summary>The first record at or after the log start whose timestamp is not below <paramref name="timestampMs"/>; null when there is none.
     /// Reads at most the batches of one index interval, and decompresses one of them. Throws <see cref="IOException"/>, also when a
     /// segment's bytes are not what the indexes say.</summary>
-    public OffsetAtTime? FindOffsetForTimestamp(long timestampMs) =>
-        OnCurrent(timestampMs, 0, static (view, timestampMs, _) => view.ByTime.FindFirst(timestampMs));
+    public OffsetAtTime? FindOffsetForTimestamp(long timestampMs) => FindOffsetForTimestamp(timestampMs, int.MaxValue);
+
+    /// <exception cref="InvalidDataException">The batch is compressed and has a record above the limit.</exception>
+    internal OffsetAtTime? FindOffsetForTimestamp(long timestampMs, int maxRecordBytes) =>
+        OnCurrent(timestampMs, maxRecordBytes, static (view, timestampMs, limit) => view.ByTime(limit).FindFirst(timestampMs));
 
     /// <summary>The record with the largest timestamp, the first of them (ListOffsets -3, KIP-734); null when the log has no timestamps.</summary>
-    public OffsetAtTime? FindMaxTimestamp() => OnCurrent(0, 0, static (view, _, _) => view.ByTime.FindMax());
+    public OffsetAtTime? FindMaxTimestamp() => FindMaxTimestamp(int.MaxValue);
+
+    /// <exception cref="InvalidDataException">The batch is compressed and has a record above the limit.</exception>
+    internal OffsetAtTime? FindMaxTimestamp(int maxRecordBytes) =>
+        OnCurrent(0, maxRecordBytes, static (view, _, limit) => view.ByTime(limit).FindMax());
 
     /// <summary>The aborted transactions that a reader of [<paramref name="from"/>, <paramref name="upTo"/>) has to know of.</summary>
     public List<AbortedTransaction> AbortedTransactions(Offset from, Offset upTo) =>

@@ -31,7 +31,7 @@ public readonly record struct SlicedBatch(Offset First, Offset Last, int At, int
 
             if (!BatchHeader.TryRead(window[(at - start)..Math.Max(at - start, filled)], out var header))
             {
-                throw new IOException($"no batch stands {at} bytes behind position {slice.Position}");
+                throw new IOException($"no batch starts {at} bytes after position {slice.Position}");
             }
 
             var first = header.Magic == RecordBatch.CurrentMagic ? header.BaseOffset : batches.Count == 0 ? Offset.Zero : batches[^1].Last + 1;

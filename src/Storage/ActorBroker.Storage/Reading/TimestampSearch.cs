@@ -11,7 +11,7 @@ public readonly record struct OffsetAtTime(Offset Offset, long TimestampMs, Lead
 
 /// <summary>Finds records by their time in what a view shows. Reads at most the batches of one index interval, and decompresses one of them. Throws
 /// <see cref="IOException"/>, also when a segment's bytes are not what the indexes say.</summary>
-internal readonly struct TimestampSearch(LogContent content, Offset logStartOffset)
+internal readonly struct TimestampSearch(LogContent content, Offset logStartOffset, int maxRecordBytes)
 {
     /// <summary>Limit on a batch's records after decompression when one is looked into.</summary>
     private const int MaxDecompressedBytes = 256 * 1024 * 1024;
@@ -88,7 +88,7 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
         }
         if (scanner.IsBroken)
         {
-            throw new IOException($"{log.Path}: no whole batch at position {scanner.NextPosition}");
+            throw new IOException($"{log.Path}: no complete batch at position {scanner.NextPosition}");
         }
 
         return null;
@@ -139,7 +139,12 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
             var length = log.Read(bytes.AsSpan(0, size), position);
             if (!BatchEntry.TryRead(bytes.AsSpan(0, length), out var entry, out _))
             {
-                throw new IOException($"{log.Path}: no whole batch at position {position}");
+                throw new IOException($"{log.Path}: no complete batch at position {position}");
+            }
+
+            if (BatchSearch.HasOversizedRecord(entry, maxRecordBytes, MaxDecompressedBytes))
+            {
+                throw new InvalidDataException($"{log.Path}: a record at position {position} exceeds max.decompressed.message.bytes");
             }
 
             var problem = search(entry, target, out var found);

@@ -35,7 +35,7 @@ internal sealed class SpanRepair(DirectoryState state, LogContent content, Known
         });
         if (!isWritten)
         {
-            return "the disk does not give back what was written";
+            return "the data read back from the disk differs from what was written";
         }
 
         damage.Forget(span.Segment, span.Position, span.Position + span.Length);
@@ -59,7 +59,7 @@ internal sealed class SpanRepair(DirectoryState state, LogContent content, Known
     {
         if (batches.Length != span.Length)
         {
-            return $"it has {batches.Length} bytes there";
+            return $"its copy has {batches.Length} bytes";
         }
 
         var next = span.From;
@@ -69,23 +69,23 @@ internal sealed class SpanRepair(DirectoryState state, LogContent content, Known
         {
             if (!BatchHeader.TryRead(batches[at..], out var header) || header.Size > batches.Length - at)
             {
-                return "its bytes are no whole batches";
+                return "its data does not consist of complete batches";
             }
 
             if (!BatchChecksum.IsValid(batches.Slice(at, header.Size)))
             {
-                return $"its batch at offset {header.BaseOffset} does not fit its checksum";
+                return $"its batch at offset {header.BaseOffset} does not match its checksum";
             }
 
             if (header.BaseOffset < next || header.NextOffset > span.Until)
             {
-                return $"its batch of the offsets {header.BaseOffset} to {header.LastOffset} does not fit between {next} and {span.Until}";
+                return $"its batch with offsets {header.BaseOffset} to {header.LastOffset} does not fit between {next} and {span.Until}";
             }
 
             var epoch = content.Epochs.EpochOf(header.BaseOffset);
             if (header.Magic == RecordBatch.CurrentMagic && epoch != LeaderEpoch.Unknown && epoch != header.LeaderEpoch)
             {
-                return $"its batch at offset {header.BaseOffset} is of leader epoch {header.LeaderEpoch}, and not of {epoch}";
+                return $"its batch at offset {header.BaseOffset} has leader epoch {header.LeaderEpoch} instead of {epoch}";
             }
 
             var position = (int)span.Position + at;
@@ -98,7 +98,7 @@ internal sealed class SpanRepair(DirectoryState state, LogContent content, Known
             next = header.NextOffset;
             at += header.Size;
         }
-        return IsAsIndexed(index, lastOffsets) ? null : "its batches begin elsewhere";
+        return IsAsIndexed(index, lastOffsets) ? null : "its batch boundaries do not match the index";
     }
 
     /// <summary>Whether a batch ends with the offset that the index says wherever the index says that one begins.</summary>

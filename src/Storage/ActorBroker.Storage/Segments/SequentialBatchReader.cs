@@ -60,7 +60,7 @@ internal sealed class SequentialBatchReader : IDisposable
         }
         if (header.Size > end - NextPosition)
         {
-            Problem = $"a batch of {header.Size} bytes of which {end - NextPosition} are there";
+            Problem = $"a batch of {header.Size} bytes of which {end - NextPosition} are present";
             return false;
         }
         if (filled - at < header.Size)

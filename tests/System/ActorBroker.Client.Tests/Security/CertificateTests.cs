@@ -34,7 +34,8 @@ public sealed class CertificateTests : IDisposable
 
         var problem = await Assert.ThrowsAsync<KafkaAuthenticationException>(() => ClusterIdAsync(broker, new ClientTls { TrustStore = CertificateStore.FromFile(certificates.RootFile) }));
 
-        Assert.Contains("CN=stranger is not accepted: the trust store has none of those that signed it", problem.Message);
+        Assert.Contains("CN=stranger is not accepted: its issuer (", problem.Message);
+        Assert.Contains(") is not in the trust store", problem.Message);
         Assert.Equal(1, broker.Connections);
     }
 
@@ -45,7 +46,7 @@ public sealed class CertificateTests : IDisposable
 
         var problem = await Assert.ThrowsAsync<KafkaAuthenticationException>(() => ClusterIdAsync(broker, new ClientTls { TrustStore = CertificateStore.FromFile(certificates.RootFile) }));
 
-        Assert.Contains("out of its time", problem.Message);
+        Assert.Contains("expired or not yet valid", problem.Message);
     }
 
     [Fact]
@@ -56,7 +57,7 @@ public sealed class CertificateTests : IDisposable
 
         var problem = await Assert.ThrowsAsync<KafkaAuthenticationException>(() => ClusterIdAsync(broker, new ClientTls { TrustStore = trusted }));
 
-        Assert.Contains("CN=elsewhere is not for 127.0.0.1", problem.Message);
+        Assert.Contains("CN=elsewhere is not valid for 127.0.0.1", problem.Message);
         Assert.Equal("encrypted", await ClusterIdAsync(broker, new ClientTls { TrustStore = trusted, CheckHostName = false }));
     }
 
@@ -117,8 +118,8 @@ public sealed class CertificateTests : IDisposable
         var toTls = await Assert.ThrowsAsync<KafkaException>(() => ClusterIdAsync(encrypted, null));
         var toPlain = await Assert.ThrowsAnyAsync<KafkaException>(() => ClusterIdAsync(plain, new ClientTls()));
 
-        Assert.Contains("its listener may want TLS", toTls.Message);
-        Assert.Contains("its listener may be one for plain text", toPlain.Message);
+        Assert.Contains("its listener may require TLS", toTls.Message);
+        Assert.Contains("its listener may be plaintext", toPlain.Message);
     }
 
     [Fact]

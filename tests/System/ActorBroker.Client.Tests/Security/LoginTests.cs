@@ -30,7 +30,7 @@ public sealed class LoginTests
 
         var problem = await Assert.ThrowsAsync<KafkaAuthenticationException>(() => ClusterIdAsync(broker, Alice("open barley")));
 
-        Assert.Equal($"{broker.Address} refused user alice with PLAIN: Invalid username or password", problem.Message);
+        Assert.Equal($"{broker.Address} rejected user alice with PLAIN: Invalid username or password", problem.Message);
         Assert.False(problem.IsRetriable);
         Assert.Equal(1, broker.Connections);
     }
@@ -51,7 +51,7 @@ public sealed class LoginTests
 
         var problem = await Assert.ThrowsAsync<KafkaAuthenticationException>(() => ClusterIdAsync(broker, new ClientSasl { Mechanism = "SCRAM-SHA-256", UserName = "alice", Password = Password }));
 
-        Assert.Contains("lets nobody log in with SCRAM-SHA-256; it offers PLAIN, OAUTHBEARER", problem.Message);
+        Assert.Contains("does not support the SASL mechanism SCRAM-SHA-256; it offers PLAIN, OAUTHBEARER", problem.Message);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class LoginTests
 
         var problem = await Assert.ThrowsAsync<KafkaException>(() => ClusterIdAsync(broker, null));
 
-        Assert.Contains("its listener may want a login (SASL)", problem.Message);
+        Assert.Contains("its listener may require SASL authentication", problem.Message);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class LoginTests
         var problem = await Assert.ThrowsAsync<KafkaAuthenticationException>(
             () => ClusterIdAsync(broker, new ClientSasl { Mechanism = "OAUTHBEARER", Token = static _ => ValueTask.FromResult("stale") }));
 
-        Assert.EndsWith("refused a token with OAUTHBEARER: {\"status\":\"invalid_token\"}", problem.Message);
+        Assert.EndsWith("rejected a token with OAUTHBEARER: {\"status\":\"invalid_token\"}", problem.Message);
     }
 
     [Fact]

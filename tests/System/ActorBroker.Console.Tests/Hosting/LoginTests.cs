@@ -1,6 +1,6 @@
 using System.Net;
-using ActorBroker.WebConsole.Http;
-using ActorBroker.WebConsole.Sessions;
+using ActorBroker.Http;
+using ActorBroker.Http.Access;
 
 namespace ActorBroker.Console.Tests.Hosting;
 
@@ -124,7 +124,7 @@ public sealed class LoginLimitTests
             limit.Enter("10.0.0.1");
         }
 
-        Assert.Equal(429, Assert.Throws<ProblemException>(() => limit.Enter("10.0.0.1")).Status);
+        Assert.Equal(429, Assert.Throws<HttpProblem>(() => limit.Enter("10.0.0.1")).Status);
         limit.Enter("10.0.0.2");
     }
 

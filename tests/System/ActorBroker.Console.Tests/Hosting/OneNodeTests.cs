@@ -21,7 +21,7 @@ public sealed class OneNodeTests(OneNode node) : IClassFixture<OneNode>
         var overview = await browser.GetAsync("/overview");
 
         Assert.Equal("ok", overview.GetProperty("level").GetString());
-        Assert.StartsWith("All is well: 1 node", overview.GetProperty("sentence").GetString());
+        Assert.StartsWith("The cluster is healthy: 1 node", overview.GetProperty("sentence").GetString());
         Assert.Equal(1, overview.GetProperty("controller").GetInt32());
         Assert.True(overview.GetProperty("disks")[0].GetProperty("totalBytes").GetInt64() > 0);
     }

@@ -22,7 +22,7 @@ public sealed class StartingTests
                 Assert.False(ended.IsCompleted, "the node ended");
                 try
                 {
-                    return await browser.SendAsync("GET", "/topics") is (HttpStatusCode.ServiceUnavailable, var problem) && problem.GetProperty("message").GetString() == "the node is starting: it joins its cluster";
+                    return await browser.SendAsync("GET", "/topics") is (HttpStatusCode.ServiceUnavailable, var problem) && problem.GetProperty("message").GetString() == "the node is starting: joining the cluster";
                 }
                 catch (HttpRequestException)
                 {

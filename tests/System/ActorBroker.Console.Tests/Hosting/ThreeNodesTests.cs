@@ -30,7 +30,7 @@ public sealed class ThreeNodesTests
         await nodes.StopAsync(3);
 
         // A node that gets no processor for long is taken for dead itself, and says for a moment that it does not serve.
-        await Eventually.Holds(async () => await first.SendAsync("GET", "/overview") is (HttpStatusCode.OK, var overview) && overview.GetProperty("problems").EnumerateArray().Any(static problem => problem.GetProperty("what").GetString()!.StartsWith("Broker 3 is not there", StringComparison.Ordinal)), "the loss is told");
+        await Eventually.Holds(async () => await first.SendAsync("GET", "/overview") is (HttpStatusCode.OK, var overview) && overview.GetProperty("problems").EnumerateArray().Any(static problem => problem.GetProperty("what").GetString()!.StartsWith("Broker 3 is down", StringComparison.Ordinal)), "the loss is told");
         await Eventually.Holds(async () => await second.SendAsync("GET", "/nodes") is (HttpStatusCode.OK, var all) && all.EnumerateArray().Any(static node => node.GetProperty("id").GetInt32() == 3 && !node.GetProperty("alive").GetBoolean()), "the other one shows it too");
     }
 

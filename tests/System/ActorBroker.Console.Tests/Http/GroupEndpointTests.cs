@@ -39,6 +39,27 @@ public sealed class GroupEndpointTests(RunningConsole console)
     }
 
     [Fact]
+    public async Task Uncommitted_partitions_lag_by_their_retained_records()
+    {
+        var (topic, group) = (await console.NewTopicAsync(3), console.NewName("group"));
+        foreach (var partition in (int[])[0, 0, 1, 1, 1])
+        {
+            await console.SendAsync("POST", $"/topics/{topic}/messages", new { partition, value = "x" });
+        }
+
+        await console.SendAsync("POST", $"/topics/{topic}/delete-records", new { beforeOffsets = new Dictionary<int, long> { [1] = 1 } });
+        await using var admin = new KafkaAdmin(new() { BootstrapServers = console.Bootstrap });
+        await admin.AlterGroupOffsetsAsync(group, new Dictionary<Model.TopicPartition, OffsetAndMetadata> { [new(topic, 0)] = new(1) });
+
+        var shown = await console.GetAsync($"/groups/{group}");
+
+        Assert.Equal(["1/1", "/2", "/0"], shown["offsets"]!.AsArray().Select(static row => $"{row!["committed"]}/{row["lag"]}"));
+        Assert.Equal(3, (long)shown["lag"]!);
+        await Eventually.Holds(async () =>
+            (await console.GetAsync("/groups")).AsArray().Any(row => (string?)row!["group"] == group && (long?)row["lag"] == 3));
+    }
+
+    [Fact]
     public async Task Open_transactions_are_shown_with_what_they_hold_back_and_aborted()
     {
         var (topic, id) = (await FilledAsync(1), console.NewName("payments"));

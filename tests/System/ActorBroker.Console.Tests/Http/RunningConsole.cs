@@ -79,7 +79,7 @@ public sealed class RunningConsole : IAsyncLifetime
 
     public async Task<(int Status, JsonNode Answer)> TryAsync(string method, string path, object? body = null)
     {
-        using var request = new HttpRequestMessage(new HttpMethod(method), Api(path)) { Content = body is null ? null : JsonContent.Create(body, body.GetType(), options: JsonSerializerOptions.Web) };
+        using var request = new HttpRequestMessage(new HttpMethod(method), Api(path)) { Content = body is null ? null : body as HttpContent ?? JsonContent.Create(body, body.GetType(), options: JsonSerializerOptions.Web) };
         using var response = await http.SendAsync(request);
         return ((int)response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync())!);
     }

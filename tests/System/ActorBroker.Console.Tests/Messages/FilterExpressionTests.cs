@@ -14,6 +14,7 @@ public sealed class FilterExpressionTests
     [InlineData("value.customer.name == \"AnnA B\"")]
     [InlineData("value.items[1].sku == 'b' and value.items[1].count > 2")]
     [InlineData("value[\"customer\"][\"id\"] >= 17")]
+    [InlineData("value.items[-1].sku == 'b' and value.items[-3] == null")]
     [InlineData("value.paid")]
     [InlineData("value.paid == true")]
     [InlineData("value.note == null and value.nothing == null")]
@@ -49,16 +50,16 @@ public sealed class FilterExpressionTests
     [InlineData("value.a = 1", 8, "'=='")]
     [InlineData("value == ", 9, "found the end")]
     [InlineData("vallue == 1", 0, "expected key")]
-    [InlineData("value == \"open", 9, "no end")]
+    [InlineData("value == \"open", 9, "unterminated string")]
     [InlineData("(value == 1", 11, "expected ')'")]
     [InlineData("value == 1 partition", 11, "'and', 'or' or the end")]
-    [InlineData("value matches \"(a\"", 14, "regular expression is wrong")]
-    [InlineData("value matches \"(a)\\1\"", 14, "references back")]
+    [InlineData("value matches \"(a\"", 14, "invalid regular expression")]
+    [InlineData("value matches \"(a)\\1\"", 14, "backreferences")]
     [InlineData("value matches \"((a{100}){100}){100}\"", 14, "too large")]
-    [InlineData("time > \"yesterday\"", 7, "no time")]
-    [InlineData("headers[trace] == 1", 8, "name of a header")]
-    [InlineData("17", 2, "says nothing")]
-    [InlineData("value contains 17", 15, "a text in quotes")]
+    [InlineData("time > \"yesterday\"", 7, "not a valid time")]
+    [InlineData("headers[trace] == 1", 8, "header name")]
+    [InlineData("size > 1 and 17", 15, "expected a comparison")]
+    [InlineData("value contains 17", 15, "a quoted string")]
     public void What_is_wrong_is_said_with_its_place(string filter, int position, string message)
     {
         var problem = Assert.Throws<FilterException>(() => FilterExpression.Parse(filter));
@@ -66,6 +67,30 @@ public sealed class FilterExpressionTests
         Assert.Equal(position, problem.Position);
         Assert.Contains(message, problem.Message, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("porto", true)]
+    [InlineData("ORDER-17", true)]
+    [InlineData("17", true)]
+    [InlineData(" ann@example.org ", true)]
+    [InlineData("not found", true)]
+    [InlineData("O'Brien", true)]
+    [InlineData("zürich", true)]
+    [InlineData("Málaga", true)]
+    [InlineData("\"porto\" and partition == 2", true)]
+    [InlineData("not \"porto\"", false)]
+    [InlineData("Ghent", false)]
+    [InlineData("traced", false)]
+    public void Plain_text_searches_keys_and_values(string filter, bool matches)
+    {
+        var record = SomeRecord.With(@"Porto ann@example.org Not Found O'Brien ZÜRICH M\u00E1laga", "order-17", ("h", "traced"));
+
+        Assert.Equal(matches, FilterExpression.Parse(filter).Takes(record));
+    }
+
+    [Fact]
+    public void A_search_finds_text_across_decoding_windows() => Assert.All(Enumerable.Range(32_755, 60), static padding =>
+        Assert.True(FilterExpression.Parse("zürich").Takes(SomeRecord.With(new string('x', padding) + "Zürich"))));
 
     [Fact]
     public void Deep_nesting_and_long_filters_are_refused()

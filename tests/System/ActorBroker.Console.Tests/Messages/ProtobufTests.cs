@@ -1,3 +1,4 @@
+using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Messages.Showing;
 
 namespace ActorBroker.WebConsole.Tests.Messages;
@@ -47,12 +48,12 @@ public sealed class ProtobufTests
     [InlineData("5a0408071001", """{"states":{"7":"SENT"}}""")]
     [InlineData("820102ff00", """{"seal":"0xff00"}""")]
     [InlineData("980607", """{"99":7}""")]
-    public void Fields_have_the_names_of_the_schema(string message, string text) => Assert.Equal(text, Show(ProtobufSchema.Parse(Orders, [Parts]), "0202" + message));
+    public void Fields_have_the_names_of_the_schema(string message, string text) => Assert.Equal(text, Show(Parse(Orders, [Parts]), "0202" + message));
 
     [Fact]
     public void A_value_says_which_message_it_is()
     {
-        var schema = ProtobufSchema.Parse(Orders, [Parts]);
+        var schema = Parse(Orders, [Parts]);
 
         Assert.Equal("""{"name":"hi"}""", Show(schema, "000a026869"));
         Assert.Equal("""{"change":1}""", Show(schema, "0402001002"));
@@ -60,7 +61,7 @@ public sealed class ProtobufTests
     }
 
     [Fact]
-    public void A_type_that_no_file_has_is_shown_by_its_numbers() => Assert.Equal("""{"lines":[{"part":{"1":5}}]}""", Show(ProtobufSchema.Parse(Orders, []), "02021a040a020805"));
+    public void A_type_that_no_file_has_is_shown_by_its_numbers() => Assert.Equal("""{"lines":[{"part":{"1":5}}]}""", Show(Parse(Orders, []), "02021a040a020805"));
 
     [Fact]
     public void A_damaged_schema_is_refused()
@@ -69,8 +70,8 @@ public sealed class ProtobufTests
         {
             try
             {
-                _ = ProtobufSchema.Parse(Orders[..end], []);
-                _ = ProtobufSchema.Parse(Orders[end..], []);
+                _ = Parse(Orders[..end], []);
+                _ = Parse(Orders[end..], []);
             }
             catch (FormatException e)
             {
@@ -78,8 +79,11 @@ public sealed class ProtobufTests
             }
         }
 
-        Assert.Throws<FormatException>(static () => ProtobufSchema.Parse(string.Concat(Enumerable.Repeat("message A {", 100_000)), []));
+        Assert.Throws<FormatException>(static () => Parse(string.Concat(Enumerable.Repeat("message A {", 100_000)), []));
     }
+
+    private static ProtobufSchema Parse(string text, string[] parts) => ProtobufSchema.Parse(
+        new(text) { References = [.. parts.Select(static part => new ReferencedSchema("parts.proto", part))], Lenient = true });
 
     /// <param name="hex">What follows the id of the schema.</param>
     private static string Show(ProtobufSchema schema, string hex)

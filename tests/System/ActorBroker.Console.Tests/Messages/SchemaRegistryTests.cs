@@ -42,6 +42,21 @@ public sealed class SchemaRegistryTests : IDisposable
         Assert.Null(await registry.FindAsync(19, CancellationToken.None));
     }
 
+    [Fact]
+    public async Task Avro_references_are_resolved_transitively()
+    {
+        static object[] Uses(string name) => [new { name, subject = name, version = 1 }];
+        answers["/schemas/ids/20"] = new { schema = """["null","A"]""", references = Uses("A") };
+        answers["/subjects/A/versions/1"] =
+            new { schema = """{"type":"record","name":"A","fields":[{"name":"b","type":"B"}]}""", references = Uses("B") };
+        answers["/subjects/B/versions/1"] = new { schema = """{"type":"enum","name":"B","symbols":["X"]}""" };
+
+        var schema = await registry.FindAsync(20, CancellationToken.None);
+        var shown = ValueText.Show([0, 0, 0, 0, 20, 2, 0], ValueFormats.Auto, schema);
+
+        Assert.Contains("\"b\": \"X\"", shown.Text, StringComparison.Ordinal);
+    }
+
     public void Dispose()
     {
         registry.Dispose();

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Messages.Showing;
 
 namespace ActorBroker.WebConsole.Tests.Messages;
@@ -76,12 +77,12 @@ public sealed class ValueTextTests
     [Fact]
     public void Avro_is_read_with_its_schema()
     {
-        var schema = AvroSchema.Parse("""
+        var schema = AvroSchema.Parse(new("""
             {"type":"record","name":"Order","namespace":"shop","fields":[
               {"name":"id","type":"long"},{"name":"note","type":["null","string"]},{"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}},
               {"name":"price","type":{"type":"bytes","logicalType":"decimal","precision":9,"scale":2}},{"name":"tags","type":{"type":"array","items":"string"}},
               {"name":"next","type":["null","Order"]},{"name":"state","type":{"type":"enum","name":"State","symbols":["OPEN","SENT"]}}]}
-            """);
+            """));
         byte[] value = [0, 0, 0, 0, 17, 34, 2, 4, .. "hi"u8, 0, 4, 0x04, 0xd2, 2, 2, .. "x"u8, 0, 0, 2];
 
         var shown = ValueText.Show(value, ValueFormats.Auto, new RegisteredSchema(ValueFormats.Avro, "id 17", schema));

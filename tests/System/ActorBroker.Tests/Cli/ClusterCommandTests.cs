@@ -63,12 +63,16 @@ public sealed class ClusterCommandTests
         string[] bootstrap = ["--bootstrap-server", cluster.Bootstrap];
 
         await cluster.StopAsync(3);
-        await Eventually.Holds(async () => (await CommandRun.Of(["cluster", .. bootstrap])).Out.Contains("\nQuorum: controller 3 does not answer.\n"), "node 3 is missed");
+        await Eventually.Holds(async () =>
+            (await CommandRun.Of(["cluster", .. bootstrap])).Out.Contains("\nQuorum: controller 3 is not responding.\n"),
+            "node 3 is missed");
         await cluster.StopAsync(2);
 
         var run = new CommandRun(0, "", "");
         await Eventually.Holds(
-            async () => (run = await CommandRun.Of(["cluster", .. bootstrap])).Out.Contains("\nQuorum: no majority: controllers 2 and 3 do not answer."),
+            async () =>
+                (run = await CommandRun.Of(["cluster", .. bootstrap])).Out.Contains(
+                    "\nQuorum: no majority: controllers 2 and 3 are not responding."),
             "node 2 is missed too", () => run.ToString());
         Assert.Contains("  Controller: none  ", run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("Committed: 0\n", run.Out, StringComparison.Ordinal);

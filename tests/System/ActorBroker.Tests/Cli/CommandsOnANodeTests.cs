@@ -36,7 +36,7 @@ public sealed class CommandsOnANodeTests(RunningNode node) : IClassFixture<Runni
             described.Out);
         var few = await node.Run("", "topics", "--alter", "--topic", "life", "--partitions", "4", "--replica-assignment", "1,1");
         Assert.Equal(2, few.ExitCode);
-        Assert.Contains("names the replicas of 2 partition(s), --partitions says 4", few.Error);
+        Assert.Contains("lists 2 partition(s), but --partitions is 4", few.Error);
         Assert.Contains("INVALID_REPLICA_ASSIGNMENT", (await node.Run("", "topics", "--alter", "--topic", "life", "--partitions", "4", "--replica-assignment", "1,1,1,7")).Error);
         Assert.Contains("expected broker ids as in 1:2,2:3, found \"x\"", (await node.Run("", "topics", "--create", "--topic", "odd", "--replica-assignment", "1:x")).Error);
         using var json = JsonDocument.Parse((await node.Run("", "topics", "--describe", "--topic", "life", "--json")).Out);
@@ -61,7 +61,8 @@ public sealed class CommandsOnANodeTests(RunningNode node) : IClassFixture<Runni
         Assert.Matches("\n  max.connections +77 +20000 +broker\n", text.Out);
         Assert.Matches("\n  offsets.topic.num.partitions +2 +50 +node\n", text.Out);
         Assert.EndsWith("\nA restart of node 1 would change nothing.\n", text.Out);
-        Assert.Contains("only says on its own machine", (await node.Run("", "configs", "--diff", "--data-dir", Path.GetTempPath())).Out);
+        Assert.Contains(
+            "run this command on the node's machine", (await node.Run("", "configs", "--diff", "--data-dir", Path.GetTempPath())).Out);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class CompletionTests
     }
 
     [Theory]
-    [InlineData("zsh", "'*--create[Creates a topic.]'")]
+    [InlineData("zsh", "'*--create[Create a topic.]'")]
     [InlineData("fish", "complete -c actorbroker -n '__fish_seen_subcommand_from elect' -l election-type -x -a 'preferred unclean' -d ")]
     public async Task Other_shells_have_scripts_too(string shell, string expected) => Assert.Contains(expected, (await CommandRun.Of("completion", shell)).Out);
 }

@@ -60,7 +60,7 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         var directory = json.RootElement.GetProperty("brokers")[0].GetProperty("logDirs")[0];
         Assert.Equal(node.DataDirectory, directory.GetProperty("logDir").GetString());
         Assert.Equal("kept-0", directory.GetProperty("partitions")[0].GetProperty("partition").GetString());
-        Assert.Matches(@"\nmetadata\.version +4\.3-IV0 ", (await node.Run("", "features")).Out);
+        Assert.Matches(@"\nmetadata\.version +4\.4-IV2 ", (await node.Run("", "features")).Out);
         Assert.Contains("\tProduce(0): 0 to 13 [usable: 13],\n", (await node.Run("", "api-versions")).Out);
     }
 
@@ -126,7 +126,10 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         var run = await node.Run("", "doctor", "--watch-ms", "1", "--data-dir", node.DataDirectory);
 
         Assert.Equal(1, run.ExitCode);
-        Assert.Contains("PROBLEM  Nobody can write to strict with acks=all: it has 1 replica(s), and min.insync.replicas is 2.\n         Lower the setting, or add replicas with actorbroker reassign.\n", run.Out);
+        Assert.Contains(
+            "PROBLEM  Writes to strict with acks=all are rejected: it has 1 replica(s), but min.insync.replicas is 2.\n         "
+            + "Lower the setting, or add replicas with actorbroker reassign.\n",
+            run.Out);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class TransactionCommandsTests : IAsyncLifetime
         Assert.Equal(["idle"], await Listed("--producer-id", $"{idle.ProducerId}"));
         Assert.Equal(["idle"], await Listed("--transactional-id-pattern", "i.*"));
         Assert.Empty(await Listed("--duration-filter", "3600000"));
-        Assert.Equal(new CommandRun(2, "", "actorbroker: transactions have no state Odd\n"), await Run("--list", "--state", "Odd,Empty"));
+        Assert.Equal(new CommandRun(2, "", "actorbroker: Unknown transaction state: Odd\n"), await Run("--list", "--state", "Odd,Empty"));
 
         Assert.Matches($@"\npay +1 +{producer.ProducerId} +{producer.Epoch}  Ongoing +60000  20[0-9T:.-]+Z +[0-9]+  orders-0\n$", (await Run("--describe", "--transactional-id", "pay")).Out);
         Assert.Matches(@"\nidle .* Empty +60000  - +-  -\n$", (await Run("--describe", "--transactional-id", "idle")).Out);
@@ -65,7 +65,7 @@ public sealed class TransactionCommandsTests : IAsyncLifetime
         Assert.DoesNotContain("77", (await Run("--find-hanging", "--broker-id", "2")).Out);
         Assert.Equal(new CommandRun(1, "", "actorbroker: there is no topic 'absent'.\n"), await Run("--find-hanging", "--topic", "absent"));
 
-        Assert.Equal(new CommandRun(1, "", "actorbroker: no open transaction begins at offset 1 of orders-0.\n"), await Abort(1));
+        Assert.Equal(new CommandRun(1, "", "actorbroker: no open transaction starts at offset 1 of orders-0.\n"), await Abort(1));
         Assert.Equal(new CommandRun(0, "Aborted the transaction of producer 77 at offset 2 of orders-0.\n", ""), await Abort(2));
         Assert.DoesNotContain("77", (await Run("--find-hanging")).Out);
         Assert.Equal([77L], (await TransactionalClient.Markers(node.Address, "orders")).Where(marker => !marker.Marker.IsCommit).Select(marker => marker.ProducerId));
@@ -74,12 +74,13 @@ public sealed class TransactionCommandsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("exactly one of --list, --describe, --describe-producers, --find-hanging, --abort is needed.")]
-    [InlineData("--transactional-id is needed.", "--describe")]
-    [InlineData("--topic is needed.", "--describe-producers", "--partition", "0")]
-    [InlineData("--partition is needed.", "--describe-producers", "--topic", "orders")]
+    [InlineData("exactly one of --list, --describe, --describe-producers, --find-hanging, --abort is required.")]
+    [InlineData("--transactional-id is required.", "--describe")]
+    [InlineData("--topic is required.", "--describe-producers", "--partition", "0")]
+    [InlineData("--partition is required.", "--describe-producers", "--topic", "orders")]
     [InlineData("--partition needs --topic.", "--find-hanging", "--partition", "0")]
-    [InlineData("--start-offset is needed, or --producer-id, --producer-epoch and --coordinator-epoch.", "--abort", "--topic", "orders", "--partition", "0")]
+    [InlineData("--start-offset is required, or --producer-id, "
+        + "--producer-epoch and --coordinator-epoch.", "--abort", "--topic", "orders", "--partition", "0")]
     public async Task What_an_action_lacks_is_named(string complaint, params string[] arguments) =>
         Assert.Equal(new CommandRun(2, "", $"actorbroker: {complaint}\n"), await Run(arguments));
 

@@ -74,13 +74,13 @@ public sealed class AbsentNodeTests
         File.WriteAllBytes(Path.Combine(broker.Directory, "restored-0", "note"), new byte[700]);
         nodes.StartBroker();
 
-        await broker.Says("2 replica(s) are deleted", "while this node was away", "gone-0", "moved-0");
+        await broker.Says("deleting 2 replica(s)", "while this node was offline", "gone-0", "moved-0");
         await broker.Says("restored-0 is not in the metadata; its files are kept in");
         Assert.Equal(["kept-0"], Names(broker.Directory, "*-0"));
         Assert.Single(Names(broker.Directory, "*-stray"));
         Assert.Equal(2, Names(broker.Directory, "*-delete").Length);
         var status = await CommandRun.Of("status", "--data-dir", broker.Directory);
-        Assert.Contains("look, then delete them", status.Out, StringComparison.Ordinal);
+        Assert.Contains("inspect them, then delete them", status.Out, StringComparison.Ordinal);
         Assert.Contains("700", status.Out, StringComparison.Ordinal);
     }
 

@@ -1,7 +1,9 @@
-using System.Text.Json;
-using System.Text.RegularExpressions;
+using System.Net;
 using ActorBroker.Configuration;
-using ActorBroker.Tests.Cli;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ActorBroker.Node.Metrics;
+using ActorBroker.Tests.Cluster;
 using ActorBroker.Tests.Hosting;
 using k8s;
 using k8s.Models;
@@ -9,9 +11,12 @@ using k8s.Models;
 namespace ActorBroker.Tests.Deploy;
 
 /// <summary>What <c>deploy/kubernetes</c> relies on.</summary>
-public sealed partial class KubernetesTests
+public sealed class KubernetesTests
 {
     private static readonly string Manifest = File.ReadAllText(Path.Combine(Checkout.Root, "deploy", "kubernetes", "actorbroker.yaml"));
+
+    private static V1Container Container { get; } =
+        KubernetesYaml.LoadAllFromString(Manifest).OfType<V1StatefulSet>().Single().Spec.Template.Spec.Containers[0];
 
     /// <summary>By the types of Kubernetes' own client, which refuse a field that there is not, or that stands elsewhere.</summary>
     [Fact]
@@ -39,7 +44,7 @@ public sealed partial class KubernetesTests
     [Fact]
     public void The_settings_of_the_pods_are_ones_that_there_are()
     {
-        var container = KubernetesYaml.LoadAllFromString(Manifest).OfType<V1StatefulSet>().Single().Spec.Template.Spec.Containers[0];
+        var container = Container;
         var environment = container.Env.Where(static variable => variable.Name.StartsWith("ACTORBROKER__", StringComparison.Ordinal))
             .ToDictionary(static variable => variable.Name, static variable => variable.Value?.Replace("$(POD_NAME)", "actorbroker-0").Replace("$(POD_NAMESPACE)", "default") ?? (variable.Name.EndsWith("ID", StringComparison.Ordinal) ? "0" : "a cookie"));
         Assert.Equal("/etc/actorbroker/cluster.conf", container.Args[2]);
@@ -48,27 +53,61 @@ public sealed partial class KubernetesTests
 
         Assert.Empty(loaded.Warnings);
         Assert.Equal(3, loaded.Options.Cluster.Voters.Count);
+        Assert.All([container.LivenessProbe, container.ReadinessProbe], probe => Assert.Equal(
+            loaded.Options.Metrics.Listener?.Port, container.Ports.Single(port => port.Name == probe.HttpGet.Port.Value).ContainerPort));
     }
 
     [Fact]
-    public async Task A_node_that_waits_for_a_majority_is_alive()
+    public async Task A_node_that_waits_for_a_majority_is_alive_but_not_ready()
     {
-        var probe = Liveness().Match(Manifest);
-        Assert.True(probe.Success);
         await using var node = new LoggedNode();
-        string[] command = [.. JsonSerializer.Deserialize<string[]>(probe.Groups[1].Value)!.Skip(1).Select(word => word == "/var/lib/actorbroker" ? node.Directory : word)];
-        var ports = FreePorts.Some(3);
-        var voters = string.Join(',', ports.Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
+        var port = FreePorts.One();
+        var voters = string.Join(',', FreePorts.Some(3).Select(static (voter, i) => $"{i + 1}@127.0.0.1:{voter}"));
 
-        Assert.Equal(1, (await CommandRun.Of(command)).ExitCode);
-        node.Start("node.id=1", $"controller.quorum.voters={voters}");
-        await node.Says("still looking for the cluster");
+        node.Start("node.id=1", $"controller.quorum.voters={voters}", $"actorbroker.metrics.listener=127.0.0.1:{port}");
+        await node.Says("/health/");
 
-        var run = await CommandRun.Of(command);
-        Assert.True(run.ExitCode == 0, run.Error);
-        Assert.Contains("State: Starting", run.Out, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, await ProbeAsync(Container.LivenessProbe, port));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await ProbeAsync(Container.ReadinessProbe, port));
     }
 
-    [GeneratedRegex(@"livenessProbe:\s+exec:\s+command: (\[.*\])")]
-    private static partial Regex Liveness();
+    [Fact]
+    public async Task A_node_is_ready_until_it_loses_the_quorum()
+    {
+        var ports = FreePorts.Some(3);
+        await using var cluster = new ThreeNodes { SettingsOf = id => [$"actorbroker.metrics.listener=127.0.0.1:{ports[id - 1]}"] };
+        await cluster.InitializeAsync();
+        await cluster.CreateSpreadTopic("probed");
+        await Eventually.Holds(async () => await ProbeAsync(Container.ReadinessProbe, ports[0]) == HttpStatusCode.OK);
+
+        await Task.WhenAll(cluster.KillAsync(2), cluster.KillAsync(3));
+
+        await Eventually.Holds(async () => await ProbeAsync(Container.ReadinessProbe, ports[0]) == HttpStatusCode.ServiceUnavailable);
+        Assert.Equal(HttpStatusCode.OK, await ProbeAsync(Container.LivenessProbe, ports[0]));
+    }
+
+    [Theory]
+    [InlineData(1, false, true)]
+    [InlineData(1, true, false)]
+    [InlineData(2, false, false)]
+    [InlineData(3, false, true)]
+    public void A_broker_is_ready_only_if_it_is_unfenced_and_no_replica_of_it_lags(int id, bool isFenced, bool isReady)
+    {
+        var broker = new BrokerImage(new NodeId(id), default, Guid.Empty, [], null, isFenced);
+        var partition = new PartitionImage(0, Replicas: [new(1), new(2)], Isr: [new(1)], Leader: new(1), default, default);
+        var image = ClusterImage.Empty with
+        {
+            Brokers = ClusterImage.Empty.Brokers.Add(broker.Id, broker),
+            Topics = ClusterImage.Empty.Topics.Add("orders", new TopicImage(default, "orders", [partition])),
+        };
+
+        Assert.Equal(isReady, InSyncHealth.Check(broker.Id, image).IsReady);
+    }
+
+    private static async Task<HttpStatusCode> ProbeAsync(V1Probe probe, int port)
+    {
+        using var http = new HttpClient();
+        using var response = await http.GetAsync(new Uri($"http://127.0.0.1:{port}{probe.HttpGet.Path}"));
+        return response.StatusCode;
+    }
 }

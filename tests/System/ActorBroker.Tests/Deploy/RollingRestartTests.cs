@@ -52,7 +52,7 @@ public sealed class RollingRestartTests(ThreeNodes cluster) : IClassFixture<Thre
         var run = await ScriptRun.Of("rolling-restart", "/nowhere/actorbroker", "--bootstrap-server", cluster.Bootstrap, "--restart", "echo would restart {}");
 
         Assert.Equal((1, ""), (run.ExitCode, run.Out));
-        Assert.Matches("^rolling-restart: there is no program /nowhere/actorbroker[^\n]*\n$", run.Error);
+        Assert.Matches("^rolling-restart: cannot find /nowhere/actorbroker[^\n]*\n$", run.Error);
     }
 
     private static Task<ScriptRun> RunAsync(string bootstrap, params string[] more) =>

@@ -18,7 +18,10 @@ public sealed class NodeChecksTests
         };
 
         Assert.Equal(
-            ["new topics have 1 replica(s), and writing with acks=all needs 2 in sync", "__transaction_state has 1 replica(s), and transactions need 2 in sync"],
+            [
+                "new topics have 1 replica(s), but writing with acks=all needs 2 in sync",
+                "__transaction_state has 1 replica(s), but transactions need 2 in sync",
+            ],
             NodeChecks.Of(options, null, static _ => null).Select(static finding => finding.What));
     }
 
@@ -28,6 +31,10 @@ public sealed class NodeChecksTests
         var found = NodeChecks.Of(new BrokerOptions { Storage = new StorageOptions { DataDirs = ["/data"] } }, 2_500, static _ => 10);
 
         Assert.Equal(
-            ["the process may have 2500 files and sockets open, which leaves room for 300 clients", "/data has 10 bytes left, and below 67108864 nothing more is written"], found.Select(static finding => finding.What));
+            [
+                "the process is limited to 2500 open files and sockets, which is enough for only 300 clients",
+                "/data has 10 bytes free, and writes are rejected below 67108864 bytes",
+            ],
+            found.Select(static finding => finding.What));
     }
 }

@@ -33,7 +33,8 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal("actorbroker acls --add --allow-principal User:alice --operation Describe --topic orders", denied.Command);
         Assert.True(StatusSocket.AskForRight(node.DataDirectory, new RightQuestion("User:bob", "10.0.0.1", "DESCRIBE", "TOPIC", "orders"))!.IsAllowed);
         Assert.True(StatusSocket.AskForRight(node.DataDirectory, new RightQuestion("User:root", null, "CLUSTER_ACTION", "cluster", null))!.IsAllowed);
-        Assert.Contains("is no operation", StatusSocket.AskForRight(node.DataDirectory, new RightQuestion("User:root", null, "Dance", "Topic", "t"))!.Problem);
+        Assert.Contains("is not a valid operation",
+            StatusSocket.AskForRight(node.DataDirectory, new RightQuestion("User:root", null, "Dance", "Topic", "t"))!.Problem);
     }
 
     [Fact]

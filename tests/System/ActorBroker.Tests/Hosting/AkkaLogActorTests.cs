@@ -47,7 +47,7 @@ public sealed class AkkaLogActorTests : IAsyncLifetime
         Log("EndpointReader", Refused + 100);
 
         await Eventually.Holds(() => lines.With("Deserialization").Count == 2);
-        Assert.Equal($"EndpointReader: {Refused}100 (99 lines of this kind were left out before)", lines.With("Deserialization")[1]);
+        Assert.Equal($"EndpointReader: {Refused}100 (99 similar messages were suppressed)", lines.With("Deserialization")[1]);
     }
 
     [Fact]

@@ -41,10 +41,10 @@ internal static class ApisPage
         var page = new StringBuilder("""
             # APIs
 
-            What the broker answers on its listeners, beside what Apache Kafka 4.3 lists there. Versions that Kafka 4 has given up are still served, for clients from before it.
-            `actorbroker` and Kafka's `kafka-broker-api-versions` show the same for a running node. This page is written by a test from what a node serves.
+            The API versions that the broker supports, compared with Apache Kafka 4.4. Versions removed in Kafka 4 are still
+            supported for older clients. `actorbroker cluster api-versions` lists them for a running node. This page is generated.
 
-            | key | API | Kafka 4.3 | ActorBroker |
+            | key | API | Kafka 4.4 | ActorBroker |
             |---|---|---|---|
 
             """);
@@ -56,10 +56,11 @@ internal static class ApisPage
         var internals = ApiCatalog.Keys.Select(ApiCatalog.Get).Where(api => !served.ContainsKey((short)api.Key) && api.Listeners.HasFlag(ApiListeners.Controller)).Select(static api => api.Name);
         page.Append(CultureInfo.InvariantCulture, $"""
 
-            GetTelemetrySubscriptions and PushTelemetry are listed when there is somewhere for [clients' metrics](../operations/monitoring.md#client-metrics) to go, as with Kafka.
+            GetTelemetrySubscriptions and PushTelemetry are advertised only when
+            [client metrics](../operations/monitoring.md#client-metrics) have a destination, as in Kafka.
 
-            Kafka's brokers and controllers have more among themselves: {string.Join(", ", internals)}. No client can use these, and ActorBroker has others in their place: its controllers are told of brokers,
-            their log directories and failed replicas by messages of their own ([ARCHITECTURE.md](../internals/architecture.md)).
+            Kafka also has internal APIs: {string.Join(", ", internals)}.
+            Clients cannot call them. ActorBroker nodes use [their own protocol](../internals/architecture.md) instead.
 
             """);
         return page.ToString();

@@ -29,7 +29,7 @@ public sealed class BadNodeTests : IAsyncLifetime
 
         await using var second = Guest(5);
 
-        await second.Says("Another broker is registered with id 5 and alive", "give one of them another node.id");
+        await second.Says("Another live broker is registered with id 5", "give one of them a different node.id");
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class BadNodeTests : IAsyncLifetime
     {
         await using var guest = Guest(5, "actorbroker.cluster.listener=nosuch.invalid:9093");
 
-        await guest.Says("nosuch.invalid:9093", "as cluster.listener says, has no address yet", "the node waits");
+        await guest.Says("nosuch.invalid:9093", "cannot resolve the cluster listener", "set by cluster.listener", "retrying for up to");
 
         await guest.StopAsync();
     }
@@ -59,7 +59,7 @@ public sealed class BadNodeTests : IAsyncLifetime
     {
         await using var guest = Guest(5, data: "version=1\ncluster.id=Some-other-cluster-id1\nnode.id=5\n");
 
-        await guest.Says("has data of cluster Some-other-cluster-id1, but this is cluster", "Check its data directories");
+        await guest.Says("has data from cluster Some-other-cluster-id1, but this is cluster", "Check its data directories");
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class BadNodeTests : IAsyncLifetime
         var nowhere = FreePorts.One();
         await using var guest = Guest(5, $"advertised.listeners=PLAINTEXT://127.0.0.1:{nowhere}");
 
-        await guest.Says($"127.0.0.1:{nowhere}", "not even this machine can connect there", "advertised.listeners");
+        await guest.Says($"127.0.0.1:{nowhere}", "is unreachable even from this machine", "advertised.listeners");
     }
 
     [Fact]

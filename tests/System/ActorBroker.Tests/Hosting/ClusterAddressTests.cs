@@ -19,8 +19,9 @@ public sealed class ClusterAddressTests
 
         var refused = await Assert.ThrowsAsync<ListenerException>(() => Resolve(options));
 
-        Assert.Contains($"{Nowhere}:23801, which the entry of node 1 in cluster.voters (Kafka: controller.quorum.voters) says", refused.Message, StringComparison.Ordinal);
-        Assert.Contains($"the name {Nowhere} has no address", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"{Nowhere}:23801, set by the entry of node 1 in cluster.voters (Kafka: controller.quorum.voters)",
+            refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"the host name {Nowhere} cannot be resolved", refused.Message, StringComparison.Ordinal);
         Assert.Contains("cluster.listener=:23801", refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', refused.Message);
     }
@@ -32,7 +33,7 @@ public sealed class ClusterAddressTests
 
         var refused = await Assert.ThrowsAsync<ListenerException>(() => Resolve(options));
 
-        Assert.Contains($"{Nowhere}:9093, which cluster.listener says", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"{Nowhere}:9093, set by cluster.listener", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]

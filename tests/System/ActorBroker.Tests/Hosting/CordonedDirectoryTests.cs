@@ -54,6 +54,12 @@ public sealed class CordonedDirectoryTests : IAsyncLifetime
 
         Assert.Equal(ErrorCode.InvalidReplicationFactor, refused.ErrorCode);
         Assert.Contains("cordoned", refused.ErrorMessage);
+
+        var manual = new CreateTopicsRequest
+        {
+            Topics = [new() { Name = "t", NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { BrokerIds = [1] }] }],
+        };
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, connection.Call<CreateTopicsResponse>(manual, 7).Topics[0].ErrorCode);
     }
 
     /// <param name="directories">Null to open all again.</param>

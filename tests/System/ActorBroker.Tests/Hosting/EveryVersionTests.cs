@@ -14,6 +14,7 @@ public sealed class EveryVersionTests(EverythingServed everything) : IClassFixtu
     private static readonly ErrorCode[] Expected =
     [
         ErrorCode.None, ErrorCode.MemberIdRequired, ErrorCode.UnknownMemberId, ErrorCode.GroupIdNotFound, ErrorCode.GroupSubscribedToTopic,
+        ErrorCode.ControllerIdNotRegistered,
         ErrorCode.ElectionNotNeeded, ErrorCode.BrokerIdNotRegistered, ErrorCode.VoterNotFound, ErrorCode.DuplicateVoter, ErrorCode.ShareSessionNotFound,
         ErrorCode.IllegalSaslState, ErrorCode.DelegationTokenRequestNotAllowed, ErrorCode.SecurityDisabled,
     ];

@@ -87,7 +87,10 @@ internal sealed class SampleRequests
             GroupId = s.group + "-streams", MemberId = "somebody", RebalanceTimeoutMs = 10_000, ProcessId = "process", ActiveTasks = [], StandbyTasks = [], WarmupTasks = [],
             Topology = new() { Subtopologies = [new() { SubtopologyId = "0", SourceTopics = [s.topic] }] },
         },
+        [ApiKey.StreamsGroupTopologyDescriptionUpdate] = (s, _) =>
+            new StreamsGroupTopologyDescriptionUpdateRequest { GroupId = s.group + "-streams", MemberId = "somebody" },
         [ApiKey.StreamsGroupDescribe] = (s, _) => new StreamsGroupDescribeRequest { GroupIds = [s.group] },
+        [ApiKey.UnregisterController] = (_, _) => new UnregisterControllerRequest { ControllerId = 99 },
         [ApiKey.ShareGroupHeartbeat] = (s, _) => new ShareGroupHeartbeatRequest { GroupId = s.group + "-shares", MemberId = "somebody", SubscribedTopicNames = [s.topic] },
         [ApiKey.ShareGroupDescribe] = (s, _) => new ShareGroupDescribeRequest { GroupIds = [s.group] },
         [ApiKey.ShareFetch] = (s, _) => new ShareFetchRequest { GroupId = s.group, MemberId = "somebody", MaxRecords = 10, BatchSize = 10, Topics = [new() { TopicId = s.WithShareState(), Partitions = [new() { PartitionIndex = 0 }] }] },
@@ -179,7 +182,7 @@ internal sealed class SampleRequests
             GroupId = group,
             ProducerId = producer.ProducerId,
             ProducerEpoch = producer.ProducerEpoch,
-            Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = 0, CommittedOffset = 1 }] }],
+            Topics = [new() { Name = topic, TopicId = TopicId(), Partitions = [new() { PartitionIndex = 0, CommittedOffset = 1 }] }],
         };
     }
 

@@ -91,6 +91,8 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
             .ToLowerInvariant().Replace('.', '_').Replace('-', '_'))
             .Concat(KafkaFactsAttribute.Rows("metrics.tsv").Where(static row => row[3] == "user,client-id").Select(static row => $"kafka_server_quota_{row[1].Replace('-', '_')}")).ToHashSet();
 
+        string[] addedIn44 = ["recordcount", "totalproducerequests", "failedproducerequests"];
+        beans.UnionWith(addedIn44.Select(static name => $"kafka_server_sharegroupmetrics_deadletterqueue{name}"));
         var ours = monitored.Metrics.Select(static metric => metric.Name).Where(static name => name.StartsWith("kafka_", StringComparison.Ordinal));
 
         Assert.DoesNotContain(ours, name => !beans.Contains(name) && !beans.Contains(Ending().Replace(name, "")));

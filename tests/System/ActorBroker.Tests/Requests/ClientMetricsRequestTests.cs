@@ -75,7 +75,7 @@ public sealed class ClientMetricsRequestTests : IAsyncLifetime
 
         Assert.InRange(bomb.Length, 1, MaxBytes);
         Assert.Equal(ErrorCode.TelemetryTooLarge, await Push(client, await Get(client), CompressionCodec.None, new byte[MaxBytes + 1]));
-        Assert.Equal(ErrorCode.TelemetryTooLarge, await Push(client, await Get(client), CompressionCodec.Gzip, bomb.Span.ToArray()));
+        Assert.Equal(ErrorCode.InvalidRecord, await Push(client, await Get(client), CompressionCodec.Gzip, bomb.Span.ToArray()));
         Assert.Equal(ErrorCode.InvalidRequest, await Push(client, new GetTelemetrySubscriptionsResponse(), CompressionCodec.None, Metrics));
         Assert.Empty(received.All);
     }

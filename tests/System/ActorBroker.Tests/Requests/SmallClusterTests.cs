@@ -16,8 +16,9 @@ public sealed class SmallClusterTests : IAsyncLifetime
     public Task DisposeAsync() => node.DisposeAsync();
 
     [Theory]
-    [InlineData(1, "pay", "__transaction_state cannot be made: ", "transaction.state.log.replication.factor")]
-    [InlineData(2, "g:AAAAAAAAAAAAAAAAAAAAAQ:0", "__share_group_state cannot be made: ", "share.coordinator.state.topic.replication.factor")]
+    [InlineData(1, "pay", "__transaction_state cannot be created: ", "transaction.state.log.replication.factor")]
+    [InlineData(2, "g:AAAAAAAAAAAAAAAAAAAAAQ:0", "__share_group_state cannot be created: ",
+        "share.coordinator.state.topic.replication.factor")]
     public async Task Who_looks_for_a_coordinator_is_told_what_is_in_the_way(sbyte type, string key, string topic, string setting)
     {
         using var client = await WireClient.Connect(node.Address);
@@ -27,7 +28,7 @@ public sealed class SmallClusterTests : IAsyncLifetime
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, found.ErrorCode);
         Assert.StartsWith(topic, found.ErrorMessage);
         Assert.Contains("only 1 broker(s) are registered", found.ErrorMessage);
-        Assert.EndsWith($"{setting} says how many it is to have.", found.ErrorMessage);
+        Assert.EndsWith($"{setting} sets its replication factor.", found.ErrorMessage);
     }
 
     [Fact]
@@ -39,6 +40,6 @@ public sealed class SmallClusterTests : IAsyncLifetime
 
         var told = await node.Run("", "groups", "--describe", "--why", "--group", "waits", "--data-dir", node.DataDirectory);
 
-        Assert.Contains("What the group has read of small-0 cannot be kept yet: __share_group_state has to be available.", told.Out);
+        Assert.Contains("The group's share state for small-0 cannot be stored yet: __share_group_state must be available.", told.Out);
     }
 }

@@ -2,12 +2,17 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
+using ActorBroker.Tests.Cli;
 
 namespace ActorBroker.Tests.Requests;
 
 /// <summary>Members of streams groups (KIP-1071) over a real connection: each heartbeat is answered as Apache Kafka answers it.</summary>
 public sealed class StreamsGroupRequestTests : IAsyncLifetime
 {
+    /// <summary>The fields that the transcript of version 0 does not have.</summary>
+    private static readonly string[] Unrecorded =
+        ["ThrottleTimeMs", "ApiKey", "AcceptableRecoveryLag64", "TopologyDescriptionRequired", "TopologyDescriptionStatus"];
+
     private readonly RunningNode node = new() { Settings = ["group.streams.initial.rebalance.delay.ms=0", "group.streams.assignment.interval.ms=0", "actorbroker.groups.streams.rebalance-heartbeat-interval=5s"] };
 
     public Task InitializeAsync() => node.InitializeAsync();
@@ -19,6 +24,8 @@ public sealed class StreamsGroupRequestTests : IAsyncLifetime
     {
         using var connection = new WireConnection(node.EndPoint);
         var topics = new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "in", NumPartitions = 3, ReplicationFactor = 1 }, new() { Name = "two", NumPartitions = 2, ReplicationFactor = 1 }] };
+        topics.Topics.Add(new() { Name = "roles-log", NumPartitions = 2, ReplicationFactor = 1 });
+        await node.Run("", "configs", "--alter", "--entity-type", "groups", "--entity-name", "roles", "--add-config", "streams.num.standby.replicas=1");
         Assert.All(connection.Call<CreateTopicsResponse>(topics, 7).Topics, static topic => Assert.Equal(ErrorCode.None, topic.ErrorCode));
         await Eventually.Holds(
             () => connection.Call<FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = ["life"] }, 4).Coordinators[0].ErrorCode == ErrorCode.None
@@ -68,7 +75,7 @@ public sealed class StreamsGroupRequestTests : IAsyncLifetime
     /// <summary>Fields and lists in one order, without what is null: Kafka's lists have the order of hash tables.</summary>
     private static string Normal(JsonNode node) => node switch
     {
-        JsonObject fields => $"{{{string.Join(", ", fields.Where(static field => field.Value is not null && field.Key is not ("ThrottleTimeMs" or "ApiKey")).OrderBy(static field => field.Key, StringComparer.Ordinal).Select(static field => $"{field.Key}: {Normal(field.Value!)}"))}}}",
+        JsonObject fields => $"{{{string.Join(", ", fields.Where(static field => field.Value is not null && !Unrecorded.Contains(field.Key)).OrderBy(static field => field.Key, StringComparer.Ordinal).Select(static field => $"{field.Key}: {Normal(field.Value!)}"))}}}",
         JsonArray items => $"[{string.Join(", ", items.Select(static item => Normal(item!)).Order(StringComparer.Ordinal))}]",
         _ => node.ToString(),
     };

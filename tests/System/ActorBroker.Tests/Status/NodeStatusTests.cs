@@ -64,7 +64,7 @@ public sealed class NodeStatusTests : IDisposable
         Assert.Null(await Ask());
         Assert.Empty(Directory.GetFileSystemEntries(directory));
         var run = await CommandRun.Of("status", "--data-dir", directory);
-        Assert.Equal((1, true), (run.ExitCode, run.Error.Contains("no node answers")));
+        Assert.Equal((1, true), (run.ExitCode, run.Error.Contains("no running node found")));
     }
 
     [Fact]

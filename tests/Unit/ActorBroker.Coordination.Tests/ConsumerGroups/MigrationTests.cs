@@ -14,6 +14,27 @@ public sealed class MigrationTests
     private GroupHarness Group => fixture.Group;
 
     [Fact]
+    public void A_classic_member_cannot_join_while_migration_is_disabled()
+    {
+        fixture.Settings = fixture.Settings with { Migration = MigrationPolicy.Disabled };
+        fixture.Join("a");
+
+        Assert.Equal(CoordinatorError.InconsistentGroupProtocol, Group.Call<GroupReply.Join>(GroupHarness.Join(protocols: Offer())).Error);
+    }
+
+    [Theory]
+    [InlineData("00007FFFFFFFFFFFFFFF")]
+    [InlineData("0000FFFFFFFEFFFFFFFF")]
+    public void A_subscription_with_an_impossible_count_keeps_the_group_classic(string hex)
+    {
+        var joined = Group.Call<GroupReply.Join>(GroupHarness.Join(protocols: new GroupProtocol("range", Convert.FromHexString(hex))));
+        Group.Call<GroupReply.Sync>(GroupHarness.Sync(joined.MemberId, 1));
+
+        Assert.Equal(CoordinatorError.GroupIdNotFound, fixture.Join("a").Error);
+        Assert.Equal(CoordinatorError.None, Beat(joined.MemberId, 1));
+    }
+
+    [Fact]
     public void An_empty_classic_group_becomes_a_consumer_group_and_keeps_its_offsets()
     {
         var member = Classic();

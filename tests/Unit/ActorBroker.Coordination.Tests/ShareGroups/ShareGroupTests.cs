@@ -25,6 +25,15 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void The_assignment_epoch_follows_when_the_last_member_leaves()
+    {
+        Join("a");
+        Beat("a", -1);
+
+        Assert.Equal(3, Describe().AssignmentEpoch);
+    }
+
+    [Fact]
     public void A_member_gets_partitions_when_their_states_have_begun()
     {
         Assert.Equal((2, ""), Told(Join("a")));
@@ -263,7 +272,7 @@ public class ShareGroupTests
     public void It_is_explained_who_was_not_told_yet_and_what_cannot_be_read()
     {
         Join("a");
-        Assert.StartsWith("What the group has read of t-0, t-1 cannot be kept yet", Explain().Obstacle);
+        Assert.StartsWith("The group's share state for t-0, t-1 cannot be stored yet", Explain().Obstacle);
         Begin();
         group.Advance(5_000);
         Join("b");

@@ -41,6 +41,15 @@ public abstract class StreamsFixture
         token, memberId, epoch, endpointEpoch, "client", "/127.0.0.1", null, -1, null, owned is null ? null : StreamsTasks.None with { Active = [.. owned.Select(static partition => new TaskId("0", partition))] },
         null, null, null, isShutdown));
 
+    /// <summary>Creates a heartbeat of version 1, which is a join if the epoch is 0.</summary>
+    private protected StreamsHeartbeat Heartbeat(string memberId, int epoch = 0, string? instanceId = null) => new(
+        default, memberId, epoch, 0, "client", "/127.0.0.1", null, 60_000, epoch == 0 ? Topology : null,
+        epoch == 0 ? StreamsTasks.None : null, epoch == 0 ? instanceId ?? memberId : null, null, null, false)
+    { Version = 1, InstanceId = instanceId };
+
+    private protected StreamsHeartbeatReply Send(StreamsHeartbeat request) =>
+        Group.Call<StreamsHeartbeatReply>(token => request with { Token = token });
+
     private protected DescribedStreamsGroup Describe() => Group.Call<DescribedStreamsGroup>(static token => new DescribeStreamsGroup(token));
 
     private protected GroupExplanation Explain() => Group.Call<GroupReply.Explain>(static token => new GroupRequest.Explain(token)).Explanation!;

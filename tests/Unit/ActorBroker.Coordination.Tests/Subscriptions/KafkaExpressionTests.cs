@@ -39,11 +39,11 @@ public sealed class KafkaExpressionTests
     }
 
     [Theory]
-    [InlineData("((a{100}){100}){100}", "it is too large with its repetitions written out")]
-    [InlineData("(?=a)", "(?= looks ahead or back, which RE2 does not")]
-    [InlineData("(a", "the group that begins at 1 is not closed")]
+    [InlineData("((a{100}){100}){100}", "it is too large when its repetitions are expanded")]
+    [InlineData("(?=a)", "(?= is a lookahead or lookbehind, which RE2 does not support")]
+    [InlineData("(a", "the group that starts at 1 is not closed")]
     [InlineData("a**", "* follows another repetition")]
-    [InlineData(@"(a)\1", @"\1 means nothing in RE2")]
+    [InlineData(@"(a)\1", @"\1 is not valid in RE2")]
     public void What_is_wrong_is_told(string text, string problem)
     {
         Assert.Null(TopicExpression.Parse(text, out var told));

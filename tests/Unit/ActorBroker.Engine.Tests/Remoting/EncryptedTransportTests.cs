@@ -32,8 +32,8 @@ public sealed class EncryptedTransportTests : IAsyncLifetime
         await GuardedSystem.Speaks(one.System, two.Port);
         await GuardedSystem.Speaks(two.System, one.Port);
 
-        Assert.Empty(await one.Log.With("refused"));
-        Assert.Empty(await two.Log.With("refused"));
+        Assert.Empty(await one.Log.With("rejected"));
+        Assert.Empty(await two.Log.With("rejected"));
     }
 
     [Theory]
@@ -45,12 +45,12 @@ public sealed class EncryptedTransportTests : IAsyncLifetime
         var (node, stranger) = (Start(1, certificates.Node()), Start(2, certificates.Stranger(flaw)));
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(stranger.System, node.Port, TimeSpan.FromMilliseconds(300)));
-        await node.Log.Says("the connection with 127.0.0.1 was refused: the certificate CN=stranger is refused");
-        await stranger.Log.Says($"the connection with 127.0.0.1:{node.Port} was refused: it refuses this node's certificate");
+        await node.Log.Says("the connection with 127.0.0.1 was rejected: the certificate CN=stranger is refused");
+        await stranger.Log.Says($"the connection with 127.0.0.1:{node.Port} was rejected: it rejected this node's certificate");
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(node.System, stranger.Port, TimeSpan.FromMilliseconds(300)));
-        await node.Log.Says($"the connection with 127.0.0.1:{stranger.Port} was refused: the certificate CN=stranger is refused");
-        await stranger.Log.Says("the connection with 127.0.0.1 was refused: it refuses this node's certificate");
+        await node.Log.Says($"the connection with 127.0.0.1:{stranger.Port} was rejected: the certificate CN=stranger is refused");
+        await stranger.Log.Says("the connection with 127.0.0.1 was rejected: it rejected this node's certificate");
     }
 
     [Fact]
@@ -59,12 +59,12 @@ public sealed class EncryptedTransportTests : IAsyncLifetime
         var (plain, strict) = (Start(1, null), Start(2, certificates.Node()));
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(plain.System, strict.Port, TimeSpan.FromMilliseconds(300)));
-        await plain.Log.Says("it takes only encrypted connections");
-        await strict.Log.Says("it is not encrypted, and connections of this cluster must be");
+        await plain.Log.Says("it accepts only encrypted connections");
+        await strict.Log.Says("it is not encrypted, but this cluster requires encrypted connections");
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(strict.System, plain.Port, TimeSpan.FromMilliseconds(300)));
-        await strict.Log.Says("it takes no encrypted connections");
-        await plain.Log.Says("it makes encrypted connections, and this node takes none");
+        await strict.Log.Says("it does not accept encrypted connections");
+        await plain.Log.Says("it uses encrypted connections, which this node does not accept");
     }
 
     private PeerTls? Of(PeerEncryption mode) => mode == PeerEncryption.Off ? null : certificates.Node(mode);

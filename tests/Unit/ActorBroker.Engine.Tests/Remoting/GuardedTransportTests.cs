@@ -6,7 +6,7 @@ namespace ActorBroker.Engine.Tests.Remoting;
 
 public sealed class GuardedTransportTests : IAsyncLifetime
 {
-    private const string Refused = "was refused";
+    private const string Refused = "was rejected";
 
     private readonly int port = FreePorts.One();
     private readonly List<ActorSystem> systems = [];
@@ -66,8 +66,8 @@ public sealed class GuardedTransportTests : IAsyncLifetime
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(stranger, port, TimeSpan.FromSeconds(1)));
 
-        await log.Says("node 2 has data of cluster another, but this is cluster cluster-of-tests");
-        await its.Says("this node has data of cluster another, but this is cluster cluster-of-tests");
+        await log.Says("node 2 has data from cluster another, but this is cluster cluster-of-tests");
+        await its.Says("this node has data from cluster another, but this is cluster cluster-of-tests");
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class GuardedTransportTests : IAsyncLifetime
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(stranger, port, TimeSpan.FromSeconds(1)));
 
-        await log.Says("does not speak as a node of a cluster");
+        await log.Says("does not use the inter-node protocol");
     }
 
     [Fact]

@@ -24,9 +24,9 @@ public sealed class SystemMessageGuardTests
         guard.Refuse(Message(0));
 
         Assert.Null(guard.Refuse(Message(SystemMessageOrder.MaxAhead)));
-        Assert.Contains("does not follow", guard.Refuse(Message(SystemMessageOrder.MaxAhead + 2)), StringComparison.Ordinal);
-        Assert.Contains("does not follow", guard.Refuse(Message(long.MaxValue)), StringComparison.Ordinal);
-        Assert.Contains("does not follow", guard.Refuse(Message(-2)), StringComparison.Ordinal);
+        Assert.Contains("is out of sequence", guard.Refuse(Message(SystemMessageOrder.MaxAhead + 2)), StringComparison.Ordinal);
+        Assert.Contains("is out of sequence", guard.Refuse(Message(long.MaxValue)), StringComparison.Ordinal);
+        Assert.Contains("is out of sequence", guard.Refuse(Message(-2)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class SystemMessageGuardTests
             _ = new SystemMessageGuard(orders).Refuse(frame); // throws nothing
         }
 
-        Assert.Contains("not Akka.NET's protocol", new SystemMessageGuard(orders).Refuse([0x0a, 0x7f]), StringComparison.Ordinal);
+        Assert.Contains("violates the Akka.NET protocol", new SystemMessageGuard(orders).Refuse([0x0a, 0x7f]), StringComparison.Ordinal);
     }
 
     private static byte[] Message(long sequence, byte[]? payload = null) => Field(1, Field(2, [.. Field(2, Field(1, payload ?? [1])), .. Fixed(5, sequence)]));

@@ -41,7 +41,7 @@ public sealed class TraitorTests : IAsyncLifetime
         traitor.ActorSelection($"{Path}/user/bootstrap").Tell(canary);
         Remote().Tell(canary);
 
-        await log.Says("its type is bound to no serialiser of the broker");
+        await log.Says("its type is not bound to a broker serializer");
         Assert.Equal(0, Canary.Made);
     }
 
@@ -54,7 +54,7 @@ public sealed class TraitorTests : IAsyncLifetime
         Remote().Tell(new Identify(canary));
         Remote().Tell(new Status.Success(canary));
 
-        await log.Says("its type is bound to no serialiser of the broker");
+        await log.Says("its type is not bound to a broker serializer");
         Assert.Equal(0, Canary.Made);
     }
 
@@ -66,7 +66,7 @@ public sealed class TraitorTests : IAsyncLifetime
 
         Remote().Tell(failure);
 
-        await log.Says("manifest 'STF' was refused");
+        await log.Says("manifest 'STF' was rejected");
         Assert.Equal(0, CanaryException.Made);
     }
 
@@ -75,7 +75,7 @@ public sealed class TraitorTests : IAsyncLifetime
     {
         traitor.ActorOf(Props.Create<CanaryActor>().WithDeploy(new Deploy(new RemoteScope(Address.Parse(Path)))), "deployed");
 
-        await log.Says("nodes start no actors on others");
+        await log.Says("nodes do not deploy remote actors");
         Assert.Equal(0, CanaryActor.Made);
     }
 
@@ -83,7 +83,7 @@ public sealed class TraitorTests : IAsyncLifetime
     public async Task PoisonPill_and_Kill_stop_nobody()
     {
         Remote().Tell(PoisonPill.Instance);
-        await log.Says("manifest 'PP' was refused");
+        await log.Says("manifest 'PP' was rejected");
         traitor.ActorSelection($"{Path}/user/bootstrap").Tell(Kill.Instance);
 
         await log.Says("Manifest=K]");
@@ -99,7 +99,7 @@ public sealed class TraitorTests : IAsyncLifetime
     {
         traitor.ActorSelection(Path + path).Tell("hello");
 
-        await log.Says("nodes select nobody there");
+        await log.Says("that path cannot be selected remotely");
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class TraitorTests : IAsyncLifetime
     {
         traitor.Stop(Remote());
 
-        await log.Says("nodes have no children on others");
+        await log.Says("nodes have no remote child actors");
         await Lives();
     }
 

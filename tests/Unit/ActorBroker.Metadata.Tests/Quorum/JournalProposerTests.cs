@@ -83,9 +83,9 @@ public sealed class JournalProposerTests
     }
 
     [Theory]
-    [InlineData("controller 2 does not answer", 2)]
-    [InlineData("controllers 2 and 3 do not answer", 2, 3)]
-    [InlineData("controllers 1, 2 and 3 do not answer", 1, 2, 3)]
+    [InlineData("controller 2 is not responding", 2)]
+    [InlineData("controllers 2 and 3 are not responding", 2, 3)]
+    [InlineData("controllers 1, 2 and 3 are not responding", 1, 2, 3)]
     public void Who_is_missing_is_said_in_a_sentence(string sentence, params int[] nodes) =>
         Assert.Equal(sentence, AwaitedPromises.Sentence([.. nodes.Select(node => new NodeId(node))]));
 

@@ -50,7 +50,7 @@ public sealed class KerberosRulesTests
     [InlineData("RULE:[1:$1](b(o)b)", "expected DEFAULT or RULE:")]
     [InlineData("RULE:[1:$2]", "$0 for the realm and $1 to $1")]
     [InlineData("RULE:[1:$$1]", "$0 for the realm and $1 to $1")]
-    [InlineData("RULE:[1:$1](*)", "no regular expression")]
+    [InlineData("RULE:[1:$1](*)", "an invalid regular expression")]
     public void What_is_no_rule_is_explained(string rule, string problem) =>
         Assert.Contains(problem, Assert.Throws<FormatException>(() => KerberosRules.Parse([rule])).Message);
 

@@ -26,9 +26,9 @@ public sealed class PrincipalMappingTests
     [Theory]
     [InlineData("", "expected at least one rule")]
     [InlineData("default", "expected DEFAULT or RULE:")]
-    [InlineData("RULE:^CN=(.*)$", "found no end of")]
-    [InlineData("RULE:^CN=(.*)$/$1", "found no end of")]
-    [InlineData("RULE:^CN=(.*$/$1/", "is no regular expression")]
+    [InlineData("RULE:^CN=(.*)$", "found the unterminated rule")]
+    [InlineData("RULE:^CN=(.*)$/$1", "found the unterminated rule")]
+    [InlineData("RULE:^CN=(.*$/$1/", "is not a valid regular expression")]
     [InlineData("RULE:^CN=(.*)$/$1/X", "expected a comma before \"X\"")]
     [InlineData("DEFAULT DEFAULT", "expected a comma")]
     public void What_is_no_rule_is_explained(string rules, string problem) =>

@@ -24,6 +24,11 @@ public sealed class BrokerConfigsTests
     public void Names_and_types_are_kafkas()
     {
         var types = KafkaFactsAttribute.Rows("broker-configs.tsv").ToDictionary(row => row[0], row => row[1]);
+
+        // Added in Kafka 4.4.
+        types["max.decompressed.message.bytes"] = "INT";
+        types["log.remote.copy.lag.bytes"] = types["log.remote.copy.lag.ms"] = "LONG";
+        types["sasl.oauthbearer.allow.unverified.issuer"] = types["sasl.oauthbearer.allow.unverified.audience"] = "BOOLEAN";
         var described = BrokerConfigs.Describe(new BrokerOptions(), Nothing, Nothing).ToList();
 
         // Two came with Kafka 4.4, the others went with Kafka 4.

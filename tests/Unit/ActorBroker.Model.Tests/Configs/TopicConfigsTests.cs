@@ -85,11 +85,25 @@ public sealed class TopicConfigsTests
         Assert.Empty(all["flush.ms"].Synonyms);
     }
 
+    [Theory]
+    [InlineData("preallocate", "true", true)]
+    [InlineData("preallocate", "false", false)]
+    [InlineData("message.downconversion.enable", "false", true)]
+    [InlineData("message.downconversion.enable", "true", false)]
+    [InlineData("message.downconversion.enable", null, false)]
+    public void A_value_without_effect_has_a_warning(string name, string? value, bool warns) =>
+        Assert.Equal(warns, InertConfigs.TopicWarning(name, value) is not null);
+
     [KafkaFacts]
     public void Names_types_defaults_and_synonyms_are_kafkas()
     {
         // Left out is a setting for Kafka's own tests.
         var rows = KafkaFactsAttribute.Rows("topic-configs.tsv").Where(row => row[0] != "internal.segment.bytes").ToList();
+
+        // Added in Kafka 4.4.
+        rows.Add(["max.decompressed.message.bytes", "INT", "2147483639", "", "", "max.decompressed.message.bytes"]);
+        rows.Add(["remote.copy.lag.bytes", "LONG", "-1", "", "", "log.remote.copy.lag.bytes"]);
+        rows.Add(["remote.copy.lag.ms", "LONG", "0", "", "", "log.remote.copy.lag.ms"]);
 
         Assert.Equal(rows.Select(row => row[0]).Concat(OfKafka3).Append("flush.mode").Append("errors.deadletterqueue.group.enable").Order(StringComparer.Ordinal), TopicConfigs.All.Select(config => config.Name));
         Assert.All(rows, row =>

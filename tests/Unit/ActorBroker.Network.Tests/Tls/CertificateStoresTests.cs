@@ -66,12 +66,14 @@ public sealed class CertificateStoresTests : IDisposable
 
         Assert.All(
             [
-                (new CertificateStoreOptions { Location = "/nowhere/x.pem" }, "tls.keystore.location (Kafka: ssl.keystore.location): there is no file /nowhere/x.pem"),
+                (new CertificateStoreOptions { Location = "/nowhere/x.pem" },
+                    "tls.keystore.location (Kafka: ssl.keystore.location): file /nowhere/x.pem does not exist"),
                 (new CertificateStoreOptions { Location = pkcs12, Password = "wrong" }, "its password (tls.keystore.password) is wrong"),
                 (new CertificateStoreOptions { Location = certificates.Write("jks", [0xFE, 0xED, 0xFE, 0xED, 0, 0]) }, "keytool -importkeystore"),
                 (new CertificateStoreOptions { Location = certificates.RootFile }, "has no private key"),
                 (new CertificateStoreOptions { Location = certificates.Write("key", TestCertificates.KeyOf(server)) }, "has no certificate"),
-                (new CertificateStoreOptions { Certificates = server.ExportCertificatePem(), Key = TestCertificates.KeyOf(other) }, "there is no private key that belongs to a certificate there"),
+                (new CertificateStoreOptions { Certificates = server.ExportCertificatePem(), Key = TestCertificates.KeyOf(other) },
+                    "no private key matches a certificate"),
                 (new CertificateStoreOptions { Location = certificates.Write("text", "hello") }, "is neither PEM nor PKCS#12"),
             ],
             static ((CertificateStoreOptions Options, string Problem) bad) =>
@@ -94,13 +96,14 @@ public sealed class CertificateStoresTests : IDisposable
     [InlineData("localhost", 290, "it expires on")]
     [InlineData("localhost", 301, "it expired on")]
     [InlineData("localhost", -400, "it is not valid before")]
-    [InlineData("broker.example", 0, "it is not made out for broker.example")]
-    [InlineData("127.0.0.2", 0, "it is not made out for 127.0.0.2")]
+    [InlineData("broker.example", 0, "it is not valid for the advertised host broker.example")]
+    [InlineData("127.0.0.2", 0, "it is not valid for the advertised host 127.0.0.2")]
     public void What_clients_will_stumble_over_is_said(string host, int days, string problem) =>
         Assert.Contains(problem, Assert.Single(Advice(server, host, days, intermediate)));
 
     [Fact]
-    public void A_certificate_without_the_one_that_issued_it_is_said() => Assert.Contains("CN=Intermediate issued it", Assert.Single(Advice(server, "localhost", 0)));
+    public void A_certificate_without_the_one_that_issued_it_is_said() =>
+        Assert.Contains("the issuer CN=Intermediate is in neither", Assert.Single(Advice(server, "localhost", 0)));
 
     public void Dispose() => certificates.Dispose();
 

@@ -18,7 +18,8 @@ public sealed class FailoverTimelineTests
             timeline.NoteAppend();
         }
 
-        Assert.Matches(@"^this node led 2 more partition\(s\) after \d+ ms, the first append to them came after \d+ ms; the first client was told after \d+ ms$", timeline.End());
+        Assert.Matches(
+            @"^this node led 2 more partition\(s\) after \d+ ms, the first append to them came after \d+ ms; the first client was notified after \d+ ms$", timeline.End());
         Assert.Equal((1, 1), (timeline.UntilTold.Count, timeline.UntilAppended.Count));
     }
 
@@ -30,7 +31,7 @@ public sealed class FailoverTimelineTests
 
         timeline.Begin();
 
-        Assert.Equal("this node took over no partition; no client has asked here who leads", timeline.End());
+        Assert.Equal("this node took over no partition; no client has requested the new leaders from this node", timeline.End());
         Assert.Equal(0, timeline.UntilTold.Count);
     }
 }

@@ -45,7 +45,7 @@ public sealed class StreamWatchTests : IAsyncLifetime
         Break();
         Break();
         Connect();
-        await log.Says("the links with node 3 are good again");
+        await log.Says("the links with node 3 have recovered");
         Assert.Single(await log.With("it broke"));
 
         Break();
@@ -57,7 +57,9 @@ public sealed class StreamWatchTests : IAsyncLifetime
     public void Links_are_kept_to_the_brokers_that_registered_an_address_for_them() => Assert.Equal([new(Other, new HostPort("three", 2))], peers);
 
     [Fact]
-    public async Task A_broker_without_an_address_for_links_is_named() => await log.Says("broker 4 is registered without an address for links (LINKS): nothing is replicated with it until it is restarted with this version");
+    public async Task A_broker_without_an_address_for_links_is_named() =>
+        await log.Says(
+            "broker 4 is registered without a link address (LINKS): it cannot replicate until it is restarted with this version");
 
     [Fact]
     public async Task A_process_that_has_ended_is_told_to_the_cluster()

@@ -28,7 +28,8 @@ public sealed class ScrubberTests
         }
 
         var error = (Error)await inbox.ReceiveAsync(Eventually.Deadline);
-        Assert.StartsWith($"t-0 is damaged: {path} at position {size}, {partition.SizeInBytes - size} bytes from offset 1 on: ", error.Message.ToString());
+        Assert.StartsWith($"t-0 is damaged: {path} at position {size}, {partition.SizeInBytes - size} bytes starting at offset 1: ",
+            error.Message.ToString());
         var read = partition.Read(Offset.Zero, int.MaxValue, ReadIsolation.HighWatermark, true, LeaderEpoch.Unknown);
         Assert.Equal(size, read.Records.Size);
         read.Records.Release();

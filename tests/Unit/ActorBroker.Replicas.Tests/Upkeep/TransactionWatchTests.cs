@@ -31,9 +31,9 @@ public sealed class TransactionWatchTests
         node.Actors.ActorOf(ActorProps.Of(() => new TransactionWatchActor(node.Partitions, TimeProvider.System) { Interval = TimeSpan.FromMilliseconds(5), Patience = TimeSpan.FromMilliseconds(20) }));
 
         await Eventually.Holds(() => Volatile.Read(ref blocked) == 1, "the partition is counted");
-        var line = Assert.Single(await log.With("stand still")).Text;
-        Assert.StartsWith("t-0: consumers that read committed records stand still at offset 1 since ", line);
-        Assert.EndsWith(": producer 7 in epoch 3 has not ended its transaction", line);
+        var line = Assert.Single(await log.With("have been blocked")).Text;
+        Assert.StartsWith("t-0: read_committed consumers have been blocked at offset 1 since ", line);
+        Assert.EndsWith(": producer 7 in epoch 3 has not completed its transaction", line);
 
         await TestAppend.Send(partition, new TransactionMarker(IsCommit: false, 0).ToBatch(Producer.Value, Epoch.Value, 0), fromClient: false);
         await Eventually.Holds(() => Volatile.Read(ref blocked) == 0, "the partition is not counted any more");

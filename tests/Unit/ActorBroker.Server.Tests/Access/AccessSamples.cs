@@ -97,6 +97,8 @@ internal sealed class AccessSamples(Guid topic)
         (ApiKey.StreamsGroupHeartbeat, AclOperation.Create, _) => new(
             static () => StreamsHeartbeat(), null, static response => ((StreamsGroupHeartbeatResponse)response).Status?.Exists(static status => status.StatusDetail.Contains("Unauthorized to CREATE", StringComparison.Ordinal)) ?? false),
         (ApiKey.StreamsGroupHeartbeat, _, _) => new(static () => StreamsHeartbeat()),
+        (ApiKey.StreamsGroupTopologyDescriptionUpdate, _, _) =>
+            new(static () => new StreamsGroupTopologyDescriptionUpdateRequest { GroupId = AccessNode.Streams, MemberId = "m" }),
         (ApiKey.StreamsGroupDescribe, _, _) => new(static () => new StreamsGroupDescribeRequest { GroupIds = [AccessNode.Streams] }),
         (ApiKey.ShareGroupHeartbeat, _, _) => new(static () => ShareHeartbeat(0)),
         (ApiKey.ShareGroupDescribe, _, _) => new(static () => new ShareGroupDescribeRequest { GroupIds = [AccessNode.Shares] }),

@@ -69,7 +69,7 @@ public sealed class AccessTableTests(AccessNode node) : IClassFixture<AccessNode
     {
         ApiKey.Produce or ApiKey.Fetch => 12,
         ApiKey.OffsetCommit or ApiKey.OffsetFetch => 9,
-        ApiKey.InitProducerId => 5,
+        ApiKey.InitProducerId or ApiKey.TxnOffsetCommit => 5,
         _ => ApiCatalog.Get(api).MaxStableVersion,
     };
 

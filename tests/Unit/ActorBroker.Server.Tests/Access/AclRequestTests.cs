@@ -88,7 +88,9 @@ public sealed class AclRequestTests : ClusterNodeTests
         await Produce("orders");
         await Produce("orders");
 
-        const string refusal = "User:ANONYMOUS at 127.0.0.1 (client id test) may not Write Topic orders, asked for by Produce: no ACL is about the resource, and allow.everyone.if.no.acl.found is false. "
+        const string refusal =
+            "User:ANONYMOUS at 127.0.0.1 (client id test) may not Write Topic orders, requested through Produce: no ACL matches the "
+            + "resource, and allow.everyone.if.no.acl.found is false. "
             + "To allow it: actorbroker acls --add --allow-principal User:ANONYMOUS --operation Write --topic orders";
         Assert.Single(Node.Log.Lines, static line => line.Contains("may not Write", StringComparison.Ordinal));
         await Node.Log.SaysAsync(refusal);

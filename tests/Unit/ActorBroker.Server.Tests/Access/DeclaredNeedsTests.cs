@@ -27,6 +27,8 @@ public sealed class DeclaredNeedsTests
         var kafkas = KafkaFactsAttribute.Rows("acl.tsv")
             .Where(row => row[0] != "*" && row[3].Length > 0)
             .Select(row => (Api: (ApiKey)short.Parse(row[0]), Operation: Parse<AclOperation>(row[3]), Type: Parse<ResourceType>(row[4])))
+            .Append((Api: ApiKey.StreamsGroupTopologyDescriptionUpdate, Operation: AclOperation.Read, Type: ResourceType.Group))
+            .Append((Api: ApiKey.UnregisterController, Operation: AclOperation.Alter, Type: ResourceType.Cluster))
             .Except(NotNeeded)
             .ToLookup(row => row.Api, row => (row.Operation, row.Type));
 

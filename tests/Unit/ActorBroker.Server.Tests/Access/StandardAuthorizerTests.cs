@@ -141,7 +141,8 @@ public sealed class StandardAuthorizerTests
     }
 
     [Theory]
-    [InlineData("no ACL is about the resource, and allow.everyone.if.no.acl.found is false", "actorbroker acls --add --allow-principal User:alice --operation Write --topic orders")]
+    [InlineData("no ACL matches the resource, and allow.everyone.if.no.acl.found is false",
+        "actorbroker acls --add --allow-principal User:alice --operation Write --topic orders")]
     [InlineData("no ACL allows it", "actorbroker acls --add --allow-principal User:alice --operation Write --topic orders", "Allow Read Topic orders User:alice")]
     [InlineData(
         "the ACL \"Deny All on Topic ord* for User:* from 10.0.0.0/8\" denies it", "actorbroker acls --remove --deny-principal 'User:*' --deny-host 10.0.0.0/8 --operation All --topic ord --resource-pattern-type prefixed",

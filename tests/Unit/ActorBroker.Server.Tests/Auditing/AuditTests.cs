@@ -42,7 +42,7 @@ public sealed class AuditTests : IDisposable
             auditor.Sweep();
         }
 
-        Assert.Contains("was refused Write on Topic orders 4 more times within 60 s", log.Lines[1]);
+        Assert.Contains("was denied Write on Topic orders 4 more times within 60 s", log.Lines[1]);
         Assert.Equal([("refusal", "orders", 1), ("refusal", "orders", 4)], Read().Select(static line => (Text(line, "event"), Text(line, "resource"), line.GetProperty("count").GetInt32())));
     }
 
@@ -58,7 +58,7 @@ public sealed class AuditTests : IDisposable
 
         auditor.Sweep(isLast: true);
         Assert.Equal(RefusalCounter.MostKinds + 1, log.Lines.Count);
-        Assert.Contains("100 refusals of many other kinds", log.Lines[^1]);
+        Assert.Contains("100 further authorization denials of other kinds", log.Lines[^1]);
     }
 
     [Fact]

@@ -81,7 +81,7 @@ public sealed class ForwardingTests : ClusterNodeTests
             new UpdateFeaturesRequest { FeatureUpdates = [new() { Feature = "metadata.version", MaxVersionLevel = 30, UpgradeType = 1 }] }, 2);
 
         Assert.Equal(ErrorCode.InvalidUpdateVersion, answer.ErrorCode);
-        Assert.Contains("Start this version on all nodes first", answer.ErrorMessage);
+        Assert.Contains("Upgrade all nodes to this version first", answer.ErrorMessage);
     }
 
     [Fact]

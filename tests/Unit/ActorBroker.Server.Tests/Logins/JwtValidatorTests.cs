@@ -127,6 +127,7 @@ public sealed class JwtValidatorTests : IDisposable
         var options = Strict() with { ExpectedAudience = [] };
 
         Assert.Contains("sasl.oauthbearer.expected.audience", (await Validate(Sign(Good), options)).Refusal);
+        Assert.NotNull((await Validate(Sign(Good), options with { AllowsUnverifiedAudience = true })).Identity);
         Assert.NotNull((await Validate(Sign("""{"sub":"alice","iat":900,"exp":1100,"iss":"us"}"""), options)).Identity);
     }
 
@@ -137,7 +138,7 @@ public sealed class JwtValidatorTests : IDisposable
         Assert.NotNull((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
         await File.WriteAllTextAsync(file, """{"error":"busy"}""");
         time.Advance(TimeSpan.FromSeconds(1));
-        await log.SaysAsync("1 keys are known from before");
+        await log.SaysAsync("1 keys remain cached");
 
         Publish();
         time.Advance(TimeSpan.FromSeconds(1));
@@ -179,7 +180,7 @@ public sealed class JwtValidatorTests : IDisposable
         time.Advance(TimeSpan.FromSeconds(2));
 
         Assert.NotNull((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
-        await log.SaysAsync("1 keys are known from before");
+        await log.SaysAsync("1 keys remain cached");
         Assert.NotNull((await validator.ValidateAsync(Sign(Good), CancellationToken.None)).Identity);
     }
 

@@ -61,7 +61,7 @@ public sealed class LoginTests
         await client.SendRaw(LoginServer.PlainOf("bob", "guess"));
 
         await client.IsClosedByServerAsync();
-        await server.Server.Log.SaysAsync("unknown user or wrong password of 'bob'");
+        await server.Server.Log.SaysAsync("unknown user or wrong password for 'bob'");
     }
 
     public static TheoryData<string, byte[]> TooEarly => new()
@@ -169,7 +169,7 @@ public sealed class LoginTests
         await client.Begin(SaslMechanisms.Plain);
 
         var answer = client.Prove(LoginServer.PlainOf("alice", "guess"));
-        await server.Server.Log.SaysAsync("the login failed");
+        await server.Server.Log.SaysAsync("closed, authentication failed");
         await client.SendAsync(TestClient.Frame(new SaslAuthenticateRequest { AuthBytes = LoginServer.PlainOf("alice") }, 2, 3));
         Assert.False(answer.IsCompleted);
         await Eventually.Holds(() =>

@@ -20,7 +20,7 @@ public sealed class ApiVersionsTests
 
         var response = await client.ReceiveAsync<ApiVersionsResponse>(version);
         Assert.Equal(ErrorCode.None, response.ErrorCode);
-        Assert.Equal([(0, 0, 3), (10, 0, 2), (18, 0, 4)], response.ApiKeys.Select(api => ((int)api.ApiKey, (int)api.MinVersion, (int)api.MaxVersion)));
+        Assert.Equal([(0, 0, 3), (10, 0, 2), (18, 0, 5)], response.ApiKeys.Select(api => ((int)api.ApiKey, (int)api.MinVersion, (int)api.MaxVersion)));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class ApiVersionsTests
         var response = await client.ReceiveAsync<ApiVersionsResponse>(version: 0);
         Assert.Equal(ErrorCode.UnsupportedVersion, response.ErrorCode);
         var only = Assert.Single(response.ApiKeys);
-        Assert.Equal((18, 0, 4), (only.ApiKey, only.MinVersion, only.MaxVersion));
+        Assert.Equal((18, 0, 5), (only.ApiKey, only.MinVersion, only.MaxVersion));
         Assert.Equal("goes on", await client.ReceiveEchoAsync());
     }
 

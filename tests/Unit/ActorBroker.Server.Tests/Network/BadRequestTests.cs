@@ -9,7 +9,7 @@ public sealed class BadRequestTests
 {
     [Theory]
     [InlineData(-5, "-5 bytes")]
-    [InlineData(0, "no room for its header")]
+    [InlineData(0, "too short for its header")]
     [InlineData(2_000_000, "2000000 bytes is larger than socket.request.max.bytes allows (1000000)")]
     public async Task A_bad_size_closes_the_connection_with_a_reason(int size, string reason)
     {
@@ -44,7 +44,7 @@ public sealed class BadRequestTests
         await client.SendAsync([.. BigEndian(10), 0x4e, 0x20, 0, 0, 0, 0, 0, 1, 0xff, 0xff]);
 
         await client.IsClosedByServerAsync();
-        await server.Log.SaysAsync("API key 20000, which is not served here");
+        await server.Log.SaysAsync("API key 20000 is not supported");
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class BadRequestTests
         await client.SendAsync(TestClient.Frame(new FindCoordinatorRequest { CoordinatorKeys = ["a"] }, 4, 1));
 
         await client.IsClosedByServerAsync();
-        await server.Log.SaysAsync("FindCoordinator version 4, served are 0 to 2 (client id test)");
+        await server.Log.SaysAsync("FindCoordinator version 4 is not supported; the supported versions are 0 to 2 (client id test)");
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class BadRequestTests
 
         await client.IsClosedByServerAsync();
         await server.Log.SaysAsync("Error");
-        await server.Log.SaysAsync("the response does not fit version 1");
+        await server.Log.SaysAsync("the response cannot be encoded in version 1");
         Assert.DoesNotContain(server.Log.Lines, line => line.Contains("malformed", StringComparison.Ordinal));
     }
 
@@ -103,7 +103,7 @@ public sealed class BadRequestTests
         held[0].Refuse("NotLeaderOrFollower");
 
         await client.IsClosedByServerAsync();
-        await server.Log.SaysAsync("wants no answer and could not be served: NotLeaderOrFollower");
+        await server.Log.SaysAsync("expects no response and failed: NotLeaderOrFollower");
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class ConnectionLimitTests
         using var second = await server.ConnectAsync();
 
         await second.IsClosedByServerAsync();
-        await server.Log.SaysAsync("as many as max.connections allows");
+        await server.Log.SaysAsync("the maximum that max.connections allows");
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class ConnectionLimitTests
         });
 
         await stalled.IsClosedByServerAsync();
-        await server.Log.SaysAsync("it stopped in the middle of a request");
+        await server.Log.SaysAsync("it stalled in the middle of a request");
         await produce.ReachesAsync(1);
         produce[0].Complete(new ProduceResponse());
         Assert.Equal(2, await other.ReceiveCorrelationIdAsync());
@@ -210,7 +210,7 @@ public sealed class ConnectionLimitTests
 
         var exception = Assert.Throws<ListenerException>(() => new TestServer(listener: new ListenerOptions { Name = "EXTERNAL", Port = port }));
 
-        Assert.Contains($"listener EXTERNAL cannot listen at 127.0.0.1:{port}: the port is in use", exception.Message);
+        Assert.Contains($"listener EXTERNAL cannot listen on 127.0.0.1:{port}: the port is in use", exception.Message);
     }
 
     [Fact]
@@ -240,7 +240,7 @@ public sealed class ConnectionLimitTests
 
         Assert.False(await server.Host.CheckAdvertisedAsync());
 
-        await server.Log.SaysAsync("clients are told to connect to 127.0.0.1:1, but not even this machine can connect there");
+        await server.Log.SaysAsync("the advertised address 127.0.0.1:1 is unreachable even from this machine");
     }
 
     [Fact]

@@ -18,12 +18,12 @@ public sealed class ConnectionLoggerTests
 
         await server.Log.SaysAsync("-5 bytes");
         Assert.Equal(ConnectionLogger.LinesPerWindow, BadFrames(server));
-        Assert.DoesNotContain(server.Log.Lines, line => line.Contains("were left out"));
+        Assert.DoesNotContain(server.Log.Lines, line => line.Contains("suppressed"));
 
         // Time goes on, and nothing more happens: what was left out is told all the same, and once.
         server.Time.Advance(ConnectionLogger.Window);
         server.Time.Advance(ConnectionLogger.Window);
-        Assert.Single(server.Log.Lines, line => line.Contains("15 more lines of kind BadFrame were left out within 10 s"));
+        Assert.Single(server.Log.Lines, line => line.Contains("suppressed 15 more lines of kind BadFrame within 10 s"));
 
         await SendBadFrame(server);
         Assert.Equal(ConnectionLogger.LinesPerWindow + 1, BadFrames(server));

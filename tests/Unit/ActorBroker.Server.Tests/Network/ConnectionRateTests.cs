@@ -19,7 +19,7 @@ public sealed class ConnectionRateTests
         Assert.Equal("first", await first.ReceiveEchoAsync());
         using var second = await server.ConnectAsync();
         await second.SendAsync(TestClient.Echo("second", 1));
-        await server.Log.SaysAsync("further clients wait");
+        await server.Log.SaysAsync("new clients must wait");
         Assert.Equal(1, server.Host.ConnectionCount);
 
         first.Dispose();
@@ -65,9 +65,9 @@ public sealed class ConnectionRateTests
     }
 
     [Theory]
-    [InlineData("max.connections", "1", "as many as max.connections allows")]
-    [InlineData("max.connections.per.ip.overrides", "127.0.0.1:1", "as many as max.connections.per.ip allows")]
-    [InlineData("listener.name.plaintext.max.connections", "1", "further clients wait")]
+    [InlineData("max.connections", "1", "the maximum that max.connections allows")]
+    [InlineData("max.connections.per.ip.overrides", "127.0.0.1:1", "the maximum that max.connections.per.ip allows")]
+    [InlineData("listener.name.plaintext.max.connections", "1", "new clients must wait")]
     public async Task A_limit_that_is_set_while_the_node_runs_holds_for_the_next_client(string name, string value, string line)
     {
         var cluster = new ClusterState("c", ClusterImage.Empty);

@@ -56,8 +56,8 @@ public sealed class FrameReaderTests : IDisposable
     [Theory]
     [InlineData(-1, "-1 bytes")]
     [InlineData(int.MinValue, "-2147483648 bytes")]
-    [InlineData(0, "no room for its header")]
-    [InlineData(7, "no room for its header")]
+    [InlineData(0, "too short for its header")]
+    [InlineData(7, "too short for its header")]
     [InlineData(MaxFrameBytes + 1, "socket.request.max.bytes")]
     [InlineData(int.MaxValue, "socket.request.max.bytes")]
     public async Task A_size_that_no_request_has_is_refused(int size, string reason)

@@ -57,7 +57,7 @@ public sealed class ShutdownTests
             "the host has stopped");
 
         await client.IsClosedByServerAsync();
-        await server.Log.SaysAsync("1 connections had requests in progress");
+        await server.Log.SaysAsync("aborted 1 connections that still had requests in progress");
         produce[0].Complete(new ProduceResponse());
     }
 

@@ -41,10 +41,10 @@ public sealed class TlsListenerTests : IDisposable
 
     [Theory]
     [InlineData("none", "it has no certificate")]
-    [InlineData("expired", "CN=alice) is refused")]
-    [InlineData("foreign", "CN=alice) is refused")]
-    [InlineData("self-signed", "CN=alice) is refused")]
-    [InlineData("withdrawn", "was withdrawn")]
+    [InlineData("expired", "CN=alice) was rejected")]
+    [InlineData("foreign", "CN=alice) was rejected")]
+    [InlineData("self-signed", "CN=alice) was rejected")]
+    [InlineData("withdrawn", "was revoked")]
     public async Task Without_a_good_certificate_nobody_gets_in_where_one_is_required(string kind, string reason)
     {
         using var foreign = new TestCertificates();
@@ -74,7 +74,7 @@ public sealed class TlsListenerTests : IDisposable
         Assert.Equal("User:ALICE", await Principal(certificates.Issue("CN=alice, O=Example")));
         Assert.Equal("User:ANONYMOUS", await Principal(null));
         await IsRefused(server, certificates.Issue("CN=alice"));
-        await server.Log.SaysAsync("no rule makes a user of the name in its certificate, CN=alice");
+        await server.Log.SaysAsync("no rule maps the certificate name CN=alice");
 
         async Task<string?> Principal(X509Certificate2? certificate)
         {
@@ -108,7 +108,7 @@ public sealed class TlsListenerTests : IDisposable
         await client.SendAsync(TestClient.Echo("hello", 1));
 
         await client.IsClosedByServerAsync();
-        await server.Log.SaysAsync("it speaks without TLS to a listener with TLS");
+        await server.Log.SaysAsync("it sent plaintext to a TLS listener");
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class TlsListenerTests : IDisposable
 
         await Assert.ThrowsAnyAsync<IOException>(() => TestClient.ConnectAsync(server.Address, tls: certificates.ClientOptions()));
 
-        await server.Log.SaysAsync("it speaks TLS to a listener without TLS");
+        await server.Log.SaysAsync("the client uses TLS on a listener without TLS");
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class TlsListenerTests : IDisposable
         using var last = await TestClient.ConnectAsync(server.Address, tls: certificates.ClientOptions());
 
         Assert.Equal(("CN=server", "CN=renewed", "CN=renewed"), (before.ServerCertificate, after.ServerCertificate, last.ServerCertificate));
-        await server.Log.SaysAsync("the files for TLS changed and cannot be used");
+        await server.Log.SaysAsync("failed to load the changed TLS files");
         await before.SendAsync(TestClient.Echo("still here", 2));
         Assert.Equal("still here", await before.ReceiveEchoAsync());
     }
@@ -194,7 +194,8 @@ public sealed class TlsListenerTests : IDisposable
 
         var problem = Assert.Throws<ListenerException>(() => new TestServer(listener: broken));
 
-        Assert.Equal("listener SSL: tls.keystore.location (Kafka: ssl.keystore.location): there is no file /nowhere/server.pem", problem.Message);
+        Assert.Equal(
+            "listener SSL: tls.keystore.location (Kafka: ssl.keystore.location): file /nowhere/server.pem does not exist", problem.Message);
     }
 
     [Fact]
@@ -218,7 +219,7 @@ public sealed class TlsListenerTests : IDisposable
     {
         var problem = Assert.Throws<ListenerException>(() => new TestServer(listener: TlsListeners.Create(certificates) with { Tls = null }));
 
-        Assert.Contains("to be encrypted", problem.Message);
+        Assert.Contains("requires TLS", problem.Message);
     }
 
     [Theory]
@@ -245,7 +246,7 @@ public sealed class TlsListenerTests : IDisposable
     {
         var problem = Assert.Throws<ArgumentException>(() => new TestServer(listener: TlsListeners.Create(certificates) with { Protocol = protocol }));
 
-        Assert.Contains("clients of the listener SSL have to log in, and there is no mechanism for it", problem.Message);
+        Assert.Contains("listener SSL requires authentication, but no SASL mechanism is enabled", problem.Message);
     }
 
     /// <summary>With TLS 1.3 the client learns of it only after its side of the handshake.</summary>

@@ -31,6 +31,22 @@ public sealed class ShareStateTests : IAsyncLifetime
         await node.DisposeAsync();
     }
 
+    [Theory]
+    [InlineData(-1, 9)]
+    [InlineData(9, -1)]
+    public async Task Negative_epochs_are_rejected(int leaderEpoch, int stateEpoch)
+    {
+        var request = new WriteShareGroupStateRequest
+        {
+            GroupId = Group,
+            Topics = [new() { TopicId = topic.Value, Partitions = [new() { LeaderEpoch = leaderEpoch, StateEpoch = stateEpoch }] }],
+        };
+
+        var response = await wire.Call<WriteShareGroupStateResponse>(request, 1);
+
+        Assert.Equal(ErrorCode.InvalidRequest, response.Results[0].Partitions[0].ErrorCode);
+    }
+
     [Fact]
     public async Task A_state_is_written_read_and_forgotten()
     {

@@ -18,6 +18,21 @@ public sealed class TransactionalOffsetTests : TransactionTests
     }
 
     [Fact]
+    public async Task Version_6_reports_each_unknown_topic_id()
+    {
+        var request = Request(1, 0, -1, "", [0, 9]);
+        request.Topics[0].TopicId = Node.Image.FindTopic(Topic)!.Id.Value;
+        request.Topics.AddRange(new() { TopicId = Guid.NewGuid(), Partitions = [new()] }, new() { Partitions = [new()] });
+
+        var response = await Client.Call<TxnOffsetCommitResponse>(request, 6);
+
+        Assert.Equal(request.Topics.Select(topic => topic.TopicId), response.Topics.Select(topic => topic.TopicId));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.UnknownTopicOrPartition, ErrorCode.UnknownTopicId, ErrorCode.UnknownTopicId],
+            response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode));
+    }
+
+    [Fact]
     public async Task They_are_unstable_until_the_transaction_ends()
     {
         Assert.Equal(ErrorCode.None, await Commit(42));

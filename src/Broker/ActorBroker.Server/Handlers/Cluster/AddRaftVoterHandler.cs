@@ -25,7 +25,16 @@ public sealed class AddRaftVoterHandler(Broker broker)
             return new AddRaftVoterResponse { ErrorCode = ErrorCode.InconsistentClusterId, ErrorMessage = problem };
         }
 
-        var (error, message) = await broker.AskVerdict(new AddQuorumVoter(new NodeId(request.VoterId), request.VoterDirectoryId)).ConfigureAwait(false);
+        // The registration comes first, so that a retry after a failure completes both steps.
+        var id = new NodeId(request.VoterId);
+        var (error, message) = broker.Cluster.Image.UnregisteredControllers.Contains(id)
+            ? await broker.AskVerdict(new SetControllerRegistration(id, IsRegistered: true)).ConfigureAwait(false)
+            : (ErrorCode.None, null);
+        if (error == ErrorCode.None)
+        {
+            (error, message) = await broker.AskVerdict(new AddQuorumVoter(id, request.VoterDirectoryId)).ConfigureAwait(false);
+        }
+
         return new AddRaftVoterResponse { ErrorCode = error, ErrorMessage = message };
     }
 }

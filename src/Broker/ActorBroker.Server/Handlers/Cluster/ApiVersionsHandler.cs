@@ -19,17 +19,21 @@ public sealed record ClusterFeatures(long Epoch, IReadOnlyList<ClusterFeature> F
 }
 
 /// <summary>
-/// ApiVersions, versions 0 to 4 (KIP-35, KIP-511, KIP-584): the APIs that the listener really has, and what the client calls itself.
+/// ApiVersions, versions 0 to 5 (KIP-35, KIP-511, KIP-584): the APIs that the listener really has, and what the client calls itself.
 /// Errors: INVALID_REQUEST for an empty or odd client software name or version; UNSUPPORTED_VERSION (in version 0, answered by the
 /// connection) with ApiVersions' own range. Features from level 0 are left out below version 4, because older clients cannot read them.
+/// From version 5, REBOOTSTRAP_REQUIRED if the client expects another cluster or node (KIP-1242).
 /// </summary>
-public sealed class ApiVersionsHandler(Func<ClusterFeatures>? features = null) : ApiHandler<ApiVersionsRequest>(0, 4)
+public sealed class ApiVersionsHandler(Func<ClusterFeatures>? features = null) : ApiHandler<ApiVersionsRequest>(0, 5)
 {
     private const short FirstVersionWithClientName = 3;
     private const int LongestName = 100;
     private const short FirstVersionWithLevelZero = 4;
 
     public override IReadOnlyList<Need> Needs { get; } = [];
+
+    /// <summary>Gets the source of the ids that a client's expectation is compared with; null to skip the comparison.</summary>
+    internal Func<(string ClusterId, int NodeId)>? Identity { get; init; }
 
     protected override void Handle(RequestContext context, ApiVersionsRequest request)
     {
@@ -45,6 +49,12 @@ public sealed class ApiVersionsHandler(Func<ClusterFeatures>? features = null) :
             context.Connection.ClientSoftwareVersion = Kept(request.ClientSoftwareVersion);
         }
 
+        if (CheckIdentity(context, request) is var error and not ErrorCode.None)
+        {
+            context.Complete(new ApiVersionsResponse { ErrorCode = error });
+            return;
+        }
+
         var response = new ApiVersionsResponse { ApiKeys = [.. context.Handlers.Handlers.Select(HandlerTable.VersionsOf)] };
         if (context.ApiVersion >= FirstVersionWithClientName)
         {
@@ -54,6 +64,22 @@ public sealed class ApiVersionsHandler(Func<ClusterFeatures>? features = null) :
         context.Connection.Sasl?.OnVersionsTold();
 
         context.Complete(response);
+    }
+
+    private ErrorCode CheckIdentity(RequestContext context, ApiVersionsRequest request)
+    {
+        if ((request.ClusterId is null) != (request.NodeId == -1))
+        {
+            return ErrorCode.InvalidRequest;
+        }
+
+        // An unauthenticated peer must not be able to confirm the ids.
+        if (request.ClusterId is null || Identity is null || context.Connection.Sasl is { IsOpen: false })
+        {
+            return ErrorCode.None;
+        }
+
+        return Identity() == (request.ClusterId, request.NodeId) ? ErrorCode.None : ErrorCode.RebootstrapRequired;
     }
 
     private static void AddFeatures(ApiVersionsResponse response, short version, ClusterFeatures current)

@@ -25,7 +25,9 @@ public sealed class UpdateFeaturesHandler(Broker broker) : AsyncApiHandler<Updat
         var (error, message) = answer.Reply is { Verdict: var verdict } ? (verdict.ToErrorCode(), verdict.Message) : (answer.Error, answer.Message);
         if (error == ErrorCode.None && !request.ValidateOnly && HasNoEffect(updates, answer.Reply!.Version))
         {
-            (error, message) = (ErrorCode.InvalidUpdateVersion, "The controller runs a version of ActorBroker that does not know such levels. Start this version on all nodes first.");
+            (error, message) = (ErrorCode.InvalidUpdateVersion,
+                "The controller runs a version of ActorBroker that does not support these feature levels. Upgrade all nodes to this "
+                + "version first.");
         }
 
         return new UpdateFeaturesResponse

@@ -84,7 +84,7 @@ internal sealed class ConfigEditor(Broker broker)
         edits.Resource.Name != broker.NodeId.ToString() ? (ErrorCode.InvalidRequest, $"Unexpected broker id, expected {broker.NodeId}, but received {edits.Resource.Name}")
         : edits.Replace ? (ErrorCode.InvalidRequest, "AlterConfigs is deprecated and does not support the resource type BROKER_LOGGER")
         : broker.LogLevels is { } levels ? LoggerConfigs.Alter(levels, edits.Edits, validateOnly)
-        : (ErrorCode.InvalidRequest, "The levels of this node's loggers are fixed by the program that it runs in.");
+        : (ErrorCode.InvalidRequest, "The log levels of this node are controlled by the host application and cannot be changed.");
 
     /// <summary>Whether stores or rules of encrypted listeners change.</summary>
     private bool ConcernsListeners(ResourceEdits edits) => edits.Resource.Type == ConfigResourceType.Broker && edits.Resource != ConfigResource.AllBrokers
@@ -113,7 +113,7 @@ internal sealed class ConfigEditor(Broker broker)
             {
                 if (!Live.Started.Listeners.Any(one => one.Name == listener && one.Tls is not null))
                 {
-                    return $"There is no encrypted listener {listener} here: [{edit.Name}]";
+                    return $"This broker has no TLS listener named {listener}: [{edit.Name}]";
                 }
 
                 whole[i] = edit = BrokerConfigs.IsList(edit.Name) ? edit with { Operation = ConfigOperation.Set, Value = edit.Apply(ListenerConfigs.ValueOf(Live.Current, edit.Name)) } : edit;

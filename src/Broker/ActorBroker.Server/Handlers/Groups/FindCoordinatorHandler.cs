@@ -70,12 +70,14 @@ public sealed class FindCoordinatorHandler(Broker broker, GroupCoordinators grou
     {
         if (TopicOf(keyType) is not { } topic)
         {
-            return NotFound(key, ErrorCode.InvalidRequest, $"Coordinators of key type {keyType} do not exist here; only groups ({Group}), transactional ids ({Transaction}) and share partitions ({SharePartition}) are coordinated.");
+            return NotFound(key, ErrorCode.InvalidRequest,
+                $"Coordinator key type {keyType} is not supported. The supported types are group ({Group}), transaction "
+                + $"({Transaction}) and share partition ({SharePartition}).");
         }
 
         if (keyType == SharePartition && !SharePartitionKey.TryParse(key, out _))
         {
-            return NotFound(key, ErrorCode.InvalidRequest, "The key of a share partition is groupId:topicId:partition.");
+            return NotFound(key, ErrorCode.InvalidRequest, "A share partition key must have the form groupId:topicId:partition.");
         }
 
         var leader = keyType switch
@@ -86,7 +88,8 @@ public sealed class FindCoordinatorHandler(Broker broker, GroupCoordinators grou
         };
         return broker.FindBroker(leader, context.Connection.Listener.Name) is { } node
             ? new() { Key = key, NodeId = node.Id.Value, Host = node.Host, Port = node.Port }
-            : NotFound(key, ErrorCode.CoordinatorNotAvailable, broker.WhyMissing(topic) ?? $"The partition of {topic} has no leader now.");
+            : NotFound(key, ErrorCode.CoordinatorNotAvailable,
+                broker.WhyMissing(topic) ?? $"The partition of {topic} currently has no leader.");
     }
 
     private static string? TopicOf(sbyte keyType) => keyType switch

@@ -2,16 +2,18 @@ using ActorBroker.Coordination;
 using ActorBroker.Coordination.Assignors;
 using ActorBroker.Coordination.StreamsGroups;
 using ActorBroker.Coordinators;
+using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Network;
+using ActorBroker.Server.Streams;
 using Response = ActorBroker.Protocol.Messages.StreamsGroupDescribeResponse;
 
 namespace ActorBroker.Server.Handlers;
 
 /// <summary>
-/// StreamsGroupDescribe, version 0 (KIP-1071): epochs, topology, members and tasks of streams groups. Errors, by group: GROUP_ID_NOT_FOUND, also for groups of another type, TOPIC_AUTHORIZATION_FAILED,
+/// StreamsGroupDescribe, versions 0 and 1 (KIP-1071, KIP-1331): epochs, topology, members and tasks of streams groups. Errors, by group: GROUP_ID_NOT_FOUND, also for groups of another type, TOPIC_AUTHORIZATION_FAILED,
 /// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR; UNSUPPORTED_VERSION for all while <c>streams.version</c> is 0.
 /// </summary>
 public sealed class StreamsGroupDescribeHandler(Broker broker, GroupCoordinators groups)
@@ -27,10 +29,10 @@ public sealed class StreamsGroupDescribeHandler(Broker broker, GroupCoordinators
 
     protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, StreamsGroupDescribeRequest request) => new Response
     {
-        Groups = [.. await Task.WhenAll(request.GroupIds.Distinct().Select(groupId => DescribeAsync(context, groupId, request.IncludeAuthorizedOperations))).ConfigureAwait(false)],
+        Groups = [.. await Task.WhenAll(request.GroupIds.Distinct().Select(groupId => DescribeAsync(context, groupId, request))).ConfigureAwait(false)],
     };
 
-    private async Task<Response.DescribedGroup> DescribeAsync(RequestContext context, string groupId, bool withOperations)
+    private async Task<Response.DescribedGroup> DescribeAsync(RequestContext context, string groupId, StreamsGroupDescribeRequest request)
     {
         var refusal = !broker.HasStreamsGroups ? ErrorCode.UnsupportedVersion : context.Check(AclOperation.Describe, Resource.Group(groupId));
         if (refusal != ErrorCode.None)
@@ -50,6 +52,7 @@ public sealed class StreamsGroupDescribeHandler(Broker broker, GroupCoordinators
             return Refuse(groupId, ErrorCode.TopicAuthorizationFailed, "The described group uses topics that the client is not authorized to describe.");
         }
 
+        var (status, description) = request.IncludeTopologyDescription ? TopologyDescriptions.Decode(group.Description) : default;
         return new()
         {
             GroupId = groupId,
@@ -57,8 +60,11 @@ public sealed class StreamsGroupDescribeHandler(Broker broker, GroupCoordinators
             GroupEpoch = group.Epoch,
             AssignmentEpoch = group.AssignmentEpoch,
             Topology = group.Topology is { } topology ? ToResult(topology) : null,
+            TopologyDescription = description,
+            TopologyDescriptionStatus = status,
+            AssignorName = StreamsGroupOptions.StickyAssignor,
             Members = [.. group.Members.Select(ToResult)],
-            AuthorizedOperations = withOperations ? context.OperationsOn(Resource.Group(groupId)) : OperationsNotAsked,
+            AuthorizedOperations = request.IncludeAuthorizedOperations ? context.OperationsOn(Resource.Group(groupId)) : OperationsNotAsked,
         };
     }
 
@@ -89,6 +95,7 @@ public sealed class StreamsGroupDescribeHandler(Broker broker, GroupCoordinators
     {
         MemberId = member.MemberId,
         MemberEpoch = member.Epoch,
+        InstanceId = member.Details.InstanceId,
         RackId = member.Details.RackId,
         ClientId = member.Details.ClientId,
         ClientHost = member.Details.ClientHost,
@@ -98,7 +105,15 @@ public sealed class StreamsGroupDescribeHandler(Broker broker, GroupCoordinators
         ClientTags = [.. member.Details.Tags.Select(static tag => new Response.KeyValue { Key = tag.Key, Value = tag.Value })],
         Assignment = ToResult(member.Assigned),
         TargetAssignment = ToResult(member.Target),
+        TaskOffsets = ToResult(member.TaskOffsets),
+        TaskEndOffsets = ToResult(member.TaskEndOffsets),
     };
+
+    private static List<Response.TaskOffset> ToResult(IReadOnlyDictionary<TaskId, long> offsets) =>
+    [
+        .. offsets.OrderBy(static task => task.Key).Select(static task =>
+            new Response.TaskOffset { SubtopologyId = task.Key.Subtopology, Partition = task.Key.Partition, Offset = task.Value }),
+    ];
 
     private static Response.Assignment ToResult(StreamsTasks tasks) => new() { ActiveTasks = ToParts(tasks.Active), StandbyTasks = ToParts(tasks.Standby), WarmupTasks = ToParts(tasks.Warmup) };
 

@@ -13,8 +13,9 @@ using Response = ActorBroker.Protocol.Messages.StreamsGroupHeartbeatResponse;
 namespace ActorBroker.Server.Handlers;
 
 /// <summary>
-/// StreamsGroupHeartbeat, version 0 (KIP-1071): an instance of an application of Kafka Streams joins its group with the application's topology, is alive or leaves, and is told its tasks. The topics that belong to the application are made here,
+/// StreamsGroupHeartbeat, versions 0 and 1 (KIP-1071): an instance of an application of Kafka Streams joins its group with the application's topology, is alive or leaves, and is told its tasks. The topics that belong to the application are made here,
 /// with the client's rights. Errors: UNSUPPORTED_VERSION while <c>streams.version</c> is 0, INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY, GROUP_ID_NOT_FOUND, GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH,
+/// UNRELEASED_INSTANCE_ID, FENCED_INSTANCE_ID,
 /// TOPIC_AUTHORIZATION_FAILED, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
 /// </summary>
 public sealed class StreamsGroupHeartbeatHandler(Broker broker, GroupCoordinators groups, ApplicationTopics topics)
@@ -42,7 +43,13 @@ public sealed class StreamsGroupHeartbeatHandler(Broker broker, GroupCoordinator
             request.RackId, request.RebalanceTimeoutMs, StreamsRequests.ToTopology(request.Topology), StreamsRequests.ToOwned(request), request.ProcessId,
             request.UserEndpoint is { } endpoint ? new StreamsEndpoint(endpoint.Host, endpoint.Port) : null,
             request.ClientTags is { } tags ? [.. tags.Select(static tag => KeyValuePair.Create(tag.Key, tag.Value)).OrderBy(static tag => tag.Key, StringComparer.Ordinal)] : null,
-            request.ShutdownApplication);
+            request.ShutdownApplication)
+        {
+            Version = context.ApiVersion,
+            InstanceId = request.InstanceId,
+            TaskOffsets = StreamsRequests.ToOffsets(request.TaskOffsets),
+            TaskEndOffsets = StreamsRequests.ToOffsets(request.TaskEndOffsets),
+        };
         groups.Send<StreamsHeartbeatReply>(request.GroupId, heartbeat, reply => context.Complete(ToResponse(context, request, reply)));
     }
 
@@ -84,6 +91,9 @@ public sealed class StreamsGroupHeartbeatHandler(Broker broker, GroupCoordinator
             MemberId = request.MemberId,
             MemberEpoch = reply.MemberEpoch,
             HeartbeatIntervalMs = reply.HeartbeatIntervalMs,
+            TaskOffsetIntervalMs = reply.TaskOffsetIntervalMs,
+            AcceptableRecoveryLag64 = reply.AcceptableRecoveryLag,
+            TopologyDescriptionRequired = reply.IsDescriptionRequired,
             Status = [.. reply.Status.Select(status => new Response.StatusData
             {
                 StatusCode = (sbyte)status.Code,

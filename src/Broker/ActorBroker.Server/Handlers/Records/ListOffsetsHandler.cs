@@ -13,6 +13,7 @@ namespace ActorBroker.Server.Handlers;
 /// not yet tiered from 11 (KIP-1023): nothing is tiered here.
 /// Version 0 lists offsets of segments. Errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
 /// UNKNOWN_LEADER_EPOCH, OFFSET_NOT_AVAILABLE (before 5 LEADER_NOT_AVAILABLE) on a new leader that is not sure of the end yet (KIP-207), KAFKA_STORAGE_ERROR, UNSUPPORTED_VERSION for a special timestamp newer than the request's version.
+/// INVALID_RECORD if a search by timestamp meets a record above max.decompressed.message.bytes.
 /// </summary>
 public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffsetsRequest>(ListOffsetsRequest.MinVersion, ListOffsetsRequest.MaxVersion)
 {
@@ -88,6 +89,10 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
                 LeaderEpoch = version >= 4 ? found.LeaderEpoch.Value : -1,
             };
         }
+        catch (InvalidDataException)
+        {
+            return Failed(asked, ErrorCode.InvalidRecord);
+        }
         catch (IOException)
         {
             return Failed(asked, ErrorCode.KafkaStorageError);
@@ -110,7 +115,7 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
         Earliest or EarliestLocal => offsets.Earliest,
         MaxTimestamp => offsets.OfMaxTimestamp(isolation),
         LatestTiered or EarliestPendingUpload => FoundOffset.None,
-        _ => offsets.ForTimestamp(timestamp, isolation),
+        _ => offsets.SearchWithinLimit(timestamp, isolation),
     };
 
     /// <summary>Of a time: the starts of segments with nothing newer before them. A time after all records means all of them.</summary>

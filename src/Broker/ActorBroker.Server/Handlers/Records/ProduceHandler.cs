@@ -52,7 +52,8 @@ public sealed class ProduceHandler(Broker broker, TransactionGate gate) : ApiHan
     {
         if (request.TransactionalId is not { } id || context.Check(AclOperation.Write, Resource.TransactionalId(id)) != ErrorCode.None)
         {
-            operation.Refuse(request, ErrorCode.TransactionalIdAuthorizationFailed, "The client may not write in the name of this transactional id, or names none.");
+            operation.Refuse(request, ErrorCode.TransactionalIdAuthorizationFailed,
+                "The transactional id is missing, or the client is not authorized to write with it.");
         }
         else if (TransactionalBatches.ProducersIn(request) is { Count: 1 } producers)
         {
@@ -60,7 +61,7 @@ public sealed class ProduceHandler(Broker broker, TransactionGate gate) : ApiHan
         }
         else
         {
-            operation.Refuse(request, ErrorCode.InvalidProducerIdMapping, "The records of a transaction have more than one producer.");
+            operation.Refuse(request, ErrorCode.InvalidProducerIdMapping, "The transactional records belong to more than one producer.");
         }
     }
 

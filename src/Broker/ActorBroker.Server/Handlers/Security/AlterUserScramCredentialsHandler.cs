@@ -22,7 +22,7 @@ public sealed class AlterUserScramCredentialsHandler(Broker broker)
         var command = new AlterScram(
         [
             .. request.Deletions.Select(static deletion => new ScramChange(deletion.Name, (ScramMechanism)deletion.Mechanism, null)),
-            .. request.Upsertions.Select(static upsertion => new ScramChange(upsertion.Name, (ScramMechanism)upsertion.Mechanism, CredentialOf(upsertion))),
+            .. request.Upsertions.Select(ChangeOf),
         ]);
         var answer = await broker.AskController<AlterScramReply>(command).ConfigureAwait(false);
         return new AlterUserScramCredentialsResponse
@@ -35,6 +35,11 @@ public sealed class AlterUserScramCredentialsHandler(Broker broker)
 
     protected override IApiResponse Refuse(RequestContext context, AlterUserScramCredentialsRequest request, ErrorCode error) =>
         new AlterUserScramCredentialsResponse { Results = ToAll(request, error, null) };
+
+    private static ScramChange ChangeOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion upsertion) =>
+        ScramImport.TryRead(upsertion.Mechanism, upsertion.SaltedPassword.Span, upsertion.Salt.Span, upsertion.Iterations) is { } imported
+            ? new ScramChange(upsertion.Name, (ScramMechanism)(upsertion.Mechanism - ScramImport.MechanismOffset), imported)
+            : new ScramChange(upsertion.Name, (ScramMechanism)upsertion.Mechanism, CredentialOf(upsertion));
 
     private static ScramCredential CredentialOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion upsertion) =>
         ScramKeys.CredentialOf((ScramMechanism)upsertion.Mechanism, upsertion.SaltedPassword.Span, upsertion.Salt.ToArray(), upsertion.Iterations);

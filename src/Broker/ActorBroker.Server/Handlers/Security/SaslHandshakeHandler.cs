@@ -33,7 +33,8 @@ public sealed class SaslHandshakeHandler() : ApiHandler<SaslHandshakeRequest>(Sa
         }
         else
         {
-            context.EndLogin(result == HandshakeResult.Closed ? null : response, "the client wants a mechanism that is not enabled (sasl.enabled.mechanisms)");
+            context.EndLogin(result == HandshakeResult.Closed ? null : response,
+                "the client requested a mechanism that is not enabled (sasl.enabled.mechanisms)");
         }
     }
 }

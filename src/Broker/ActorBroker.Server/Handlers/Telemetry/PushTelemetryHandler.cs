@@ -15,9 +15,6 @@ namespace ActorBroker.Server.Handlers;
 internal sealed class PushTelemetryHandler(TelemetryClients clients, IClientMetricsReceiver receiver, int maxBytes)
     : ApiHandler<PushTelemetryRequest>(PushTelemetryRequest.MinVersion, PushTelemetryRequest.MaxVersion)
 {
-    /// <summary>What a push may grow to: metrics compress well, but not so well.</summary>
-    private const int MaxExpansion = 32;
-
     public override IReadOnlyList<Need> Needs { get; } = [];
 
     protected override void Handle(RequestContext context, PushTelemetryRequest request) => context.Complete(new PushTelemetryResponse { ErrorCode = Take(context, request) });
@@ -40,10 +37,10 @@ internal sealed class PushTelemetryHandler(TelemetryClients clients, IClientMetr
     {
         using var metrics = new PooledBytes();
         var problem = Compression.Decompress(
-            (CompressionCodec)request.CompressionType, RecordBatch.CurrentMagic, request.Metrics.Span, (int)Math.Min((long)maxBytes * MaxExpansion, int.MaxValue), metrics);
+            (CompressionCodec)request.CompressionType, RecordBatch.CurrentMagic, request.Metrics.Span, maxBytes, metrics);
         if (problem != RecordsProblem.None)
         {
-            return problem == RecordsProblem.TooLarge ? ErrorCode.TelemetryTooLarge : ErrorCode.InvalidRecord;
+            return ErrorCode.InvalidRecord;
         }
 
         var connection = context.Connection;

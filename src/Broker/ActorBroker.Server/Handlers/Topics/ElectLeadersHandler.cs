@@ -23,7 +23,8 @@ public sealed class ElectLeadersHandler(Broker broker) : AsyncApiHandler<ElectLe
         var asked = Asked(request);
         if (!Enum.IsDefined(type))
         {
-            return Failed(context, asked, ErrorCode.InvalidRequest, $"There is no election of type {request.ElectionType}; 0 is preferred, 1 unclean.");
+            return Failed(context, asked, ErrorCode.InvalidRequest,
+                $"Unknown election type {request.ElectionType}. Use 0 (preferred) or 1 (unclean).");
         }
 
         var answer = await broker.AskController<ElectLeadersReply>(new ElectLeaders(type, asked), request.TimeoutMs).ConfigureAwait(false);

@@ -29,9 +29,21 @@ public sealed class FilterExpression
             return Everything;
         }
 
-        return filter.Length <= MaxLength ? new FilterExpression(new FilterParser(FilterWords.Read(filter)).Parse())
-            : throw new FilterException($"a filter has at most {MaxLength} characters", MaxLength);
+        return filter.Length <= MaxLength ? new FilterExpression(ParseCondition(filter))
+            : throw new FilterException($"the filter exceeds the limit of {MaxLength} characters", MaxLength);
     }
 
     public bool Takes(ConsumeResult record) => condition is null || condition.Holds(record);
+
+    private static Condition ParseCondition(string filter)
+    {
+        try
+        {
+            return new FilterParser(FilterWords.Read(filter)).Parse();
+        }
+        catch (FilterException) when (SearchCondition.IsPlainText(filter))
+        {
+            return new SearchCondition(filter.Trim());
+        }
+    }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
 
@@ -8,7 +9,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
     /// <summary>How deep parentheses may stand in each other, and how many <c>not</c> may follow each other.</summary>
     private const int MaxDepth = 50;
 
-    private const string FieldNames = "key, value, headers[\"name\"], partition, offset, time or size";
+    private const string FieldNames = "key, value, headers[\"name\"], partition, offset, time, size or a quoted string";
 
     private int position;
     private int depth;
@@ -18,7 +19,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
     public Condition Parse()
     {
         var condition = ParseOr();
-        return Next.Kind == TokenKind.End ? condition : throw Expected("'and', 'or' or the end");
+        return Next.Kind == TokenKind.End ? condition : throw Expected("'and', 'or' or the end of the filter");
     }
 
     private Condition ParseOr()
@@ -47,7 +48,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
     {
         if (++depth > MaxDepth)
         {
-            throw new FilterException($"parentheses and 'not' stand more than {MaxDepth} deep", Next.Position);
+            throw new FilterException($"parentheses and 'not' are nested more than {MaxDepth} levels deep", Next.Position);
         }
 
         Condition condition;
@@ -80,7 +81,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
             var pattern = Next;
             if (pattern.Kind != TokenKind.Text)
             {
-                throw Expected("a regular expression in quotes");
+                throw Expected("a quoted regular expression");
             }
 
             position++;
@@ -94,13 +95,15 @@ internal sealed class FilterParser(List<FilterToken> tokens)
 
         if (Comparing(word) is not { } comparison)
         {
-            return left is Field ? new PresenceCondition(left) : throw new FilterException($"{start} alone says nothing: a comparison has to follow", word.Position);
+            return left is Field ? new PresenceCondition(left)
+                : left is Literal { Kind: FilterKind.Text } text ? new SearchCondition(text.Text)
+                : throw new FilterException($"expected a comparison operator after {start}", word.Position);
         }
 
         position++;
         var at = Next;
         var right = ParseOperand();
-        return comparison is Comparison.Contains or Comparison.StartsWith && right is Literal { Kind: not FilterKind.Text } ? throw new FilterException($"{word} needs a text in quotes", at.Position)
+        return comparison is Comparison.Contains or Comparison.StartsWith && right is Literal { Kind: not FilterKind.Text } ? throw new FilterException($"{word} requires a quoted string", at.Position)
             : new ComparisonCondition(AsTime(left, right, start), comparison, AsTime(right, left, at));
     }
 
@@ -121,7 +124,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
     private static Operand AsTime(Operand operand, Operand other, FilterToken token) =>
         operand is not Literal { Kind: FilterKind.Text } text || other is not Field { Of: RecordField.Time } ? operand
         : DateTimeOffset.TryParse(text.Text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? new Literal(FilterKind.Number, text.Text, time.ToUnixTimeMilliseconds())
-        : throw new FilterException($"{token} is no time as \"2026-01-31T12:00:00Z\"", token.Position);
+        : throw new FilterException($"{token} is not a valid time; use the format \"2026-01-31T12:00:00Z\"", token.Position);
 
     private Operand ParseOperand()
     {
@@ -134,14 +137,14 @@ internal sealed class FilterParser(List<FilterToken> tokens)
             case TokenKind.Number:
                 return decimal.TryParse(token.Text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
                     ? new Literal(FilterKind.Number, token.Text, number)
-                    : throw new FilterException($"{token} is no number", token.Position);
+                    : throw new FilterException($"{token} is not a valid number", token.Position);
             case TokenKind.Word when token.Text is "true" or "false":
                 return new Literal(FilterKind.Truth, token.Text, token.Text == "true" ? 1 : 0);
             case TokenKind.Word when token.Text == "null":
                 return new Literal(FilterKind.Absent, "", 0);
             case TokenKind.Word when FieldOf(token.Text) is { } field:
                 var header = field == RecordField.Header ? ParseHeader() : "";
-                return new Field(field, header, field <= RecordField.Header ? ParsePath() : []);
+                return new Field(field, header, field <= RecordField.Header ? ParsePath() : null);
             default:
                 position--;
                 throw Expected(FieldNames);
@@ -166,7 +169,7 @@ internal sealed class FilterParser(List<FilterToken> tokens)
         var name = Next;
         if (name.Kind != TokenKind.Text)
         {
-            throw Expected("the name of a header in quotes");
+            throw Expected("a quoted header name");
         }
 
         position++;
@@ -175,27 +178,27 @@ internal sealed class FilterParser(List<FilterToken> tokens)
     }
 
     /// <summary><c>.customer.id</c>, <c>["a name"]</c> and <c>[0]</c>.</summary>
-    private JsonStep[] ParsePath()
+    private JsonQuery? ParsePath()
     {
         var path = new List<JsonStep>();
         while (true)
         {
             if (TryTake("."))
             {
-                path.Add(Next.Kind is TokenKind.Word or TokenKind.Number ? JsonStep.Property(Next.Text) : throw Expected("the name of a field"));
+                path.Add(Next.Kind is TokenKind.Word or TokenKind.Number ? JsonStep.Property(Next.Text) : throw Expected("a field name"));
                 position++;
             }
             else if (TryTake("["))
             {
                 path.Add(Next.Kind == TokenKind.Text ? JsonStep.Property(Next.Text)
-                    : Next.Kind == TokenKind.Number && int.TryParse(Next.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? JsonStep.Element(index)
-                    : throw Expected("a name in quotes or the number of an element"));
+                    : Next.Kind == TokenKind.Number && int.TryParse(Next.Text, CultureInfo.InvariantCulture, out var index) ? JsonStep.Element(index)
+                    : throw Expected("a quoted field name or an array index"));
                 position++;
                 Take("]");
             }
             else
             {
-                return [.. path];
+                return path.Count == 0 ? null : new JsonQuery([.. path]);
             }
         }
     }

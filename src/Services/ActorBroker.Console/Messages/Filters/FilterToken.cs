@@ -21,7 +21,7 @@ internal readonly record struct FilterToken(TokenKind Kind, string Text, int Pos
     public bool Is(string symbolOrWord) => Kind is TokenKind.Symbol or TokenKind.Word && Text == symbolOrWord;
 
     /// <summary>For messages.</summary>
-    public override string ToString() => Kind == TokenKind.End ? "the end" : $"'{Text}'";
+    public override string ToString() => Kind == TokenKind.End ? "the end of the filter" : $"'{Text}'";
 }
 
 /// <summary>Cuts a filter into its words.</summary>
@@ -59,7 +59,7 @@ internal static class FilterWords
             else
             {
                 var symbol = Array.Find(Symbols, symbol => string.CompareOrdinal(filter, start, symbol, 0, symbol.Length) == 0)
-                    ?? throw new FilterException(first == '=' ? "'=' has no meaning; to compare, write '=='" : $"'{first}' has no meaning here", i);
+                    ?? throw new FilterException(first == '=' ? "'=' is not an operator; use '==' to compare" : $"unexpected character '{first}'", i);
                 i += symbol.Length;
                 tokens.Add(new FilterToken(TokenKind.Symbol, symbol, start));
             }
@@ -107,6 +107,6 @@ internal static class FilterWords
             position += 2;
         }
 
-        return position++ < filter.Length ? text.ToString() : throw new FilterException($"this text has no end: {quote} is missing", start);
+        return position++ < filter.Length ? text.ToString() : throw new FilterException($"unterminated string: the closing {quote} is missing", start);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
 
@@ -39,7 +40,7 @@ internal sealed class Literal(FilterKind kind, string text, decimal number) : Op
 }
 
 /// <summary>A part of the record; of key, value and headers also a place in their JSON.</summary>
-internal sealed class Field(RecordField field, string header, JsonStep[] path) : Operand
+internal sealed class Field(RecordField field, string header, JsonQuery? path) : Operand
 {
     public RecordField Of { get; } = field;
 
@@ -54,7 +55,7 @@ internal sealed class Field(RecordField field, string header, JsonStep[] path) :
         _ => FilterValue.Of((record.Key?.Length ?? 0) + (long)(record.Value?.Length ?? 0)),
     };
 
-    private FilterValue Find(ReadOnlyMemory<byte>? part) => part is not { } bytes ? default : path.Length == 0 ? FilterValue.Of(bytes.Span) : JsonPath.Find(bytes.Span, path);
+    private FilterValue Find(ReadOnlyMemory<byte>? part) => part is not { } bytes ? default : path is null ? FilterValue.Of(bytes.Span) : RecordJson.Find(bytes.Span, path);
 
     /// <summary>The last one of the name, as Kafka's clients take it.</summary>
     private ReadOnlyMemory<byte>? Header(ConsumeResult record)

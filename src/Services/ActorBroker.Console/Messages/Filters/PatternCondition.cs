@@ -36,11 +36,11 @@ internal sealed class PatternCondition : Condition
         }
         catch (RegexParseException problem)
         {
-            throw new FilterException($"the regular expression is wrong at its character {problem.Offset}: {problem.Error}", position);
+            throw new FilterException($"invalid regular expression at character {problem.Offset}: {problem.Error}", position);
         }
         catch (NotSupportedException)
         {
-            throw new FilterException("references back, looking around and atomic groups are not available in regular expressions here", position);
+            throw new FilterException("backreferences, lookahead, lookbehind and atomic groups are not supported", position);
         }
     }
 

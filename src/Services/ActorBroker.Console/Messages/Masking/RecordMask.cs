@@ -38,7 +38,7 @@ public sealed class RecordMask
             return bytes;
         }
 
-        var json = JsonPath.WithoutPrefix(text.Span);
+        var json = RecordJson.WithoutPrefix(text.Span);
         return concerned.TrueForAll(static rule => rule.Path.Count > 0) && JsonMask.TryApply(text[^json.Length..], [.. concerned.Select(static rule => rule.Path)], out var masked) ? masked : MaskBytes;
     }
 }

@@ -19,22 +19,25 @@ internal sealed class RangeReader : IAsyncDisposable
     private readonly KafkaConsumer consumer;
     private readonly Dictionary<TopicPartition, OffsetRange> left = [];
 
-    public RangeReader(ClientOptions access) => consumer = new KafkaConsumer(Options(access, FetchMaxWaitMs));
+    public RangeReader(ClientOptions access, bool readCommitted = false) =>
+        consumer = new KafkaConsumer(Options(access, FetchMaxWaitMs, readCommitted));
 
     /// <summary>What is not read yet, of the ranges that were asked for last.</summary>
     public IReadOnlyDictionary<TopicPartition, OffsetRange> Left => left;
 
     /// <summary>The settings of a consumer that holds little memory: one batch for each leader, of whatever size the batches are.</summary>
-    public static ConsumerOptions Options(ClientOptions access, int fetchMaxWaitMs) => new()
+    public static ConsumerOptions Options(ClientOptions access, int fetchMaxWaitMs, bool readCommitted = false) => new()
     {
         BootstrapServers = access.BootstrapServers,
         Security = access.Security,
+        Connect = access.Connect,
         ClientId = access.ClientId,
         RequestTimeoutMs = access.RequestTimeoutMs,
         ApiTimeoutMs = access.ApiTimeoutMs,
         BootstrapTimeoutMs = access.BootstrapTimeoutMs,
         AllowAutoCreateTopics = false,
         AutoOffsetReset = AutoOffsetReset.Earliest,
+        ReadCommitted = readCommitted,
         EnableAutoCommit = false,
         MaxPartitionFetchBytes = 256 * 1024,
         FetchMaxBytes = 1024 * 1024,

@@ -77,20 +77,20 @@ internal sealed record ReadPosition(ReadFrom From, long Number, IReadOnlyDiction
             return null;
         }
 
-        var reader = new Showing.ByteReader(Base64Url.DecodeFromChars(text));
+        using var reader = new BinaryReader(new MemoryStream(Base64Url.DecodeFromChars(text)));
         var offsets = new Dictionary<int, long>();
         try
         {
-            var backward = reader.Byte() != 0;
-            while (!reader.IsAtEnd)
+            var backward = reader.ReadByte() != 0;
+            while (reader.BaseStream.Position < reader.BaseStream.Length)
             {
-                var (partition, offset) = (reader.Varint(), reader.Varint());
+                var (partition, offset) = ((ulong)reader.Read7BitEncodedInt64(), (ulong)reader.Read7BitEncodedInt64());
                 offsets[partition <= int.MaxValue ? (int)partition : throw new FormatException()] = offset <= long.MaxValue ? (long)offset : throw new FormatException();
             }
 
             return new ReadPosition(backward ? ReadFrom.Backward : ReadFrom.Onward, 0, offsets);
         }
-        catch (FormatException)
+        catch (Exception problem) when (problem is FormatException or EndOfStreamException)
         {
             return null;
         }

@@ -13,7 +13,7 @@ internal sealed class ReadingTurns(int atOnce, TimeSpan patience)
     /// <summary>Waits for a turn, which ends when the result is disposed.</summary>
     /// <exception cref="ProblemException">Too many others read.</exception>
     public async Task<IDisposable> EnterAsync(CancellationToken cancellation) =>
-        await free.WaitAsync(patience, cancellation).ConfigureAwait(false) ? new Turn(free) : throw new ProblemException(429, "TOO_MANY_READERS", $"{atOnce} others read records at the moment; try again later");
+        await free.WaitAsync(patience, cancellation).ConfigureAwait(false) ? new Turn(free) : throw new ProblemException(429, "TOO_MANY_READERS", $"The limit of {atOnce} concurrent requests of this type has been reached. Try again later.");
 
     private sealed class Turn(SemaphoreSlim free) : IDisposable
     {

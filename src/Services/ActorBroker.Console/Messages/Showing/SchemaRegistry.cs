@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Showing;
 
@@ -22,7 +23,7 @@ public sealed class SchemaRegistry : IDisposable
     /// <summary>The largest answer, in bytes.</summary>
     private const int MaxAnswerBytes = 1024 * 1024;
 
-    /// <summary>So many files that one of Protobuf imports are asked for.</summary>
+    /// <summary>The most references fetched for one schema.</summary>
     private const int MaxImports = 50;
 
     /// <summary>After a failure the registry is not asked for this time: pages of records must not wait for each of them.</summary>
@@ -95,45 +96,39 @@ public sealed class SchemaRegistry : IDisposable
 
     private async Task<RegisteredSchema?> ReadAsync(int id, SchemaAnswer answer, CancellationToken cancellation)
     {
-        var name = $"id {id}";
+        if (answer.SchemaType is not (null or "AVRO" or "PROTOBUF"))
+        {
+            return null;
+        }
+
+        var references = new List<ReferencedSchema>();
+        await AddReferencesAsync(answer, references, [], cancellation).ConfigureAwait(false);
+        var source = new SchemaSource(answer.Schema ?? "") { References = references, Lenient = true };
+        var byNumbers = answer.SchemaType == "PROTOBUF" ? new RegisteredSchema(ValueFormats.Protobuf, $"id {id}", null) : null;
         try
         {
-            return answer.SchemaType switch
-            {
-                null or "AVRO" => new RegisteredSchema(ValueFormats.Avro, name, AvroSchema.Parse(answer.Schema ?? "")),
-                "PROTOBUF" => new RegisteredSchema(ValueFormats.Protobuf, name, null) { Protobuf = await ReadProtobufAsync(answer, cancellation).ConfigureAwait(false) },
-                _ => null,
-            };
+            return byNumbers is null
+                ? new RegisteredSchema(ValueFormats.Avro, $"id {id}", AvroSchema.Parse(source))
+                : byNumbers with { Protobuf = ProtobufSchema.Parse(source) };
         }
         catch (FormatException)
         {
-            return null;
+            return byNumbers;
         }
     }
 
-    private async Task<ProtobufSchema?> ReadProtobufAsync(SchemaAnswer answer, CancellationToken cancellation)
+    /// <summary>Adds each reference after those it depends on.</summary>
+    private async Task AddReferencesAsync(
+        SchemaAnswer answer, List<ReferencedSchema> references, HashSet<SchemaReference> seen, CancellationToken cancellation)
     {
-        var imports = new Dictionary<SchemaReference, string>();
-        var wanted = new Queue<SchemaReference>(answer.References ?? []);
-        while (wanted.TryDequeue(out var next) && imports.Count < MaxImports)
+        foreach (var reference in (answer.References ?? []).Where(one => one?.Subject is not null && seen.Count < MaxImports))
         {
-            if (!imports.ContainsKey(next) && await GetAsync($"subjects/{Uri.EscapeDataString(next.Subject)}/versions/{next.Version}", cancellation).ConfigureAwait(false) is { Schema: { } file } import)
+            var path = $"subjects/{Uri.EscapeDataString(reference.Subject)}/versions/{reference.Version}";
+            if (seen.Add(reference) && await GetAsync(path, cancellation).ConfigureAwait(false) is { Schema: { } text } target)
             {
-                imports[next] = file;
-                foreach (var further in import.References ?? [])
-                {
-                    wanted.Enqueue(further);
-                }
+                await AddReferencesAsync(target, references, seen, cancellation).ConfigureAwait(false);
+                references.Add(new ReferencedSchema(reference.Name ?? reference.Subject, text));
             }
-        }
-
-        try
-        {
-            return ProtobufSchema.Parse(answer.Schema ?? "", imports.Values);
-        }
-        catch (FormatException)
-        {
-            return null;
         }
     }
 }
@@ -143,7 +138,7 @@ public sealed class SchemaRegistry : IDisposable
 internal sealed record SchemaAnswer(string? Schema, string? SchemaType = null, IReadOnlyList<SchemaReference>? References = null);
 
 /// <summary>Another schema that one uses.</summary>
-internal sealed record SchemaReference(string Subject, int Version);
+internal sealed record SchemaReference(string Subject, int Version, string? Name = null);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(SchemaAnswer))]

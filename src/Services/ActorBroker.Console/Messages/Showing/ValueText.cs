@@ -1,8 +1,7 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using System.Globalization;
+using System.Numerics;
 using System.Text;
-using System.Text.Unicode;
+using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Messages.Filters;
 
 namespace ActorBroker.WebConsole.Messages.Showing;
@@ -16,9 +15,6 @@ internal static class ValueText
     /// <summary>Larger whole numbers of eight bytes are most likely something else.</summary>
     private const long MaxLikelyNumber = 1L << 53;
 
-    /// <summary>What no text has: control characters other than tabs and ends of lines.</summary>
-    private static readonly SearchValues<byte> Unprintable = SearchValues.Create([.. Enumerable.Range(0, 32).Except([9, 10, 12, 13]).Select(static one => (byte)one), 127]);
-
     /// <summary>Tries what is most likely first. Damaged values become text with replacements, or hexadecimal digits.</summary>
     /// <param name="format">One of <see cref="ValueFormats"/>. What does not fit it is shown as if it were <see cref="ValueFormats.Auto"/>.</param>
     /// <param name="schema">What the registry says of the schema that the value names; null when there is none or nobody knows it.</param>
@@ -29,26 +25,22 @@ internal static class ValueText
         ValueFormats.Json => Json(bytes),
         ValueFormats.Number => Number(bytes, likelyOnly: false),
         ValueFormats.MessagePack => MessagePack(bytes),
-        ValueFormats.Avro or ValueFormats.Protobuf => Registered(bytes, schema) ?? (format == ValueFormats.Protobuf ? Protobuf(bytes, 0) : null),
+        ValueFormats.Avro or ValueFormats.Protobuf => Registered(bytes, schema) ?? (format == ValueFormats.Protobuf ? Protobuf(bytes) : null),
         _ => null,
     } ?? Auto(bytes, schema);
 
     /// <summary>Whether these bytes are text that people can read.</summary>
-    public static bool IsReadable(ReadOnlySpan<byte> bytes)
-    {
-        var window = Window(bytes);
-        return !window.ContainsAny(Unprintable) && Utf8.IsValid(window);
-    }
+    public static bool IsReadable(ReadOnlySpan<byte> bytes) => PayloadBytes.IsText(Window(bytes));
 
     /// <summary>The id of the schema that registries' serializers write before a value: a zero and four bytes.</summary>
     public static int? SchemaId(ReadOnlySpan<byte> bytes) =>
-        bytes.Length > JsonPath.SchemaPrefixBytes && bytes[0] == 0 && BinaryPrimitives.ReadInt32BigEndian(bytes[1..]) is var id and > 0 ? id : null;
+        bytes.Length > ConfluentFraming.IdPrefixBytes && ConfluentFraming.ReadId(bytes) is > 0 and var id ? id : null;
 
     private static Shown Auto(ReadOnlySpan<byte> bytes, RegisteredSchema? schema)
     {
         if (IsReadable(bytes))
         {
-            return (JsonPath.MayBeStructure(bytes) ? Json(bytes) : null) ?? Text(bytes);
+            return (RecordJson.MayBeStructure(bytes) ? Json(bytes) : null) ?? Text(bytes);
         }
 
         return Registered(bytes, schema) ?? Json(bytes) ?? MessagePack(bytes) ?? Number(bytes, likelyOnly: true) ?? Hex(bytes);
@@ -80,9 +72,9 @@ internal static class ValueText
 
     private static Shown? Json(ReadOnlySpan<byte> bytes)
     {
-        var text = JsonPath.WithoutPrefix(bytes);
+        var text = RecordJson.WithoutPrefix(bytes);
         var window = Window(text);
-        return JsonPath.MayBeStructure(text) && JsonText.TryIndent(window, window.Length == text.Length, out var cut) is { } indented
+        return RecordJson.MayBeStructure(text) && JsonText.TryIndent(window, window.Length == text.Length, out var cut) is { } indented
             ? new Shown(ValueFormats.Json, indented, bytes.Length, cut, text.Length < bytes.Length ? Named(bytes) : null)
             : null;
     }
@@ -95,47 +87,40 @@ internal static class ValueText
             return null;
         }
 
-        var number = new ByteReader(bytes).Signed(bytes.Length);
+        var number = (long)new BigInteger(bytes, isUnsigned: false, isBigEndian: true);
         return likelyOnly && number is > MaxLikelyNumber or < -MaxLikelyNumber ? null
             : new Shown(ValueFormats.Number, number.ToString(CultureInfo.InvariantCulture), bytes.Length, false);
     }
 
-    private static Shown? MessagePack(ReadOnlySpan<byte> bytes) => !MessagePackFormat.MayBegin(bytes) ? null : Structure(ValueFormats.MessagePack, bytes, 0, null, static (ref ByteReader reader, StructureWriter writer, RegisteredSchema? _) =>
-        MessagePackFormat.Write(ref reader, writer));
+    private static Shown? MessagePack(ReadOnlySpan<byte> bytes) => MessagePackDecoder.StartsWithContainer(bytes)
+        ? Structure(ValueFormats.MessagePack, bytes, null, static payload => MessagePackDecoder.Preview(payload, MaxBytes))
+        : null;
 
-    private static Shown? Protobuf(ReadOnlySpan<byte> bytes, int prefixBytes) => Structure(ValueFormats.Protobuf, bytes, prefixBytes, null, static (ref ByteReader reader, StructureWriter writer, RegisteredSchema? _) =>
-        ProtobufFormat.WriteMessage(reader.Take(reader.Left), null, writer));
+    private static Shown? Protobuf(ReadOnlySpan<byte> bytes) =>
+        Structure(ValueFormats.Protobuf, bytes, null, static payload => ProtobufSchema.Preview(null, payload, MaxBytes));
 
     private static Shown? Registered(ReadOnlySpan<byte> bytes, RegisteredSchema? schema) => schema?.Format switch
     {
-        ValueFormats.Avro => Structure(ValueFormats.Avro, bytes, JsonPath.SchemaPrefixBytes, schema, static (ref ByteReader reader, StructureWriter writer, RegisteredSchema? schema) =>
-            AvroFormat.Write(ref reader, schema!.Avro!, writer)),
-        ValueFormats.Protobuf => Structure(ValueFormats.Protobuf, bytes, JsonPath.SchemaPrefixBytes, schema, static (ref ByteReader reader, StructureWriter writer, RegisteredSchema? schema) =>
+        ValueFormats.Avro => Structure(ValueFormats.Avro, bytes, schema, payload => schema.Avro!.Preview(payload, MaxBytes)),
+        ValueFormats.Protobuf => Structure(ValueFormats.Protobuf, bytes, schema, payload =>
         {
-            var type = ProtobufFormat.ReadType(ref reader, schema!.Protobuf);
-            ProtobufFormat.WriteMessage(reader.Take(reader.Left), type, writer);
+            var (indexes, message) = ConfluentFraming.ReadMessageIndexes(payload);
+            return ProtobufSchema.Preview(schema.Protobuf?.Find(indexes), message, MaxBytes);
         }),
         _ => null,
     };
 
     /// <returns>Null when the bytes are something else.</returns>
-    private static Shown? Structure(string format, ReadOnlySpan<byte> bytes, int prefixBytes, RegisteredSchema? schema, StructureReader read)
+    private static Shown? Structure(string format, ReadOnlySpan<byte> bytes, RegisteredSchema? schema, Func<byte[], JsonPreview> decode)
     {
-        using var writer = new StructureWriter();
-        var reader = new ByteReader(bytes[prefixBytes..]);
         try
         {
-            read(ref reader, writer, schema);
+            var preview = decode(bytes[(schema is null ? 0 : ConfluentFraming.IdPrefixBytes)..].ToArray());
+            return new Shown(format, preview.Text, bytes.Length, preview.Truncated, schema?.Name);
         }
         catch (FormatException)
         {
             return null;
         }
-
-        var text = writer.ToString();
-        var cut = writer.IsFull;
-        return !cut && !reader.IsAtEnd ? null : new Shown(format, cut ? text[..Math.Min(text.Length, MaxBytes)] : text, bytes.Length, cut, schema?.Name);
     }
-
-    private delegate void StructureReader(ref ByteReader reader, StructureWriter writer, RegisteredSchema? schema);
 }

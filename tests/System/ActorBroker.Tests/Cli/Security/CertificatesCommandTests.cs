@@ -50,8 +50,8 @@ public sealed class CertificatesCommandTests : IDisposable
         var anew = await Create("--ca-name", "Another");
 
         Assert.Equal(ExitCode.Failed, refused.ExitCode);
-        Assert.Contains("has a.pem, a.p12 already; nothing was written", refused.Error);
-        Assert.Contains("has ca.pem, ca.key already; nothing was written", anew.Error);
+        Assert.Contains("already contains a.pem, a.p12; nothing was written", refused.Error);
+        Assert.Contains("already contains ca.pem, ca.key; nothing was written", anew.Error);
         Assert.False(File.Exists(PathOf("c.pem")));
         Assert.Equal((authority, first), (await File.ReadAllTextAsync(PathOf("ca.pem")), await File.ReadAllTextAsync(PathOf("a.pem"))));
         using var second = X509Certificate2.CreateFromPemFile(PathOf("b.pem"));
@@ -61,9 +61,9 @@ public sealed class CertificatesCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("names no file", "--nodes", "../a")]
-    [InlineData("names no file", "--clients", "ca")]
-    [InlineData("\"a\" is there twice", "--nodes", "a", "--clients", "a")]
+    [InlineData("is not a valid file name", "--nodes", "../a")]
+    [InlineData("is not a valid file name", "--clients", "ca")]
+    [InlineData("\"a\" is listed twice", "--nodes", "a", "--clients", "a")]
     [InlineData("--days", "--nodes", "a", "--days", "0")]
     public async Task What_cannot_be_is_explained_and_nothing_written(string problem, params string[] arguments)
     {

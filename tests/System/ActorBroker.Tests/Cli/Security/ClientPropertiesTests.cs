@@ -81,21 +81,29 @@ public sealed class ClientPropertiesTests : IDisposable
     [Theory]
     [InlineData("security.protocl=SSL", "line 1: security.protocl is unknown; did you mean security.protocol?")]
     [InlineData("# who\n\nSASL_MECHANISM=PLAIN", "line 3: SASL_MECHANISM is unknown; did you mean sasl.mechanism?")]
-    [InlineData("security.protocol=TLS", "line 1: security.protocol has to be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, found \"TLS\".")]
+    [InlineData("security.protocol=TLS", "line 1: security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, found \"TLS\".")]
     [InlineData("ssl.truststore.location=/x", "line 1: ssl.truststore.location has no effect without security.protocol: SSL, SASL_SSL or SASL_PLAINTEXT.")]
     [InlineData("security.protocol=SSL\nssl.truststore.location=/no/such", "line 2: ssl.truststore.location cannot be used: Could not find a part of the path '/no/such'.")]
-    [InlineData("security.protocol=SSL\nssl.endpoint.identification.algorithm=ldap", "line 2: ssl.endpoint.identification.algorithm has to be https, or empty for no check of the host name.")]
-    [InlineData("security.protocol=SSL\nssl.enabled.protocols=TLSv1.1", "line 2: ssl.enabled.protocols may have TLSv1.3 and TLSv1.2, found \"TLSv1.1\".")]
-    [InlineData("request.timeout.ms=soon", "line 1: request.timeout.ms has to be a number of milliseconds, found \"soon\".")]
+    [InlineData("security.protocol=SSL\nssl.endpoint.identification.algorithm=ldap",
+        "line 2: ssl.endpoint.identification.algorithm must be https, or empty to disable host name verification.")]
+    [InlineData("security.protocol=SSL\nssl.enabled.protocols=TLSv1.1",
+        "line 2: ssl.enabled.protocols supports only TLSv1.3 and TLSv1.2, found \"TLSv1.1\".")]
+    [InlineData("request.timeout.ms=soon", "line 1: request.timeout.ms must be a number of milliseconds, found \"soon\".")]
     [InlineData("security.protocol=SASL_SSL", "line 1: security.protocol needs sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.")]
-    [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=DIGEST-MD5", "line 2: sasl.mechanism has to be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI, found \"DIGEST-MD5\".")]
+    [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=DIGEST-MD5",
+        "line 2: sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI, found \"DIGEST-MD5\".")]
     [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER", "line 2: sasl.mechanism needs sasl.oauthbearer.token.endpoint.url.")]
     [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + Plain, "line 3: sasl.jaas.config names org.apache.kafka.common.security.plain.PlainLoginModule, but SCRAM-SHA-256 needs org.apache.kafka.common.security.scram.ScramLoginModule.")]
     [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.B required password=\"hush\"", "line 3: sasl.jaas.config cannot be used: expected a semicolon at the end.")]
-    [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.B required password=\"hush;", "line 3: sasl.jaas.config cannot be used: a value in quotes has no end.")]
-    [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=a pasword=hush;", "line 3: sasl.jaas.config has the unknown option pasword; known are username, password.")]
+    [InlineData("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.B required password=\"hush;",
+        "line 3: sasl.jaas.config cannot be used: a quoted value has no closing quote.")]
+    [InlineData(
+        "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule "
+        + "required username=a pasword=hush;",
+        "line 3: sasl.jaas.config has the unknown option pasword; valid options are username, password.")]
     [InlineData("security.protocol=SASL_SSL\nsasl.jaas.config=" + Kerberos + " keyTab=a;", "line 2: sasl.jaas.config has keyTab, which needs useKeyTab=true.")]
-    [InlineData("security.protocol=SASL_SSL\nsasl.kerberos.service.name=a\nsasl.jaas.config=" + Kerberos + " serviceName=b;", "line 2: sasl.kerberos.service.name is not the serviceName of sasl.jaas.config.")]
+    [InlineData("security.protocol=SASL_SSL\nsasl.kerberos.service.name=a\nsasl.jaas.config=" + Kerberos + " serviceName=b;",
+        "line 2: sasl.kerberos.service.name does not match the serviceName in sasl.jaas.config.")]
     public void What_is_unknown_or_wrong_is_said_with_its_line(string text, string expected)
     {
         var file = certificates.Write("client.properties", text);

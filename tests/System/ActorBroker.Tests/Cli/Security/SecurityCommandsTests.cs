@@ -70,7 +70,13 @@ public sealed class SecurityCommandsTests : IDisposable
     public async Task A_user_is_added_with_the_password_from_the_input()
     {
         Assert.Equal(new CommandRun(0, "Added user bob for SCRAM-SHA-512.\n", ""), await Run("hush\n", "users --add --user bob"));
-        Assert.Equal(new CommandRun(1, "", "actorbroker: user alice exists already, for SCRAM-SHA-256 and SCRAM-SHA-512; --change-password gives another password.\n"), await Run("hush\n", "users --add --user alice"));
+        Assert.Equal(
+            new CommandRun(
+                1,
+                "",
+                "actorbroker: user alice already exists for SCRAM-SHA-256 and SCRAM-SHA-512. Use --change-password to set a new "
+                + "password.\n"),
+            await Run("hush\n", "users --add --user alice"));
 
         var sent = Assert.Single(requests.OfType<AlterUserScramCredentialsRequest>());
         Assert.Equal(("bob", 2, 4096), (sent.Upsertions[0].Name, sent.Upsertions[0].Mechanism, sent.Upsertions[0].Iterations));
@@ -97,7 +103,9 @@ public sealed class SecurityCommandsTests : IDisposable
         Assert.Equal(0, await ActorBroker.Cli.CommandLine.RunAsync(args, context));
         Assert.Equal(2, await ActorBroker.Cli.CommandLine.RunAsync(args, context));
 
-        Assert.Equal("Password of bob: \nOnce more: \nPassword of bob: \nOnce more: \nactorbroker: that was not the same password twice.\n", error.ToString());
+        Assert.Equal(
+            "Password for bob: \nConfirm password: \nPassword for bob: \nConfirm password: \nactorbroker: the passwords do not match.\n",
+            error.ToString());
     }
 
     [Fact]
@@ -159,7 +167,12 @@ public sealed class SecurityCommandsTests : IDisposable
         {
             var run = await CommandRun.Of("acls", "--why", "--principal", "User:alice", "--operation", "write", "--topic", "orders", "--host", "10.0.0.1", "--data-dir", directory.FullName);
 
-            Assert.Equal(new CommandRun(1, "User:alice may not Write on Topic orders from 10.0.0.1: no ACL allows it.\nThis would allow it: actorbroker acls --add\n", ""), run);
+            Assert.Equal(
+                new CommandRun(
+                    1,
+                    "User:alice may not Write on Topic orders from 10.0.0.1: no ACL allows it.\nTo allow it, run: actorbroker acls --add\n",
+                    ""),
+                run);
             Assert.Equal("""{"principal":"User:alice","host":"10.0.0.1","operation":"Write","resourceType":"Topic","resourceName":"orders"}""", asked[1..]);
         }
 
@@ -171,8 +184,8 @@ public sealed class SecurityCommandsTests : IDisposable
     {
         Assert.Equal(
             """
-            WHO                                QUOTA                      VALUE  UNIT
-            any other user, client reports     producer_byte_rate       1048576  bytes/s for each node
+            ENTITY                             QUOTA                      VALUE  UNIT
+            any other user, client reports     producer_byte_rate       1048576  bytes/s per node
             user alice                         controller_mutation_rate     2.5  partitions/s
 
             """.ReplaceLineEndings("\n").Replace(" ", ""),

@@ -1,0 +1,1 @@
+@dotnet "%~dp0lib\actorbroker.dll" %*

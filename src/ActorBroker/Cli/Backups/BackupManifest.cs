@@ -1,0 +1,51 @@
+using System.Text.Json.Serialization;
+using ActorBroker.Client;
+using ActorBroker.Node.Status;
+
+namespace ActorBroker.Cli.Backups;
+
+/// <summary>The contents of a backup. Property names are part of the format in docs/formats/backup.md.</summary>
+/// <param name="Run">The number of completed runs, including the run that wrote this manifest.</param>
+internal sealed record BackupManifest(string ClusterId, int Run, DateTimeOffset StartedAt, IReadOnlyList<SavedTopic> Topics)
+{
+    public IReadOnlyList<ExportedCredential>? Users { get; init; }
+
+    public IReadOnlyList<AclBinding>? Acls { get; init; }
+
+    public SavedTopic? Newest(string name) => Topics.Where(topic => topic.Name == name).MaxBy(static topic => topic.Generation);
+
+    public IEnumerable<SavedFile> AllFiles() => Topics.SelectMany(static topic => topic.AllFiles());
+}
+
+/// <summary>One history of a topic. Recreating the topic or truncating a log starts the next generation.</summary>
+/// <param name="Configs">The topic's overrides.</param>
+/// <param name="Inherited">The broker defaults that decide which records the topic accepts and retains.</param>
+internal sealed record SavedTopic(
+    string Name, int Generation, Guid TopicId, int ReplicationFactor, Dictionary<string, string> Configs,
+    Dictionary<string, string> Inherited, SavedPartition[] Partitions)
+{
+    public string? Setting(string name) => Configs.GetValueOrDefault(name) ?? Inherited.GetValueOrDefault(name);
+
+    public bool IsCompacted() => Setting("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true;
+
+    public IEnumerable<SavedFile> AllFiles() => Partitions.SelectMany(static partition => partition.Files);
+}
+
+/// <summary>The files of a partition in offset order, with its log start offset and group offsets at the last run.</summary>
+internal sealed record SavedPartition(
+    long StartOffset, DateTimeOffset CopiedAt, IReadOnlyList<SavedFile> Files, IReadOnlyList<SavedGroupOffset> Groups)
+{
+    public long NextOffset() => Math.Max(StartOffset, Files is [.., var last] ? last.To : 0);
+}
+
+/// <summary>An immutable file with the batches from offset <paramref name="From"/> up to, but excluding, <paramref name="To"/>.</summary>
+internal sealed record SavedFile(Guid Id, long From, long To, int LastLeaderEpoch, long Bytes, string Sha256);
+
+/// <summary>A committed offset, or the start offset of a share group.</summary>
+internal sealed record SavedGroupOffset(string Group, bool IsShare, long Offset, string? Metadata);
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, NewLine = "\n", UseStringEnumConverter = true,
+    RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(BackupManifest))]
+internal sealed partial class BackupJson : JsonSerializerContext;

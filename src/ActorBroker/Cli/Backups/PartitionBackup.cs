@@ -1,0 +1,128 @@
+using System.Security.Cryptography;
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Protocol;
+using ActorBroker.Records;
+
+namespace ActorBroker.Cli.Backups;
+
+/// <summary>Copies the new batches of one partition to files, unchanged.</summary>
+internal sealed class PartitionBackup(
+    BatchClient client, BackupDirectory directory, TransferProgress progress, SavedTopic topic, int index, long end)
+{
+    private const long MaxFileBytes = 128 * 1024 * 1024;
+
+    private readonly TopicPartition partition = new(topic.Name, index);
+    private long position = topic.Partitions[index].NextOffset();
+    private int leaderEpoch = RecordBatch.NoLeaderEpoch;
+    private bool sawGap;
+
+    public long Remaining => Math.Max(0, end - position);
+
+    public static string Missed(TopicPartition partition, long from, long to) =>
+        $"Offsets {from} to {to - 1} of {partition} were deleted before they were backed up. Back up more often, or raise the retention.";
+
+    /// <param name="onFile">Called after a durable file was added to the topic.</param>
+    public async ValueTask RunAsync(DateTimeOffset startedAt, Action onFile, CancellationToken cancellation)
+    {
+        while (position < end)
+        {
+            var id = Guid.CreateVersion7();
+            SavedFile? file = null;
+            try
+            {
+                file = await CopyFileAsync(id, cancellation);
+            }
+            finally
+            {
+                if (file is null)
+                {
+                    File.Delete(directory.PathOf(id));
+                }
+            }
+
+            if (file is null)
+            {
+                await SkipDeletedAsync(cancellation);
+                continue;
+            }
+
+            topic.Partitions[index] = topic.Partitions[index] with { Files = [.. topic.Partitions[index].Files, file] };
+            onFile();
+        }
+
+        topic.Partitions[index] = topic.Partitions[index] with { CopiedAt = startedAt };
+    }
+
+    /// <summary>Returns null if the position is no longer in the log.</summary>
+    private async Task<SavedFile?> CopyFileAsync(Guid id, CancellationToken cancellation)
+    {
+        var from = position;
+        await using var file = directory.CreateFile(id);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        try
+        {
+            while (position < end && file.Position < MaxFileBytes)
+            {
+                var (fetched, highWatermark) = await client.FetchAsync(partition, topic.TopicId, position, cancellation);
+                var batches = Accept(fetched.Span);
+                file.Write(batches);
+                hash.AppendData(batches);
+                if (position >= end && sawGap && topic.IsCompacted())
+                {
+                    // The cleaner may have removed a record in favor of one beyond the end. The key needs one of the two.
+                    (end, sawGap) = (highWatermark, false);
+                }
+            }
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.OffsetOutOfRange)
+        {
+            // A file covers a contiguous range, so it ends here.
+        }
+
+        file.Flush(flushToDisk: true);
+        var checksum = Convert.ToHexStringLower(hash.GetCurrentHash());
+        return position == from ? null : new SavedFile(id, from, position, leaderEpoch, file.Position, checksum);
+    }
+
+    /// <summary>Checks the whole batches below the end, advances past them and returns them.</summary>
+    private ReadOnlySpan<byte> Accept(ReadOnlySpan<byte> fetched)
+    {
+        var (from, length) = (position, 0);
+        while (position < end && BatchEntry.TryRead(fetched[length..], out var entry, out _))
+        {
+            if (entry.Magic != RecordBatch.CurrentMagic)
+            {
+                sawGap |= entry.LastOffset != position;
+            }
+            else if (entry.TryGetBatch(out var batch, out _) && batch.IsCrcValid)
+            {
+                sawGap |= batch.NextOffset - position > batch.RecordCount;
+                leaderEpoch = batch.LeaderEpoch;
+            }
+            else
+            {
+                break;
+            }
+
+            (position, length) = (entry.LastOffset + 1, length + entry.SizeInBytes);
+        }
+
+        progress.Advance(position - from);
+        return position > from ? fetched[..length] : throw new CommandException(
+            $"The batch at offset {from} of {partition} is corrupt on its leader. Repair the replica, or skip the topic with --exclude.");
+    }
+
+    private async Task SkipDeletedAsync(CancellationToken cancellation)
+    {
+        var start = (await client.OffsetsAsync([partition], OffsetSpec.Earliest, cancellation))[partition];
+        if (start <= position)
+        {
+            throw new CommandException($"{partition} was truncated during the backup. Run the backup again.");
+        }
+
+        progress.Warn(Missed(partition, position, start));
+        progress.Advance(start - position);
+        position = start;
+    }
+}

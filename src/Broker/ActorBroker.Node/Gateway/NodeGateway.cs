@@ -1,0 +1,90 @@
+using System.Net;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+using ActorBroker.Server.Access;
+
+namespace ActorBroker.Node.Gateway;
+
+/// <summary>Connects services to this node in process, and to other nodes through tunnels.</summary>
+/// <param name="current">Returns the current incarnation's parts, or null while the node does not serve clients.</param>
+internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> current) : INodeGateway
+{
+    /// <summary>A name that never resolves (RFC 6761).</summary>
+    private const string LocalHost = "this-node.invalid";
+
+    public string BootstrapServers => $"{LocalHost}:9092";
+
+    public bool ReachesAllNodes => Image?.Brokers.Values.All(
+        broker => broker.Fenced || broker.Id == options.Node.Id || broker.EndpointOf(InternalListeners.Tunnels) is not null) == true;
+
+    private ClusterImage? Image => current()?.Broker.Cluster.Image;
+
+    private GatewayTarget Target => current() ?? throw new IOException($"node {options.Node.Id} is not serving clients");
+
+    public async ValueTask<Stream> ConnectAsync(CallerIdentity caller, string host, int port, CancellationToken cancellation)
+    {
+        var node = host == LocalHost ? options.Node.Id : FindBroker(WithListener(caller).Listener!, host, port);
+        return await ConnectAsync(caller, node.Value, cancellation).ConfigureAwait(false);
+    }
+
+    public async ValueTask<Stream> ConnectAsync(CallerIdentity caller, int nodeId, CancellationToken cancellation) =>
+        nodeId == options.Node.Id.Value
+            ? Target.Connect(WithListener(caller))
+            : await OpenTunnelAsync(new NodeId(nodeId), TunnelHeader.Encode(WithListener(caller)), cancellation).ConfigureAwait(false);
+
+    public async ValueTask<Stream> OpenChannelAsync(int nodeId, CancellationToken cancellation)
+    {
+        if (nodeId != options.Node.Id.Value)
+        {
+            return await OpenTunnelAsync(new NodeId(nodeId), [.. TunnelHeader.ServiceChannel], cancellation).ConfigureAwait(false);
+        }
+
+        var (client, server) = InProcessStream.CreatePair();
+        Target.ServeChannel(server);
+        return client;
+    }
+
+    public ValueTask<VerifiedCredential?> VerifyPasswordAsync(
+        string listener, string user, string password, IPAddress from, CancellationToken cancellation)
+    {
+        var isValidIn = Target.Host.AccessOf(listener).VerifyPassword(user, password, from);
+        return ValueTask.FromResult(isValidIn is null
+            ? null
+            : new VerifiedCredential($"{Principal.UserType}:{user}", null, () => Image is { } image && isValidIn(image)));
+    }
+
+    public ValueTask<VerifiedCredential?> VerifyTokenAsync(string listener, string token, IPAddress from, CancellationToken cancellation) =>
+        Target.Host.AccessOf(listener).VerifyTokenAsync(token, from, cancellation);
+
+    public bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name, bool audit) =>
+        caller.IsNode || current()?.Host.AccessOf(WithListener(caller).Listener!)
+            .Allows(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name), audit) == true;
+
+    private CallerIdentity WithListener(CallerIdentity caller) =>
+        caller.Listener is null ? caller with { Listener = options.Listeners[0].Name } : caller;
+
+    private NodeId FindBroker(string listener, string host, int port) =>
+        Target.Broker.VisibleBrokers(listener).Where(broker => broker.Host == host && broker.Port == port).ToList() is [var only]
+            ? only.Id
+            : throw new IOException($"{host}:{port} does not identify one live broker on listener {listener}");
+
+    private Task<Stream> OpenTunnelAsync(NodeId node, byte[] header, CancellationToken cancellation)
+    {
+        if (Target.Links is not { } links || Image?.Brokers.GetValueOrDefault(node) is not { } broker)
+        {
+            throw new IOException($"node {node} is not a broker of this cluster");
+        }
+
+        if (broker.EndpointOf(InternalListeners.Tunnels) is not { } endpoint)
+        {
+            var reason = $"node {node} does not accept requests from the services of other nodes: "
+                + "set cluster.cookie or cluster.tls on all nodes, and upgrade any that run an earlier release";
+            links.TellRefused(node, reason);
+            throw new IOException(reason);
+        }
+
+        return links.Tunnels.OpenAsync(node, new HostPort(endpoint.Host, endpoint.Port), header, cancellation);
+    }
+}

@@ -1,0 +1,41 @@
+using System.Net;
+using ActorBroker.Model.Services;
+
+namespace ActorBroker.Node.Gateway;
+
+/// <summary>Encodes the purpose of a tunnel and the caller's identity. The layout is in docs/formats/tunnels.md.</summary>
+internal static class TunnelHeader
+{
+    private const byte CallerKind = (byte)'K';
+    private const byte NodeKind = (byte)'N';
+
+    public static ReadOnlySpan<byte> ServiceChannel => "S"u8;
+
+    public static byte[] Encode(CallerIdentity caller)
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write(caller.IsNode ? NodeKind : CallerKind);
+        writer.Write(caller.Principal);
+        writer.Write(caller.Address.ToString());
+        writer.Write(caller.Listener!);
+        return bytes.ToArray();
+    }
+
+    /// <summary>Returns the caller of a Kafka connection, or null if the header is malformed or of another kind.</summary>
+    public static CallerIdentity? Decode(byte[] header)
+    {
+        using var reader = new BinaryReader(new MemoryStream(header));
+        try
+        {
+            var (kind, principal, address, listener) = (reader.ReadByte(), reader.ReadString(), reader.ReadString(), reader.ReadString());
+            return kind is CallerKind or NodeKind
+                ? new CallerIdentity(principal, IPAddress.Parse(address)) { Listener = listener, IsNode = kind == NodeKind }
+                : null;
+        }
+        catch (Exception error) when (error is IOException or FormatException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using System.Net;
+
+namespace ActorBroker.Model.Services;
+
+/// <summary>A service's access to the cluster from inside a node. Implementations are thread-safe.</summary>
+internal interface INodeGateway
+{
+    /// <summary>Gets the bootstrap address for clients that use a <see cref="GatewayConnector"/>.</summary>
+    string BootstrapServers { get; }
+
+    /// <summary>Gets whether every live broker supports this transport.</summary>
+    bool ReachesAllNodes { get; }
+
+    /// <summary>Opens a Kafka-protocol connection to a broker, already authenticated as the caller.</summary>
+    ValueTask<Stream> ConnectAsync(CallerIdentity caller, string host, int port, CancellationToken cancellation);
+
+    /// <summary>Opens the same kind of connection to the broker with the given id.</summary>
+    ValueTask<Stream> ConnectAsync(CallerIdentity caller, int nodeId, CancellationToken cancellation);
+
+    /// <summary>Verifies a PLAIN or SCRAM user's password. Returns null if the listener would reject it.</summary>
+    ValueTask<VerifiedCredential?> VerifyPasswordAsync(
+        string listener, string user, string password, IPAddress from, CancellationToken cancellation);
+
+    /// <summary>Verifies an OAUTHBEARER token. Returns null if the listener would reject it.</summary>
+    ValueTask<VerifiedCredential?> VerifyTokenAsync(string listener, string token, IPAddress from, CancellationToken cancellation);
+
+    /// <summary>Checks a permission. The operation and the resource type are Kafka's wire codes.</summary>
+    bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name, bool audit);
+
+    /// <summary>Opens an authenticated stream to another node's services.</summary>
+    /// <exception cref="IOException">The node is unreachable or too old.</exception>
+    ValueTask<Stream> OpenChannelAsync(int nodeId, CancellationToken cancellation);
+}
+
+/// <summary>The principal and address for which a service acts.</summary>
+internal sealed record CallerIdentity(string Principal, IPAddress Address)
+{
+    /// <summary>Gets the node's own identity.</summary>
+    public static CallerIdentity Node { get; } = new("Node:actorbroker", IPAddress.Loopback) { IsNode = true };
+
+    /// <summary>Gets the client listener to which the caller's connections are attributed.</summary>
+    public string? Listener { get; init; }
+
+    /// <summary>Gets whether ACLs and quotas are bypassed.</summary>
+    public bool IsNode { get; init; }
+}
+
+/// <summary>A successful authentication.</summary>
+/// <param name="IsCurrent">Returns false once the password is changed or the user is deleted. It is called for every request.</param>
+internal sealed record VerifiedCredential(string Principal, DateTimeOffset? Expires, Func<bool> IsCurrent);

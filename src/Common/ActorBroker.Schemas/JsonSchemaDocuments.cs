@@ -1,0 +1,121 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Json.Pointer;
+
+namespace ActorBroker.Schemas;
+
+/// <summary>A JSON Schema and its references, indexed so that <c>$ref</c> resolves among them and nowhere else.</summary>
+internal sealed class JsonSchemaDocuments
+{
+    private static readonly Uri DefaultBase = new("schema://local/");
+
+    private readonly Dictionary<string, JsonNode> targets = [];
+    private readonly Dictionary<string, JsonNode> references = [];
+    private readonly Dictionary<JsonNode, (Uri Base, int Draft)> scopes = [];
+
+    public JsonSchemaDocuments(SchemaSource source, WorkBudget budget)
+    {
+        source.CheckSize();
+        Root = Load(source.Text, DefaultBase, 7, budget);
+        foreach (var reference in source.References)
+        {
+            references[reference.Name] = Load(reference.Text, new Uri(ScopeOf(Root).Base, reference.Name), DraftOf(Root), budget);
+        }
+    }
+
+    public JsonNode Root { get; }
+
+    /// <returns>4, 6, 7, 2019 or 2020.</returns>
+    public int DraftOf(JsonNode schema) => ScopeOf(schema).Draft;
+
+    /// <exception cref="FormatException">The target is not in any of the documents.</exception>
+    public JsonNode Resolve(JsonNode from, string reference)
+    {
+        var parts = reference.Split('#', 2);
+        var fragment = parts.Length == 2 ? Uri.UnescapeDataString(parts[1]) : "";
+        var address = parts[0].Length == 0 ? ScopeOf(from).Base : new Uri(ScopeOf(from).Base, parts[0]);
+        var document = targets.GetValueOrDefault(Key(address)) ?? references.GetValueOrDefault(parts[0])
+            ?? throw new FormatException($"$ref '{reference}' is not among the references; add it, because schemas are never downloaded");
+        var target = fragment is not ("" or ['/', ..]) ? targets.GetValueOrDefault(Key(ScopeOf(document).Base, fragment))
+            : JsonPointer.Parse(fragment).TryEvaluate(document, out var found) ? found
+            : null;
+        return target ?? throw new FormatException($"$ref '{reference}' at {from.GetPath()} has no target");
+    }
+
+    /// <summary>Resolves <c>$dynamicRef</c> or <c>$recursiveRef</c>, provided that the target does not depend on the value.</summary>
+    public JsonNode ResolveDynamic(JsonNode from, string reference)
+    {
+        var target = Resolve(from, reference);
+        var anchor = reference[(reference.IndexOf('#') + 1)..];
+        bool IsAnchor(JsonNode node) => node is JsonObject && (anchor.Length == 0
+            ? node["$recursiveAnchor"]?.GetValueKind() == JsonValueKind.True
+            : TextOf(node["$dynamicAnchor"]) == anchor);
+        return !IsAnchor(target) ? target
+            : targets.GetValueOrDefault(Key(ScopeOf(Root).Base, anchor)) is { } outermost && IsAnchor(outermost) ? outermost
+            : targets.Values.All(other => other == target || !IsAnchor(other)) ? target
+            : throw new FormatException($"the dynamic reference '{reference}' has several targets; declare its anchor in the root schema");
+    }
+
+    private static string Key(Uri address, string anchor = "") => $"{address.AbsoluteUri.Split('#')[0]}#{anchor}";
+
+    private static string? TextOf(JsonNode? node) => node?.GetValueKind() == JsonValueKind.String ? (string?)node : null;
+
+    private (Uri Base, int Draft) ScopeOf(JsonNode node) => scopes.TryGetValue(node, out var scope) ? scope : ScopeOf(node.Parent!);
+
+    private JsonNode Load(string text, Uri address, int draft, WorkBudget budget)
+    {
+        var document = JsonNode.Parse(text.TrimStart('\ufeff'), documentOptions: new() { AllowDuplicateProperties = false })
+            ?? throw new FormatException("expected an object or a boolean");
+        targets.TryAdd(Key(address), document);
+        scopes[document] = (address, draft);
+        Index(document, address, draft, budget);
+        return document;
+    }
+
+    private void Index(JsonNode? node, Uri address, int draft, WorkBudget budget)
+    {
+        budget.Check();
+        if (node is JsonObject schema)
+        {
+            (address, draft) = scopes[schema] = Declare(schema, address, draft);
+        }
+
+        var children = node as JsonArray ?? (node as JsonObject)?.SelectMany(static keyword => keyword switch
+        {
+            { Key: "const" or "enum" or "default" or "examples" } => [],
+            { Key: "properties" or "definitions" or "$defs", Value: JsonObject named } => named.Select(static entry => entry.Value),
+            _ => [keyword.Value],
+        });
+        foreach (var child in children ?? [])
+        {
+            Index(child, address, draft, budget);
+        }
+    }
+
+    private (Uri, int) Declare(JsonObject schema, Uri address, int draft)
+    {
+        draft = TextOf(schema["$schema"])?.Split('/') switch
+        {
+            [.., "draft-04", _] => 4,
+            [.., "draft-06", _] => 6,
+            [.., "draft-07", _] => 7,
+            [.., "2019-09", _] => 2019,
+            [.., "2020-12", _] => 2020,
+            _ => draft,
+        };
+        var ignoresId = draft <= 7 && schema.ContainsKey("$ref") && schema.Parent is not null;
+        if (!ignoresId && TextOf(schema[draft == 4 ? "id" : "$id"]) is { } id)
+        {
+            address = id.StartsWith('#') ? address : new Uri(address, id);
+            targets.TryAdd(Key(address), schema);
+            targets.TryAdd(Key(address, id.Split('#').ElementAtOrDefault(1) ?? ""), schema);
+        }
+
+        foreach (var anchor in new[] { TextOf(schema["$anchor"]), TextOf(schema["$dynamicAnchor"]) }.OfType<string>())
+        {
+            targets.TryAdd(Key(address, anchor), schema);
+        }
+
+        return (address, draft);
+    }
+}

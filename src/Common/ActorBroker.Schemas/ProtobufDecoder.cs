@@ -1,0 +1,282 @@
+using System.Globalization;
+using Google.Protobuf;
+using FieldKind = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
+using WireType = Google.Protobuf.WireFormat.WireType;
+
+namespace ActorBroker.Schemas;
+
+/// <summary>Converts Protobuf to ProtoJSON, or to a preview that also shows unknown and duplicate fields.</summary>
+internal sealed class ProtobufDecoder(JsonSink output)
+{
+    /// <summary>The library builds a Struct in memory, at many times its encoded size.</summary>
+    public const int MaxWellKnownBytes = 1024 * 1024;
+
+    public void WriteMessage(ProtobufType? type, ArraySegment<byte> bytes)
+    {
+        if (!output.IsPreview && type?.WellKnown is { } wellKnown)
+        {
+            output.Json.WriteRawValue(bytes.Count <= MaxWellKnownBytes
+                ? JsonFormatter.Default.Format(wellKnown.Parser.ParseFrom(bytes.AsSpan()))
+                : throw new FormatException($"a {wellKnown.Name} exceeds {MaxWellKnownBytes} bytes"));
+            return;
+        }
+
+        var values = Split(bytes);
+        var fields = (output.IsPreview ? values : Effective(type, values)).ToLookup(static value => value.Number);
+        if (!output.IsPreview && type?.RequiredFields.Find(field => !fields.Contains(field.Number)) is { } missing)
+        {
+            throw new FormatException($"the required field {type.FullName}.{missing.Name} is missing");
+        }
+
+        output.Json.WriteStartObject();
+        foreach (var group in fields.TakeWhile(_ => output.HasRoom()))
+        {
+            var field = type?.Fields.GetValueOrDefault(group.Key);
+            output.Json.WritePropertyName((output.IsPreview ? field?.Name : field?.Descriptor.JsonName) ?? Format(group.Key));
+            WriteField(field, group);
+        }
+
+        output.Json.WriteEndObject();
+    }
+
+    private List<Occurrence> Split(ArraySegment<byte> bytes)
+    {
+        var values = new List<Occurrence>();
+        using var input = Open(bytes);
+
+        // Each value takes more than four bytes of a preview, so later ones would not be shown.
+        while (output.HasRoom() && !(output.IsPreview && values.Count > output.MaxBytes / 4) && input.ReadTag() is var tag and not 0)
+        {
+            var start = (int)input.Position - bytes.Offset;
+            input.SkipLastField();
+            var value = bytes[start..((int)input.Position - bytes.Offset)];
+            var wire = WireFormat.GetTagWireType(tag);
+            values.Add(new Occurrence((int)(tag >> 3), wire, wire switch
+            {
+                WireType.LengthDelimited => value[(value.AsSpan().IndexOfAnyInRange((byte)0, (byte)0x7f) + 1)..],
+                WireType.StartGroup => value[..^CodedOutputStream.ComputeRawVarint32Size(tag)],
+                > WireType.Fixed32 => throw new InvalidDataException($"{wire} is not a wire type"),
+                _ => value,
+            }));
+        }
+
+        return values;
+    }
+
+    /// <summary>Drops unknown fields, and oneof members that a later member replaces.</summary>
+    private static IEnumerable<Occurrence> Effective(ProtobufType? type, List<Occurrence> values)
+    {
+        var kept = new Stack<Occurrence>(values.Count);
+        var winners = new Dictionary<int, int>();
+        for (var i = values.Count - 1; i >= 0; i--)
+        {
+            if (type?.Fields.GetValueOrDefault(values[i].Number)?.Descriptor is not { } field)
+            {
+                continue;
+            }
+
+            if (!field.HasOneofIndex || winners.TryAdd(field.OneofIndex, field.Number) || winners[field.OneofIndex] == field.Number)
+            {
+                kept.Push(values[i]);
+            }
+            else
+            {
+                winners[field.OneofIndex] = 0;
+            }
+        }
+
+        return kept.OrderBy(static value => value.Number);
+    }
+
+    private void WriteField(ProtobufField? field, IEnumerable<Occurrence> values)
+    {
+        if (field is { IsMap: true } && values.All(static value => value.Wire == WireType.LengthDelimited))
+        {
+            WriteMap(field.Type!.Fields[1], field.Type.Fields[2], values);
+        }
+        else if (field is { IsRepeated: true } || (output.IsPreview && values.Count() > 1))
+        {
+            output.Json.WriteStartArray();
+            foreach (var value in values.TakeWhile(_ => output.HasRoom()))
+            {
+                WriteValue(field, value);
+            }
+
+            output.Json.WriteEndArray();
+        }
+        else if (field?.Kind is FieldKind.Message or FieldKind.Group && values.Count() > 1)
+        {
+            // Occurrences of a singular message are merged, which is the same as concatenating them.
+            WriteValue(field, values.Last() with { Bytes = values.SelectMany(static value => value.Bytes).ToArray() });
+        }
+        else
+        {
+            WriteValue(field, values.Last());
+        }
+    }
+
+    private void WriteMap(ProtobufField keyField, ProtobufField valueField, IEnumerable<Occurrence> entries)
+    {
+        var pairs = entries.Select(entry => Split(entry.Bytes)).Select(parts => (
+            Key: KeyOf(keyField, parts.FindLast(static part => part.Number == 1) ?? DefaultOf(keyField)),
+            Value: parts.FindLast(static part => part.Number == 2)));
+        output.Json.WriteStartObject();
+        var shown = output.IsPreview ? pairs : pairs.GroupBy(static pair => pair.Key, static (_, duplicates) => duplicates.Last());
+        foreach (var (key, value) in shown.TakeWhile(_ => output.HasRoom()))
+        {
+            output.Json.WritePropertyName(key);
+            WriteValue(valueField, value ?? DefaultOf(valueField));
+        }
+
+        output.Json.WriteEndObject();
+    }
+
+    private static Occurrence DefaultOf(ProtobufField field) =>
+        new(field.Number, field.Wire, new byte[
+            field.Wire switch { WireType.Varint => 1, WireType.Fixed32 => 4, WireType.Fixed64 => 8, _ => 0 }]);
+
+    private string KeyOf(ProtobufField field, Occurrence key)
+    {
+        using var input = Open(key.Bytes);
+        return key.Wire != field.Wire && !output.IsPreview ? throw Mismatch(field, key)
+            : key.Wire == WireType.LengthDelimited ? output.TextOf(key.Bytes)
+            : field.Kind == FieldKind.Bool ? (input.ReadBool() ? "true" : "false")
+            : Format(ReadInteger(field.Kind, input));
+    }
+
+    private void WriteValue(ProtobufField? field, Occurrence value)
+    {
+        if (field is { IsPackable: true } && value.Wire == WireType.LengthDelimited)
+        {
+            using var input = Open(value.Bytes);
+            while (!input.IsAtEnd && output.HasRoom())
+            {
+                WriteScalar(field, input);
+            }
+        }
+        else if (field is null or { Kind: FieldKind.Message, Type: null } || value.Wire != field.Wire)
+        {
+            WriteUnknown(output.IsPreview ? value : throw Mismatch(field!, value));
+        }
+        else if (field.Kind is FieldKind.Message or FieldKind.Group)
+        {
+            WriteMessage(field.Type, value.Bytes);
+        }
+        else if (field.Kind is FieldKind.String or FieldKind.Bytes)
+        {
+            output.Json.WriteStringValue(field.Kind == FieldKind.String ? output.TextOf(value.Bytes)
+                : output.IsPreview ? output.HexOf(value.Bytes)
+                : Convert.ToBase64String(output.Clip(value.Bytes)));
+        }
+        else
+        {
+            using var input = Open(value.Bytes);
+            WriteScalar(field, input);
+        }
+    }
+
+    private void WriteScalar(ProtobufField field, CodedInputStream input)
+    {
+        switch (field.Kind)
+        {
+            case FieldKind.Double:
+                output.Real(input.ReadDouble());
+                break;
+            case FieldKind.Float:
+                output.Real(input.ReadFloat());
+                break;
+            case FieldKind.Bool:
+                output.Json.WriteBooleanValue(input.ReadBool());
+                break;
+            case FieldKind.Enum:
+                WriteEnum(field.Type!, input.ReadEnum());
+                break;
+            case FieldKind.Int64 or FieldKind.Uint64 or FieldKind.Sint64 or FieldKind.Fixed64 or FieldKind.Sfixed64 when !output.IsPreview:
+                output.Json.WriteStringValue(Format(ReadInteger(field.Kind, input)));
+                break;
+            default:
+                output.Json.WriteNumberValue(ReadInteger(field.Kind, input));
+                break;
+        }
+    }
+
+    private void WriteEnum(ProtobufType type, int number)
+    {
+        if (type.IsNullValue && !output.IsPreview)
+        {
+            output.Json.WriteNullValue();
+        }
+        else if (type.Enum!.Value.FirstOrDefault(value => value.Number == number) is { } known)
+        {
+            output.Json.WriteStringValue(known.Name);
+        }
+        else
+        {
+            output.Json.WriteNumberValue(number);
+        }
+    }
+
+    private static decimal ReadInteger(FieldKind kind, CodedInputStream input) => kind switch
+    {
+        FieldKind.Int32 => input.ReadInt32(),
+        FieldKind.Uint32 => input.ReadUInt32(),
+        FieldKind.Sint32 => input.ReadSInt32(),
+        FieldKind.Fixed32 => input.ReadFixed32(),
+        FieldKind.Sfixed32 => input.ReadSFixed32(),
+        FieldKind.Uint64 => input.ReadUInt64(),
+        FieldKind.Sint64 => input.ReadSInt64(),
+        FieldKind.Fixed64 => input.ReadFixed64(),
+        FieldKind.Sfixed64 => input.ReadSFixed64(),
+        _ => input.ReadInt64(),
+    };
+
+    /// <summary>The wire format does not distinguish text, messages and bytes, so this shows the first that fits.</summary>
+    private void WriteUnknown(Occurrence value)
+    {
+        using var input = Open(value.Bytes);
+        switch (value.Wire)
+        {
+            case WireType.Varint:
+                output.Json.WriteNumberValue(input.ReadInt64());
+                break;
+            case WireType.Fixed64:
+                output.Real(input.ReadDouble());
+                break;
+            case WireType.Fixed32:
+                output.Real(input.ReadFloat());
+                break;
+            case WireType.LengthDelimited when PayloadBytes.IsText(value.Bytes):
+                output.Json.WriteStringValue(output.TextOf(value.Bytes));
+                break;
+            case var _ when IsMessage(value.Bytes):
+                WriteMessage(null, value.Bytes);
+                break;
+            default:
+                output.Json.WriteStringValue(output.HexOf(value.Bytes));
+                break;
+        }
+    }
+
+    private bool IsMessage(ArraySegment<byte> bytes)
+    {
+        try
+        {
+            Split(bytes);
+            return true;
+        }
+        catch (Exception problem) when (problem is InvalidProtocolBufferException or InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    private static FormatException Mismatch(ProtobufField field, Occurrence value) =>
+        new($"the field '{field.Name}' is declared as {field.Kind} but encoded as {value.Wire}");
+
+    private static string Format(decimal number) => number.ToString(CultureInfo.InvariantCulture);
+
+    private static CodedInputStream Open(ArraySegment<byte> bytes) => new(bytes.Array, bytes.Offset, bytes.Count);
+
+    /// <param name="Bytes">The value without its tag and length.</param>
+    private sealed record Occurrence(int Number, WireType Wire, ArraySegment<byte> Bytes);
+}

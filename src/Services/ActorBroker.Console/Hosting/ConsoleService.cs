@@ -1,0 +1,76 @@
+using ActorBroker.Http;
+using ActorBroker.Model.Services;
+using ActorBroker.WebConsole.Http;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ActorBroker.WebConsole.Hosting;
+
+/// <summary>The web console: its page, its API and its login sessions.</summary>
+/// <param name="asksForCertificates">Whether the port requests client certificates.</param>
+internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates) : IBrowserService
+{
+    public const string Name = "console";
+    public const string Prefix = "/api/v1";
+
+    /// <summary>Keeps unauthenticated clients from using up the memory for request bodies.</summary>
+    private const int MaxLoginBytes = 64 * 1024;
+
+    private volatile ConsoleServices? services;
+
+    public bool HasSessions => services?.Sessions.HasSessions == true;
+
+    public IEnumerable<ServiceRoute> Routes => ApiRoutes.Create().Routes.Select(route =>
+        new ServiceRoute(route.Method, route.Path, route.Summary, request => HandleAsync(route, request))
+        {
+            IsOpen = route.IsOpen,
+            Changes = route.Kind == RouteKind.Changes,
+            Query = route.QueryNames,
+            BodyTypes = route.UploadTypes,
+            Body = route.Body,
+            Response = route.Answer,
+            Event = route.Event,
+            Error = static () => FrameJson.Default.Problem,
+        });
+
+    public Task StartAsync(ServiceContext context, CancellationToken stopping)
+    {
+        var sessions = new SessionTable(context.Node, node, asksForCertificates);
+        services = new ConsoleServices(
+            context.Options.Console, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping);
+        return Task.CompletedTask;
+    }
+
+    public Task ServePageAsync(HttpContext http) => PageFiles.AnswerAsync(http);
+
+    public VerifiedCredential? FindSession(HttpRequest request) => services?.Sessions.Authenticate(request)?.Credential;
+
+    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) =>
+        ConsoleRequest.AnswerAsync(http, new Problem(problem.Error, problem.Message, problem.Hint), FrameJson.Default.Problem);
+
+    public ValueTask DisposeAsync() => services?.Sessions.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private async Task HandleAsync(Route route, ServiceRequest hosted)
+    {
+        route.CheckQuery(hosted.Http.Request.Query.Keys);
+        if (route.IsOpen)
+        {
+            hosted.Http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxLoginBytes;
+            if (hosted.Http.Request.ContentLength > MaxLoginBytes)
+            {
+                throw new ProblemException(
+                    413, "BAD_INPUT", $"A login is limited to {MaxLoginBytes} bytes, whatever http.max-body-size is.");
+            }
+        }
+
+        var user = route.IsOpen ? null
+            : await services!.Sessions.FindUserAsync(hosted, hasJsonBody: route.Body is not null).ConfigureAwait(false);
+        var request = new ConsoleRequest(hosted, services!, user);
+        if (route.Kind == RouteKind.Changes)
+        {
+            request.EnsureMayChange();
+        }
+
+        await route.Handle(request).ConfigureAwait(false);
+    }
+}

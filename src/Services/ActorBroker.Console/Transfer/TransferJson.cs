@@ -1,0 +1,31 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ActorBroker.WebConsole.Transfer;
+
+/// <summary>The records to export or copy. A record must satisfy every property that is set.</summary>
+/// <param name="From">The start position; the beginning by default.</param>
+/// <param name="Until">A cursor with the end offsets of a copy in progress, so that new records do not prolong it.</param>
+internal sealed record RecordSelection(
+    string? From = null, int? Partition = null, string? Filter = null, int? Limit = null,
+    IReadOnlyList<RecordAddress>? Records = null, string? Until = null);
+
+internal readonly record struct RecordAddress([property: JsonRequired] int Partition, [property: JsonRequired] long Offset);
+
+/// <param name="To">The destination topic. Copying to the source topic resends the records.</param>
+internal sealed record RecordCopyBody(string To, RecordSelection Selection, bool KeepPartitions = false, bool KeepTimestamps = false);
+
+/// <param name="Remaining">The number of offsets left to scan.</param>
+/// <param name="Next">The selection that continues the copy, or null if it is complete.</param>
+internal sealed record RecordCopyResult(long Records, long Remaining, RecordSelection? Next);
+
+internal sealed record RecordImportResult(long Records);
+
+// Strict, because ignoring a misspelled filter would copy the whole topic.
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(RecordCopyBody))]
+[JsonSerializable(typeof(RecordCopyResult))]
+[JsonSerializable(typeof(RecordImportResult))]
+internal sealed partial class TransferJson : JsonSerializerContext;

@@ -1,0 +1,73 @@
+using System.Net;
+using System.Runtime.InteropServices;
+using ActorBroker.Http.Connections;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Http.Access;
+
+/// <summary>Enforces the limits that span requests: connections, request rate and memory for bodies.</summary>
+internal sealed class RequestLimits(HttpOptions options)
+{
+    private readonly Lock gate = new();
+    private readonly Dictionary<IPAddress, int> requests = [];
+    private long windowEndMs;
+    private long bufferedBytes;
+
+    public long BufferedBytes => Volatile.Read(ref bufferedBytes);
+
+    /// <exception cref="HttpProblem">There are too many connections or requests (429).</exception>
+    public void Admit(HttpPeer peer)
+    {
+        if (peer.IsOverLimit)
+        {
+            throw new HttpProblem(
+                429, "TOO_MANY_CONNECTIONS", $"The node already has {options.MaxConnections} HTTP connections (http.max-connections).");
+        }
+
+        if (options.MaxRequestRate > 0 && Count(peer.Address) > options.MaxRequestRate)
+        {
+            throw new HttpProblem(
+                429, "TOO_MANY_REQUESTS", $"{peer.Address} exceeded {options.MaxRequestRate} requests per second (http.max-request-rate).");
+        }
+    }
+
+    /// <summary>Grows a body's reservation. The only body in progress always fits.</summary>
+    /// <exception cref="HttpProblem">The body is too large (413), or all bodies together are (429).</exception>
+    public void Reserve(long reservedBytes, long totalBytes)
+    {
+        if (totalBytes > options.MaxBodyBytes)
+        {
+            throw BodyTooLarge();
+        }
+
+        if (Interlocked.Add(ref bufferedBytes, totalBytes - reservedBytes) > Math.Max(options.MaxBufferedBytes, totalBytes))
+        {
+            Release(totalBytes - reservedBytes);
+            throw new HttpProblem(
+                429, "TOO_MANY_REQUESTS",
+                $"The request bodies in progress exceed {options.MaxBufferedBytes} bytes (http.max-buffered-size).");
+        }
+    }
+
+    public void Release(long bytes) => Interlocked.Add(ref bufferedBytes, -bytes);
+
+    public HttpProblem BodyTooLarge() =>
+        new(413, "BAD_INPUT", $"The request body is too large: the limit is {options.MaxBodyBytes} bytes (http.max-body-size).");
+
+    public HttpProblem BodyTooSlow() =>
+        new(408, "BAD_INPUT", $"The request body arrived at less than {options.MinDataRate} bytes per second (http.min-data-rate).");
+
+    private int Count(IPAddress address)
+    {
+        lock (gate)
+        {
+            if (Environment.TickCount64 >= windowEndMs)
+            {
+                windowEndMs = Environment.TickCount64 + 1000;
+                requests.Clear();
+            }
+
+            return ++CollectionsMarshal.GetValueRefOrAddDefault(requests, address, out _);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using System.Net;
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Model.Services;
+
+namespace ActorBroker.Http;
+
+/// <summary>A principal at an address, with the in-process clients that act for it. This class is thread-safe.</summary>
+internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, string service) : IAsyncDisposable
+{
+    public const string Anonymous = "User:ANONYMOUS";
+
+    private const string ClusterName = "kafka-cluster";
+    private const int AdminTimeoutMs = 15_000;
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<Type, IAsyncDisposable> shared = [];
+    private bool isDisposed;
+
+    /// <summary>Gets the principal, such as <c>User:alice</c>.</summary>
+    public string Principal => identity.Principal;
+
+    public IPAddress Address => identity.Address;
+
+    /// <summary>Gets the value for <see cref="ClientOptions.BootstrapServers"/>.</summary>
+    public string BootstrapServers => gateway.BootstrapServers;
+
+    /// <summary>Gets the value for <see cref="ClientOptions.Connect"/>. It stays valid after the caller is disposed.</summary>
+    public Func<string, int, CancellationToken, ValueTask<Stream>> Connect =>
+        new GatewayConnector(gateway, identity).ConnectAsync;
+
+    public KafkaAdmin Admin => Shared(static caller => caller.CreateAdmin());
+
+    /// <summary>Returns the caller's single instance of a type, which is disposed with the caller.</summary>
+    public T Shared<T>(Func<Caller, T> create)
+        where T : class, IAsyncDisposable
+    {
+        lock (gate)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed, this);
+            if (!shared.TryGetValue(typeof(T), out var value))
+            {
+                shared[typeof(T)] = value = create(this);
+            }
+
+            return (T)value;
+        }
+    }
+
+    /// <summary>Checks a permission without writing to the audit log, for filtering lists.</summary>
+    public bool Allows(AclOperation operation, AclResourceType type, string name = "") => Authorize(operation, type, name, audit: false);
+
+    /// <summary>Checks a permission, and writes a denial to the audit log.</summary>
+    /// <exception cref="HttpProblem">The permission is denied (403).</exception>
+    public void Demand(AclOperation operation, AclResourceType type, string name = "")
+    {
+        if (!Authorize(operation, type, name, audit: true))
+        {
+            var kind = JsonNamingPolicy.SnakeCaseUpper.ConvertName(type.ToString());
+            var resource = type == AclResourceType.Cluster ? "the cluster" : $"{kind.ToLowerInvariant()} {name}";
+            throw new HttpProblem(
+                403, $"{kind}_AUTHORIZATION_FAILED",
+                $"{Principal} is not authorized to {operation.ToString().ToLowerInvariant()} {resource}.");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        IAsyncDisposable[] values;
+        lock (gate)
+        {
+            isDisposed = true;
+            values = [.. shared.Values];
+            shared.Clear();
+        }
+
+        await Task.WhenAll(values.Select(static value => value.DisposeAsync().AsTask())).ConfigureAwait(false);
+    }
+
+    private bool Authorize(AclOperation operation, AclResourceType type, string name, bool audit) =>
+        gateway.Allows(identity, (sbyte)operation, (sbyte)type, type == AclResourceType.Cluster ? ClusterName : name, audit);
+
+    private KafkaAdmin CreateAdmin() => new(new ClientOptions
+    {
+        BootstrapServers = BootstrapServers,
+        Connect = Connect,
+        ClientId = $"actorbroker-{service}",
+        ApiTimeoutMs = AdminTimeoutMs,
+        BootstrapTimeoutMs = AdminTimeoutMs,
+        RequestTimeoutMs = AdminTimeoutMs,
+    });
+}

@@ -1,0 +1,82 @@
+using System.Net;
+
+namespace ActorBroker.Http.Hosting;
+
+/// <summary>Shares a service's callers between requests, and closes the clients of idle callers.</summary>
+/// <param name="close">Disposes a caller without throwing.</param>
+internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, Task> close) : IAsyncDisposable
+{
+    private readonly Lock gate = new();
+    private readonly Dictionary<(string Principal, IPAddress Address), PooledCaller> callers = [];
+    private bool isDisposed;
+
+    /// <exception cref="HttpProblem">The pool is full, and every caller has a request in progress (429).</exception>
+    public PooledCaller Rent(string principal, IPAddress address)
+    {
+        lock (gate)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed, this);
+            if (!callers.TryGetValue((principal, address), out var entry))
+            {
+                if (callers.Count >= context.Options.Http.MaxCallers)
+                {
+                    Evict(Idle().MinBy(static idle => idle.LastUsedMs) ?? throw new HttpProblem(
+                        429, "TOO_MANY_CALLERS", $"{callers.Count} other callers have requests in progress (http.max-callers)."));
+                }
+
+                callers[(principal, address)] = entry = new PooledCaller(context.CreateCaller(principal, address));
+            }
+
+            entry.Requests++;
+            return entry;
+        }
+    }
+
+    public void Return(PooledCaller entry)
+    {
+        lock (gate)
+        {
+            entry.Requests--;
+            entry.LastUsedMs = Environment.TickCount64;
+        }
+    }
+
+    public void EvictIdle()
+    {
+        lock (gate)
+        {
+            Idle().Where(entry => Environment.TickCount64 - entry.LastUsedMs > context.Options.Http.IdleTimeoutMs).ToList().ForEach(Evict);
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Caller[] remaining;
+        lock (gate)
+        {
+            isDisposed = true;
+            remaining = [.. callers.Values.Select(static entry => entry.Caller)];
+            callers.Clear();
+        }
+
+        return new(Task.WhenAll(remaining.Select(close)));
+    }
+
+    private IEnumerable<PooledCaller> Idle() => callers.Values.Where(static entry => entry.Requests == 0);
+
+    private void Evict(PooledCaller entry)
+    {
+        callers.Remove((entry.Caller.Principal, entry.Caller.Address));
+        _ = Task.Run(() => close(entry.Caller));
+    }
+}
+
+/// <summary>A caller and its usage, which the pool's lock guards.</summary>
+internal sealed class PooledCaller(Caller caller)
+{
+    public Caller Caller => caller;
+
+    public int Requests { get; set; }
+
+    public long LastUsedMs { get; set; }
+}

@@ -1,0 +1,73 @@
+using ActorBroker.Http.Access;
+using ActorBroker.Http.Connections;
+using ActorBroker.Model.Services;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Http.Hosting;
+
+/// <summary>The host's side of a request. It holds the caller and the body's memory reservation until it is disposed.</summary>
+internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipeline pipeline, ServiceMount mount, ServiceInstance instance)
+    : ServiceRequest(http, pipeline.Options), IDisposable
+{
+    private VerifiedCredential? credential;
+    private PooledCaller? caller;
+    private long reservedBytes;
+
+    public override Caller Caller => caller?.Caller ?? throw new InvalidOperationException("An open route has no caller.");
+
+    public override bool IsForwarded => peer.Port is null;
+
+    public override string BaseUrl =>
+        IsForwarded ? RequestForwarder.BaseUrlOf(Http.Request) : $"{Scheme}://{Http.Request.Host}{Http.Request.PathBase}";
+
+    public override string? CertificatePrincipal => pipeline.Authenticator.CertificatePrincipalOf(peer);
+
+    /// <summary>The header needs no trust: it affects only the links that are returned to its sender.</summary>
+    private string Scheme => Http.Request.Headers["X-Forwarded-Proto"] == "https" ? "https" : Http.Request.Scheme;
+
+    public override async ValueTask<VerifiedCredential> AuthenticateAsync()
+    {
+        var address = peer.Address;
+        if (IsForwarded)
+        {
+            (var principal, address) = RequestForwarder.CallerOf(Http.Request);
+            credential = HttpAuthenticator.Permanent(principal);
+        }
+
+        credential ??= await pipeline.Authenticator.AuthenticateAsync(Http.Request, peer).ConfigureAwait(false);
+        caller ??= instance.Callers.Rent(credential.Principal, address);
+        return credential;
+    }
+
+    public override CancellationTokenSource CreateStreamCancellation() =>
+        new PolledCancellation(() => credential is null || CredentialCache.IsValid(credential), Cancellation, instance.Stopping);
+
+    public override async Task ForwardAsync(int nodeId, byte[]? body = null)
+    {
+        if (IsForwarded)
+        {
+            throw RequestForwarder.Unreachable(nodeId, "the nodes do not agree yet on which of them handles it");
+        }
+
+        body ??= await ReadBodyAsync().ConfigureAwait(false);
+        await pipeline.Forwarder.ForwardAsync(this, mount.Prefix, nodeId, body).ConfigureAwait(false);
+    }
+
+    public override void ReserveBody(long totalBytes)
+    {
+        if (totalBytes > reservedBytes)
+        {
+            pipeline.Limits.Reserve(reservedBytes, totalBytes);
+            reservedBytes = totalBytes;
+        }
+    }
+
+    public void Dispose()
+    {
+        pipeline.Limits.Release(reservedBytes);
+        if (caller is not null)
+        {
+            instance.Callers.Return(caller);
+        }
+    }
+}

@@ -1,0 +1,278 @@
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Http.Access;
+using ActorBroker.Http.Connections;
+using ActorBroker.Model.Options;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Http.Hosting;
+
+/// <summary>Takes each request through the limits, the browser checks, routing and authentication to its service.</summary>
+internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
+{
+    private static readonly PathString HealthPrefix = new("/health");
+
+    private readonly IServiceNode node;
+    private readonly ServiceSupervisor[] services;
+    private readonly ServiceSupervisor? console;
+    private readonly HostCheck hosts;
+    private readonly Lazy<RequestForwarder> forwarder;
+    private readonly ILogger logger;
+
+    public HttpPipeline(IServiceNode node, ServiceSupervisor[] services, ILogger logger)
+    {
+        (this.node, this.services, this.logger) = (node, services, logger);
+        console = Array.Find(services, static service => service.Mount.IsConsole);
+        hosts = new HostCheck(node.Options.Console.Hosts);
+        forwarder = new(() => new RequestForwarder(node));
+        Limits = new RequestLimits(Options);
+        Authenticator = new HttpAuthenticator(node, request => (console?.Current?.Service as IBrowserService)?.FindSession(request));
+    }
+
+    public HttpOptions Options => node.Options.Http;
+
+    public RequestLimits Limits { get; }
+
+    public HttpAuthenticator Authenticator { get; }
+
+    public RequestForwarder Forwarder => forwarder.Value;
+
+    public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
+
+    public void DisposeContext(HttpContext context, Exception? exception) =>
+        context.Features.GetRequiredFeature<HttpPeer>().IsInRequest = false;
+
+    public async Task ProcessRequestAsync(HttpContext context)
+    {
+        var peer = context.Features.GetRequiredFeature<HttpPeer>();
+        peer.IsInRequest = true;
+        var service = SelectService(context, peer);
+        var instance = service?.Load();
+        WriteHeaders(context, peer, service);
+        try
+        {
+            await (service is null
+                ? ServeUnprefixedAsync(context, peer)
+                : DispatchAsync(context, peer, service, instance ?? throw service.Unavailable())).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            var problem = error is not HttpProblem && instance is { Stopping.IsCancellationRequested: true }
+                ? service!.Unavailable()
+                : ProblemOf(error, context);
+            if (problem is null || context.Response.HasStarted)
+            {
+                context.Abort(); // A truncated response must not look complete.
+                return;
+            }
+
+            PrepareError(context, problem, service);
+            await (instance?.Service.WriteErrorAsync(context, problem) ?? WriteTextAsync(context, problem.Message)).ConfigureAwait(false);
+        }
+
+        if (service is not null)
+        {
+            Interlocked.Increment(ref service.Responses[context.Response.StatusCode / 100]);
+        }
+    }
+
+    public void Dispose()
+    {
+        if (forwarder.IsValueCreated)
+        {
+            forwarder.Value.Dispose();
+        }
+    }
+
+    private static void WriteHeaders(HttpContext http, HttpPeer peer, ServiceSupervisor? service)
+    {
+        if (service is { Mount.IsConsole: false })
+        {
+            SecurityHeaders.WriteForApi(http.Response.Headers);
+        }
+        else
+        {
+            SecurityHeaders.Write(http.Response.Headers);
+        }
+
+        if (peer.IsOverLimit)
+        {
+            http.Response.Headers.Connection = "close";
+        }
+    }
+
+    private static Task WriteTextAsync(HttpContext http, string text)
+    {
+        http.Response.ContentType = "text/plain; charset=utf-8";
+        return http.Response.WriteAsync(text + "\n");
+    }
+
+    private static void ApplyBodyLimits(HostedRequest request, ServiceRoute route)
+    {
+        if (!route.AcceptsAnyBody)
+        {
+            request.RequireJsonContentType();
+        }
+
+        if (route.StreamsBody)
+        {
+            request.Http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
+            request.Http.Features.GetRequiredFeature<IHttpMinRequestBodyDataRateFeature>().MinDataRate = null;
+        }
+        else
+        {
+            request.ReserveBody(request.Http.Request.ContentLength ?? 0);
+        }
+    }
+
+    /// <summary>Returns the service that owns the port or the path, and makes the path relative to it.</summary>
+    private ServiceSupervisor? SelectService(HttpContext http, HttpPeer peer)
+    {
+        var path = new PathString(ServiceRouter.PathOf(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget));
+        var owner = peer.Port?.Service;
+        foreach (var service in services)
+        {
+            var prefix = owner is null ? new PathString(service.Mount.Prefix) : PathString.Empty;
+            if ((owner is null || (owner == service.Mount.Name && !path.StartsWithSegments(HealthPrefix)))
+                && path.StartsWithSegments(prefix, out var remainder))
+            {
+                (http.Request.PathBase, http.Request.Path) = (prefix, remainder);
+                return service;
+            }
+        }
+
+        return null;
+    }
+
+    private Task ServeUnprefixedAsync(HttpContext http, HttpPeer peer)
+    {
+        // Probes may use any host name, and are exempt from the limits.
+        if (http.Request.Path.StartsWithSegments(HealthPrefix, out var probe))
+        {
+            var (isReady, text) = node.Health;
+            http.Response.StatusCode = probe.Value switch { "/live" => 200, "/ready" => isReady ? 200 : 503, _ => 404 };
+            return WriteTextAsync(http, text);
+        }
+
+        if (console is null || peer.Port is not { Service: null })
+        {
+            throw new HttpProblem(404, "NOT_FOUND", $"No service is enabled for this path on node {node.Options.Node.Id}.");
+        }
+
+        Admit(http.Request, peer, isConsole: true);
+        return (console.Load()?.Service as IBrowserService ?? throw console.Unavailable()).ServePageAsync(http);
+    }
+
+    private async Task DispatchAsync(HttpContext http, HttpPeer peer, ServiceSupervisor service, ServiceInstance instance)
+    {
+        Admit(http.Request, peer, service.Mount.IsConsole);
+        var route = await instance.Router.MatchAsync(http).ConfigureAwait(false);
+        using var request = new HostedRequest(http, peer, this, service.Mount, instance);
+        if (route.Pattern == ServiceRouter.DocumentPath)
+        {
+            await route.Handle(request).ConfigureAwait(false);
+            return;
+        }
+
+        if (!service.Mount.IsConsole)
+        {
+            if (node.Health is (false, var state))
+            {
+                throw HttpProblem.NotServing(state);
+            }
+
+            if (!route.IsOpen)
+            {
+                await request.AuthenticateAsync().ConfigureAwait(false);
+            }
+
+            ApplyConsoleRestrictions(peer, route, service.Mount.Name);
+            ApplyBodyLimits(request, route);
+        }
+
+        if (!instance.Started.Task.IsCompleted)
+        {
+            service.Activate();
+            await instance.Started.Task.WaitAsync(http.RequestAborted).ConfigureAwait(false);
+        }
+
+        instance.Stopping.ThrowIfCancellationRequested();
+        await route.Handle(request).ConfigureAwait(false);
+    }
+
+    private void Admit(HttpRequest request, HttpPeer peer, bool isConsole)
+    {
+        if (peer.Port is not { } port)
+        {
+            return; // The forwarding node has checked the request.
+        }
+
+        Limits.Admit(peer);
+        HostCheck.CheckOrigin(request, allowsLinks: isConsole);
+
+        // A browser sends no password or cookie to a rebound name, so a load balancer's name needs no configuration.
+        if (isConsole || !Authenticator.UsesSasl || peer.CertificatePrincipal is not null)
+        {
+            hosts.CheckHost(request, port.Address.Address);
+        }
+    }
+
+    /// <summary>Keeps other services on the console's port from bypassing the console's restrictions.</summary>
+    private void ApplyConsoleRestrictions(HttpPeer peer, ServiceRoute route, string service)
+    {
+        var (error, setting) = node.Options.Console switch
+        {
+            { ReadOnly: true } when route.Changes => ("READ_ONLY", "console.read-only"),
+            { Masking.Count: > 0 } when route.Changes || route.ReturnsRecords => ("MASKED", "console.masking"),
+            _ => (null, null),
+        };
+        if (error is not null && peer.Port is { Service: null })
+        {
+            throw new HttpProblem(
+                403, error, $"This route is disabled on the console's port because {setting} is set.",
+                $"Set {service}.listener to give the service its own port.");
+        }
+    }
+
+    private void PrepareError(HttpContext http, HttpProblem problem, ServiceSupervisor? service)
+    {
+        var response = http.Response;
+        response.StatusCode = problem.Status;
+        response.ContentLength = null;
+        if (problem.Status is 429 or 503)
+        {
+            response.Headers.RetryAfter = "1";
+        }
+        else if (problem.Status == 401 && service is { Mount.IsConsole: false })
+        {
+            // On the console's routes, a challenge would open the browser's password dialog over the login page.
+            response.Headers.WWWAuthenticate = Authenticator.Challenges;
+        }
+    }
+
+    /// <returns>Null if the client has disconnected.</returns>
+    private HttpProblem? ProblemOf(Exception error, HttpContext http) => error switch
+    {
+        HttpProblem problem => problem,
+        KafkaException failure => HttpProblem.From(failure),
+        JsonException => new HttpProblem(400, "BAD_INPUT", $"Invalid JSON request body: {error.Message}", cause: error),
+        BadHttpRequestException { StatusCode: 413 } => Limits.BodyTooLarge(),
+        BadHttpRequestException { StatusCode: 408 } => Limits.BodyTooSlow(),
+        BadHttpRequestException bad => new HttpProblem(bad.StatusCode, "BAD_INPUT", bad.Message),
+        ConnectionResetException => null,
+        OperationCanceledException or IOException when http.RequestAborted.IsCancellationRequested => null,
+        OperationCanceledException => new HttpProblem(502, "REQUEST_TIMED_OUT", "The request to the cluster timed out."),
+        _ => ReportUnexpected(error, http.Request),
+    };
+
+    private HttpProblem ReportUnexpected(Exception error, HttpRequest request)
+    {
+        HttpTrace.Failed(logger, request.Method, request.PathBase + request.Path, error);
+        return new HttpProblem(500, "UNKNOWN_SERVER_ERROR", "Internal error. See the node's log for details.");
+    }
+}

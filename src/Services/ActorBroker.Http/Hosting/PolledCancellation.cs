@@ -1,0 +1,34 @@
+namespace ActorBroker.Http.Hosting;
+
+/// <summary>A cancellation source that follows two tokens, and a condition that it checks every second.</summary>
+internal sealed class PolledCancellation : CancellationTokenSource
+{
+    private const int IntervalMs = 1000;
+
+    private readonly CancellationTokenRegistration first;
+    private readonly CancellationTokenRegistration second;
+    private readonly Timer timer;
+
+    public PolledCancellation(Func<bool> mayContinue, CancellationToken one, CancellationToken other)
+    {
+        first = one.Register(Cancel);
+        second = other.Register(Cancel);
+        timer = new Timer(_ => Poll(mayContinue), null, IntervalMs, IntervalMs);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        timer.Dispose();
+        first.Dispose();
+        second.Dispose();
+        base.Dispose(disposing);
+    }
+
+    private void Poll(Func<bool> mayContinue)
+    {
+        if (!mayContinue())
+        {
+            _ = CancelAsync(); // Unlike Cancel, this does not throw on the timer's thread if the source was just disposed.
+        }
+    }
+}

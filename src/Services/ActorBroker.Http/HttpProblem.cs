@@ -1,0 +1,41 @@
+using ActorBroker.Client;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Http;
+
+/// <summary>Ends a request with an error response, which the service writes in its own format.</summary>
+internal class HttpProblem(int status, string error, string message, string? hint = null, Exception? cause = null)
+    : Exception(message, cause)
+{
+    /// <summary>Gets the HTTP status code.</summary>
+    public int Status => status;
+
+    /// <summary>Gets Kafka's name for the error, or a name in the same style.</summary>
+    public string Error => error;
+
+    /// <summary>Gets the suggested fix, if the message does not include one.</summary>
+    public string? Hint => hint;
+
+    /// <summary>Gets a service-specific numeric error code.</summary>
+    public int? Code { get; init; }
+
+    public static HttpProblem From(KafkaException failure) =>
+        new(StatusOf(failure.Error), failure.Error.KafkaName(), failure.Message, cause: failure);
+
+    /// <param name="health">The description of the node's state.</param>
+    public static HttpProblem NotServing(string health) =>
+        new(503, "NOT_SERVING", health, "Startup can take a while with many partitions. You can use any other node.");
+
+    public static int StatusOf(ErrorCode error) => error switch
+    {
+        ErrorCode.SaslAuthenticationFailed => 401,
+        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed
+            or ErrorCode.TransactionalIdAuthorizationFailed or ErrorCode.DelegationTokenAuthorizationFailed => 403,
+        ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.GroupIdNotFound or ErrorCode.ResourceNotFound
+            or ErrorCode.TransactionalIdNotFound => 404,
+        ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup or ErrorCode.ReassignmentInProgress or ErrorCode.DuplicateResource
+            or ErrorCode.ConcurrentTransactions => 409,
+        ErrorCode.ThrottlingQuotaExceeded => 429,
+        _ => error.IsRetriable() ? 502 : 400,
+    };
+}

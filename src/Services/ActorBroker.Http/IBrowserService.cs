@@ -1,0 +1,18 @@
+using ActorBroker.Model.Services;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Http;
+
+/// <summary>
+/// The service that owns the web page and its login sessions. It starts before the node is ready, and it authenticates
+/// its own requests.
+/// </summary>
+internal interface IBrowserService : INodeService
+{
+    /// <summary>Responds to a path that is outside every service's prefix.</summary>
+    Task ServePageAsync(HttpContext http);
+
+    /// <summary>Returns the credential of the request's session cookie, or null if there is no valid session.</summary>
+    /// <exception cref="HttpProblem">The request is not a GET, and its CSRF token is missing or invalid.</exception>
+    VerifiedCredential? FindSession(HttpRequest request);
+}

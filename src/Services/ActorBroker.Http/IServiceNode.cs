@@ -1,0 +1,24 @@
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+
+namespace ActorBroker.Http;
+
+/// <summary>The node, as the HTTP host sees it. Implementations are thread-safe.</summary>
+internal interface IServiceNode
+{
+    BrokerOptions Options { get; }
+
+    /// <summary>Gets the client listener whose authentication settings apply to HTTP callers.</summary>
+    ListenerOptions ClientListener { get; }
+
+    string ClusterId { get; }
+
+    /// <summary>Gets whether the node serves clients, and a description of its state.</summary>
+    (bool IsReady, string Text) Health { get; }
+
+    /// <summary>Gets the ids of the unfenced brokers in ascending order.</summary>
+    IReadOnlyList<int> LiveBrokers { get; }
+
+    /// <summary>Gets the in-process transport; null until the node has opened its logs.</summary>
+    INodeGateway? Gateway { get; }
+}

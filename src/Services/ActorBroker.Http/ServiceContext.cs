@@ -1,0 +1,42 @@
+using System.Net;
+using ActorBroker.Model.Metrics;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Http;
+
+/// <summary>The node's facilities for one instance of a service.</summary>
+internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFactory loggers) : IAsyncDisposable
+{
+    private readonly Lazy<Caller> self = new(() => new Caller(CallerIdentity.Node, node.Gateway!, name));
+
+    public IServiceNode Node => node;
+
+    public BrokerOptions Options => node.Options;
+
+    public int NodeId => node.Options.Node.Id.Value;
+
+    public string ClusterId => node.ClusterId;
+
+    /// <inheritdoc cref="IServiceNode.LiveBrokers"/>
+    public IReadOnlyList<int> LiveBrokers => node.LiveBrokers;
+
+    public ILoggerFactory Loggers => loggers;
+
+    /// <summary>Gets the node's own identity, which bypasses ACLs and quotas. Use it only for the service's own state.</summary>
+    public Caller Self => self.Value;
+
+    /// <summary>Gets the service's meters. Those named <c>ActorBroker.*</c> are exported with the node's metrics.</summary>
+    public NodeMeters Meters { get; } = new() { Owner = node.Options };
+
+    /// <summary>Creates a caller for work that outlives a request. The service must dispose it.</summary>
+    public Caller CreateCaller(string principal, IPAddress address) =>
+        new(new CallerIdentity(principal, address) { Listener = node.ClientListener.Name }, node.Gateway!, name);
+
+    public ValueTask DisposeAsync()
+    {
+        Meters.Dispose();
+        return self.IsValueCreated ? self.Value.DisposeAsync() : ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,47 @@
+using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Rest.Common;
+
+/// <summary>Collects the records of one response within the request's limits. The first record always fits.</summary>
+internal sealed class RecordPage(ServiceRequest request, RestOptions options, int defaultRecords = int.MaxValue)
+{
+    private const int DefaultTimeoutMs = 1000;
+    private const int MaxTimeoutMs = 300_000;
+    private const int HeaderOverheadBytes = 20;
+
+    private readonly int maxRecords = (int)Math.Min(request.Number("max_records", 1) ?? defaultRecords, options.MaxRecords);
+    private readonly int maxBytes =
+        (int)Math.Min(request.Number("max_bytes", -1) is > 0 and var limit ? limit : int.MaxValue, options.MaxResponseBytes);
+
+    private readonly long timeoutMs = request.Number("timeout", -1) ?? -1;
+    private long deadline;
+
+    public List<ConsumeResult> Records { get; } = [];
+
+    public long Bytes { get; private set; }
+
+    public int RemainingRecords => maxRecords - Records.Count;
+
+    public int RemainingBytes => (int)Math.Max(0, maxBytes - Bytes);
+
+    public bool IsFull => RemainingRecords <= 0 || RemainingBytes == 0;
+
+    public int RemainingMs => (int)Math.Max(0, deadline - Environment.TickCount64);
+
+    /// <summary>Starts the long poll. Time spent on joining a group before this call does not count.</summary>
+    public void StartTimeout(int? defaultMs = null) =>
+        deadline = Environment.TickCount64 + Math.Min(timeoutMs >= 0 ? timeoutMs : defaultMs ?? DefaultTimeoutMs, MaxTimeoutMs);
+
+    public bool Fits(ConsumeResult record) => Records.Count == 0 || (RemainingRecords > 0 && SizeOf(record) <= RemainingBytes);
+
+    public void Add(ConsumeResult record)
+    {
+        Records.Add(record);
+        Bytes += SizeOf(record);
+    }
+
+    private static long SizeOf(ConsumeResult record) => (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0)
+        + record.Headers.Sum(static header => HeaderOverheadBytes + header.Key.Length + (header.Value?.Length ?? 0L));
+}

@@ -1,0 +1,49 @@
+using ActorBroker.Http;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Rest.Common;
+
+/// <summary>The state that all routes share. The routes exist before the service starts, so the context is set later.</summary>
+internal sealed class RestNode
+{
+    public const string ClientId = "actorbroker-rest";
+
+    private readonly Func<Caller, CallerClients> createClients;
+    private int consumers;
+
+    public RestNode() => createClients = caller => new CallerClients(caller, Context.Options);
+
+    public ServiceContext Context { get; set; } = null!;
+
+    public RestOptions Options => Context.Options.Rest;
+
+    public int MaxJsonDepth => Context.Options.Http.MaxJsonDepth;
+
+    public CallerClients ClientsOf(ServiceRequest request) => request.Caller.Shared(createClients);
+
+    /// <summary>Rejects a v3 request for another cluster.</summary>
+    public void CheckCluster(ServiceRequest request)
+    {
+        if (request.Route("cluster") is var id && id != Context.ClusterId)
+        {
+            throw RestErrors.Create(404, $"Cluster {id} cannot be found. This cluster's id is {Context.ClusterId}.");
+        }
+    }
+
+    /// <summary>Counts a consumer against the node's limit until the result is disposed.</summary>
+    public IDisposable ReserveConsumer()
+    {
+        if (Interlocked.Increment(ref consumers) > Options.MaxConsumers)
+        {
+            Interlocked.Decrement(ref consumers);
+            throw RestErrors.Create(429, $"The node has {Options.MaxConsumers} HTTP consumers already (rest.max-consumers).");
+        }
+
+        return new Reservation(this);
+    }
+
+    private sealed class Reservation(RestNode node) : IDisposable
+    {
+        public void Dispose() => Interlocked.Decrement(ref node.consumers);
+    }
+}

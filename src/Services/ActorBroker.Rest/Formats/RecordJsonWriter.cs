@@ -1,0 +1,94 @@
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.Rest.Common;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Rest.Formats;
+
+/// <summary>Writes consumed records. A field that does not fit its format is null, and its bytes are reported next to it.</summary>
+/// <param name="Headers">The format of header values, or null to omit headers and the timestamp, as Confluent does.</param>
+internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value, EmbeddedFormat? Headers)
+{
+    /// <summary>Selects the formats from the query. Keys and headers are text, unless the format is binary.</summary>
+    public static RecordJsonWriter From(ServiceRequest request)
+    {
+        var value = EmbeddedFormat.Resolve(request.Query("format") ?? "string", 400);
+        var others = value == EmbeddedFormat.Binary ? value : EmbeddedFormat.Text;
+        return new(request.Query("key_format") is { } key ? EmbeddedFormat.Resolve(key, 400) : others, value, others);
+    }
+
+    public void Write(Utf8JsonWriter json, ConsumeResult record, string? receipt = null)
+    {
+        json.WriteStartObject();
+        json.WriteString("topic"u8, record.Partition.Topic);
+        WriteField(json, "key", record.Key, Key);
+        WriteField(json, "value", record.Value, Value);
+        json.WriteNumber("partition"u8, record.Partition.Partition);
+        json.WriteNumber("offset"u8, record.Offset);
+        if (Headers is not null)
+        {
+            json.WriteNumber("timestamp"u8, record.TimestampMs);
+            json.WriteStartArray("headers"u8);
+            foreach (var header in record.Headers)
+            {
+                json.WriteStartObject();
+                json.WriteString("key"u8, header.Key);
+                WriteField(json, "value", header.Value, Headers);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+        }
+
+        if (receipt is not null)
+        {
+            json.WriteNumber("delivery_count"u8, record.DeliveryCount ?? 1);
+            json.WriteString("receipt"u8, receipt);
+        }
+
+        json.WriteEndObject();
+    }
+
+    /// <summary>Responds with an array of records, or with an object that has the array and the given numbers.</summary>
+    public async Task RespondAsync(
+        HttpResponse response, List<ConsumeResult> records, (string Name, long Value)[]? envelope = null,
+        Func<ConsumeResult, string>? receiptOf = null)
+    {
+        using var buffer = new BodyBuffer();
+        using (var json = buffer.CreateJsonWriter())
+        {
+            if (envelope is not null)
+            {
+                json.WriteStartObject();
+                json.WritePropertyName("records"u8);
+            }
+
+            json.WriteStartArray();
+            records.ForEach(record => Write(json, record, receiptOf?.Invoke(record)));
+            json.WriteEndArray();
+            if (envelope is not null)
+            {
+                Array.ForEach(envelope, number => json.WriteNumber(number.Name, number.Value));
+                json.WriteEndObject();
+            }
+        }
+
+        await buffer.SendAsync(response, envelope is null ? MediaTypes.Of(Value.Name) : MediaTypes.Json).ConfigureAwait(false);
+    }
+
+    private static void WriteField(Utf8JsonWriter json, string name, ReadOnlyMemory<byte>? field, EmbeddedFormat format)
+    {
+        json.WritePropertyName(name);
+        if (field is not { } bytes)
+        {
+            json.WriteNullValue();
+        }
+        else if (format.TryWrite(json, bytes.Span) is { } error)
+        {
+            json.WriteNullValue();
+            json.WriteString(name + "_error", error);
+            json.WriteBase64String(name + "_base64", bytes.Span);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.Rest.Common;
+using ActorBroker.Rest.Formats;
+
+namespace ActorBroker.Rest.Producing;
+
+/// <summary>Parses a v2 produce request in one pass. The keys and values of the result point into the body, which it overwrites.</summary>
+internal ref struct V2ProduceParser
+{
+    private readonly Memory<byte> body;
+    private readonly int maxDepth;
+    private Utf8JsonReader reader;
+
+    public V2ProduceParser(Memory<byte> body, int maxDepth)
+    {
+        this.body = JsonBytes.Normalize(body);
+        this.maxDepth = maxDepth;
+        reader = JsonBytes.CreateReader(this.body.Span);
+    }
+
+    /// <param name="defaults">The topic, and the partition if the route has one.</param>
+    public List<ProducerRecord> Parse(ProducerRecord defaults, string formatName, int maxRecords)
+    {
+        List<ProducerRecord> records = [];
+        var hasSchema = false;
+        Require(!body.IsEmpty && Next() == JsonTokenType.StartObject, "The body must be an object with a \"records\" array.");
+        while (Next() == JsonTokenType.PropertyName)
+        {
+            if (IsProperty("records"u8))
+            {
+                Require(Next() == JsonTokenType.StartArray, "\"records\" must be an array.");
+                while (Next() != JsonTokenType.EndArray)
+                {
+                    records.Add(records.Count < maxRecords ? ReadRecord(defaults) : throw RestErrors.TooManyRecords(maxRecords));
+                }
+            }
+            else if (IsProperty("key_schema"u8) || IsProperty("key_schema_id"u8)
+                || IsProperty("value_schema"u8) || IsProperty("value_schema_id"u8))
+            {
+                hasSchema |= ReadValue() is not null;
+            }
+            else
+            {
+                throw UnknownField("records");
+            }
+        }
+
+        reader.Read(); // Throws if anything follows the object.
+        var format = EmbeddedFormat.Resolve(formatName, 415, hasSchema);
+        Require(records.Count > 0, "\"records\" must have at least one record.");
+        var index = 0;
+        foreach (ref var record in CollectionsMarshal.AsSpan(records))
+        {
+            record = record with { Key = Encode(format, record.Key, "key", index), Value = Encode(format, record.Value, "value", index) };
+            index++;
+        }
+
+        return records;
+    }
+
+    private static ReadOnlyMemory<byte>? Encode(EmbeddedFormat format, ReadOnlyMemory<byte>? json, string field, int index)
+    {
+        try
+        {
+            return json is { } present ? format.Encode(MemoryMarshal.AsMemory(present)) : json;
+        }
+        catch (FormatException error)
+        {
+            throw RestErrors.Create(
+                RestErrors.InvalidPayload,
+                $"records[{index}].{field} {error.Message} ({format.Name}). For JSON data, send Content-Type: {MediaTypes.Of("json")}.");
+        }
+    }
+
+    private static void Require(bool condition, string message)
+    {
+        if (!condition)
+        {
+            throw RestErrors.Create(422, message);
+        }
+    }
+
+    private ProducerRecord ReadRecord(in ProducerRecord defaults)
+    {
+        Require(reader.TokenType == JsonTokenType.StartObject, "Each record must be an object, such as {\"value\": …}.");
+        ReadOnlyMemory<byte>? key = null, value = null;
+        var partition = defaults.Partition;
+        while (Next() == JsonTokenType.PropertyName)
+        {
+            if (IsProperty("value"u8))
+            {
+                value = ReadValue();
+            }
+            else if (IsProperty("key"u8))
+            {
+                key = ReadValue();
+            }
+            else if (!IsProperty("partition"u8))
+            {
+                throw UnknownField("key, value or partition");
+            }
+            else if (Next() != JsonTokenType.Null)
+            {
+                Require(int.TryParse(reader.ValueSpan, CultureInfo.InvariantCulture, out var number), "\"partition\" must be an integer.");
+                partition = number;
+            }
+        }
+
+        return defaults with { Key = key, Value = value, Partition = partition };
+    }
+
+    private ReadOnlyMemory<byte>? ReadValue()
+    {
+        if (Next() == JsonTokenType.Null)
+        {
+            return null;
+        }
+
+        var (start, depth) = ((int)reader.TokenStartIndex, reader.CurrentDepth);
+        while (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray || reader.CurrentDepth > depth)
+        {
+            Next();
+        }
+
+        return body[start..(int)reader.BytesConsumed];
+    }
+
+    private JsonTokenType Next()
+    {
+        reader.Read();
+        JsonBytes.CheckDepth(ref reader, maxDepth);
+        return reader.TokenType;
+    }
+
+    private readonly bool IsProperty(ReadOnlySpan<byte> name) => reader.ValueSpan.SequenceEqual(name);
+
+    private readonly HttpProblem UnknownField(string expected) => RestErrors.Create(
+        422, $"Unrecognized field: {Encoding.UTF8.GetString(reader.ValueSpan[..Math.Min(reader.ValueSpan.Length, 80)])}. Use {expected}.");
+}

@@ -1,0 +1,54 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Records;
+using ActorBroker.Rest.Common;
+using ActorBroker.Rest.Formats;
+
+namespace ActorBroker.Rest.Producing;
+
+/// <summary>A v3 record that is ready to produce, with the descriptions of its key and value for the delivery report.</summary>
+internal sealed record V3ParsedRecord(ProducerRecord Record, V3DataReport? Key, V3DataReport? Value)
+{
+    public static V3ParsedRecord From(V3Record source, TopicDescription topic)
+    {
+        var (key, keyReport) = Encode(source.Key, "key");
+        var (value, valueReport) = Encode(source.Value, "value");
+        var headers = RequestValues.Required(source.Headers ?? [], "headers");
+        var record = new ProducerRecord(topic.Name, key, value)
+        {
+            Partition = source.PartitionId is { } partition ? RestErrors.CheckPartition(topic, partition) : null,
+            TimestampMs = source.Timestamp is { } time ? RequestValues.ParseTime(time, "timestamp") : null,
+            Headers = Array.ConvertAll(headers, static header => header.Value is null
+                ? new RecordHeader { Key = header.Name }
+                : new RecordHeader(header.Name, header.Value)),
+        };
+        return new(record, keyReport, valueReport);
+    }
+
+    private static (ReadOnlyMemory<byte>? Bytes, V3DataReport? Report) Encode(V3Data? field, string name)
+    {
+        if (field is null)
+        {
+            return default;
+        }
+
+        var hasSchema = field is not { Schema: null, SchemaId: null, SchemaVersion: null, Subject: null, SubjectNameStrategy: null };
+        var format = EmbeddedFormat.Resolve(field.Type ?? "binary", 400, hasSchema);
+        if (field.Data is not { ValueKind: not JsonValueKind.Null } data)
+        {
+            return default;
+        }
+
+        var type = field.Type ?? throw RestErrors.Create(400, $"{name}.type is required. Use BINARY, JSON or STRING.");
+        try
+        {
+            var bytes = format.Encode(JsonBytes.Normalize(JsonMarshal.GetRawUtf8Value(data).ToArray()));
+            return (bytes, new V3DataReport(type.ToUpperInvariant(), bytes.Length));
+        }
+        catch (FormatException error)
+        {
+            throw RestErrors.Create(400, $"{name}.data {error.Message} ({type}).");
+        }
+    }
+}

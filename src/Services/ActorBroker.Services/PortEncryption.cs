@@ -1,0 +1,24 @@
+using ActorBroker.Model.Access;
+using ActorBroker.Model.Options;
+using ActorBroker.Network.Tls;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Services;
+
+/// <summary>Encrypts HTTP ports with the node's certificate, and reloads it when it changes.</summary>
+internal sealed class PortEncryption(TlsOptions options, ILogger logger) : IDisposable
+{
+    private readonly PrincipalMapping principals = PrincipalMapping.Parse(options.PrincipalMappingRules);
+
+    private readonly ReloadingCredentials credentials =
+        new(options, TimeProvider.System, static _ => { }, reason => WebTrace.ConsoleCertificate(logger, reason));
+
+    /// <returns>The decrypted stream, and the principal of the client certificate if there is one.</returns>
+    public async Task<(Stream Stream, string? Principal)> AcceptAsync(Stream plain)
+    {
+        var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current).ConfigureAwait(false);
+        return (stream, name is not null && principals.Apply(name) is { Length: > 0 } user ? $"User:{user}" : null);
+    }
+
+    public void Dispose() => credentials.Dispose();
+}

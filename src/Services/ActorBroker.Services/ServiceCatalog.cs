@@ -1,0 +1,16 @@
+using ActorBroker.Model.Options;
+using ActorBroker.Rest;
+using ActorBroker.WebConsole.Hosting;
+
+namespace ActorBroker.Services;
+
+/// <summary>The services of the program and of test clusters. Only a factory may use a service's types, which loads them.</summary>
+internal static class ServiceCatalog
+{
+    public static ServiceEntry[] Of(BrokerOptions options) =>
+    [
+        new(ConsoleService.Name, ConsoleService.Prefix, options.Console.Enabled,
+            node => new ConsoleService(new ConsoleNode(options, node), ConsoleListener.AsksForCertificates(options))),
+        new("rest", "/rest", options.Rest.Enabled, static _ => new RestService()) { Listener = options.Rest.Listener },
+    ];
+}

@@ -1,0 +1,33 @@
+using ActorBroker.Http;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+using ActorBroker.Node;
+
+namespace ActorBroker.Services;
+
+/// <summary>Adapts a broker node to the HTTP host.</summary>
+/// <param name="find">Returns the node once it has opened its logs.</param>
+internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find) : IServiceNode
+{
+    public BrokerOptions Options => options;
+
+    public ListenerOptions ClientListener { get; } = ConsoleListener.Choose(options);
+
+    public string ClusterId => find()?.ClusterId ?? "";
+
+    public (bool IsReady, string Text) Health => HealthOf(find());
+
+    public IReadOnlyList<int> LiveBrokers => find()?.Image is { } image
+        ? [.. image.Brokers.Values.Where(static broker => !broker.Fenced).Select(static broker => broker.Id.Value).Order()]
+        : [];
+
+    public INodeGateway? Gateway => find()?.Gateway;
+
+    public static (bool IsReady, string Text) HealthOf(BrokerNode? node) => node switch
+    {
+        null => (false, "the node is starting: opening logs"),
+        { Ended.IsCompleted: true } => (false, "the node has stopped"),
+        { Listeners.Count: 0 } => (false, "the node is starting: joining the cluster"),
+        _ => (true, "the node is ready"),
+    };
+}

@@ -1,0 +1,89 @@
+using System.Text.RegularExpressions;
+using ActorBroker.Http;
+using ActorBroker.Model.Options;
+using ActorBroker.Services;
+
+namespace ActorBroker.Console.Tests.Services;
+
+/// <summary>Calls each route of each service in the catalog, anonymously and as a principal without permissions.</summary>
+[Collection(nameof(SecuredCluster))]
+public sealed partial class EveryRouteTests(SecuredCluster cluster)
+{
+    private static readonly Dictionary<string, ServiceRoute> Declared = ServiceCatalog.Of(new BrokerOptions())
+        .SelectMany(static service => ((INodeService)service.Create(static () => null)).Routes
+            .Select(route => KeyValuePair.Create($"{route.Method} {service.Prefix}{route.Pattern}", route)))
+        .ToDictionary();
+
+    /// <summary>Console routes that every user may call. Like Kafka's lists, they omit what the user may not describe.</summary>
+    private static readonly string[] Filtered =
+    [
+        "GET /api/v1/events", "GET /api/v1/groups", "GET /api/v1/overview", "GET /api/v1/tokens", "GET /api/v1/topics",
+        "GET /api/v1/transactions", "POST /api/v1/filter/check",
+    ];
+
+    /// <summary>Valid input for the console, which validates a request before the cluster authorizes it.</summary>
+    private static readonly Dictionary<string, string> Fields = new()
+    {
+        ["beforeOffsets"] = """{"0":0}""", ["count"] = "3", ["entity"] = """{"user":"eve"}""", ["filter"] = "\"offset > 0\"",
+        ["moves"] = """[{"topic":"classified","partition":0,"to":[1]}]""", ["name"] = "\"new\"", ["operation"] = "\"ALL\"",
+        ["password"] = "\"secret\"", ["principal"] = "\"User:eve\"", ["resourceName"] = "\"*\"", ["resourceType"] = "\"TOPIC\"",
+        ["topic"] = "\"classified\"",
+    };
+
+    private static readonly Dictionary<string, (string Query, string? Body)> Inputs = new()
+    {
+        ["GET /api/v1/configs"] = ("?type=topic&name=classified", null),
+        ["PATCH /api/v1/configs"] = ("?type=topic&name=classified", """{"set":{"retention.ms":"1"}}"""),
+        ["GET /api/v1/history"] = ("?subject=topic/classified", null),
+        ["PUT /api/v1/quotas"] = ("", """{"entity":{"user":"eve"},"set":{"producer_byte_rate":1}}"""),
+        ["POST /api/v1/groups/{group}/reset"] = ("", """{"to":{"earliest":true}}"""),
+        ["POST /api/v1/reassignments/plan"] = ("", """{"topics":["classified"]}"""),
+        ["POST /api/v1/topics/{topic}/copy"] = ("", """{"to":"audit","selection":{}}"""),
+    };
+
+    public static TheoryData<string> Routes => new(Declared.Where(static route => !route.Value.IsOpen).Select(static route => route.Key));
+
+    [Fact]
+    public void Only_the_login_routes_are_open() => Assert.Equal(
+        ["GET /api/v1/session", "POST /api/v1/session", "DELETE /api/v1/session"],
+        Declared.Where(static route => route.Value.IsOpen).Select(static route => route.Key));
+
+    [Theory]
+    [MemberData(nameof(Routes))]
+    public async Task A_route_needs_a_login_and_a_permission(string route)
+    {
+        Assert.StartsWith("401 ", await CallAsync(route, login: null));
+
+        var response = await CallAsync(route, "eve:e");
+
+        Assert.True(
+            Filtered.Contains(route) ? response.StartsWith("200 ") && !response.Contains(SecuredCluster.Topic)
+                : response.StartsWith("403 "),
+            response);
+    }
+
+    [Fact]
+    public async Task Every_service_documents_its_routes()
+    {
+        using var client = new ScriptClient(cluster.Address);
+        var documents = await Task.WhenAll(
+            ServiceCatalog.Of(new BrokerOptions()).Select(service => client.GetStringAsync($"{service.Prefix}/openapi.json")));
+
+        Assert.All(Declared.Keys, route => Assert.Contains(documents, document => document.Contains($"\"{route.Split(' ')[1]}\"")));
+    }
+
+    private async Task<string> CallAsync(string name, string? login)
+    {
+        var route = Declared[name];
+        var fields = from property in route.Body?.Invoke().Properties ?? []
+                     where Fields.ContainsKey(property.Name)
+                     select $"\"{property.Name}\":{Fields[property.Name]}";
+        var (query, body) = Inputs.GetValueOrDefault(name, ("", $"{{{string.Join(',', fields)}}}"));
+        var path = RouteValue().Replace(name.Split(' ')[1], static value => value.Value == "{topic}" ? SecuredCluster.Topic : "0");
+        using var client = new ScriptClient(cluster.Address, login);
+        return await client.CallAsync(route.Method, path + query, body);
+    }
+
+    [GeneratedRegex(@"\{[^}]+\}")]
+    private static partial Regex RouteValue();
+}

@@ -1,0 +1,32 @@
+namespace ActorBroker.Configuration.Tests;
+
+public sealed class SettingsPageTests
+{
+    private const string Marker =
+        "<!-- Generated: ACTORBROKER_WRITE_DOCS=1 dotnet test tests/Unit/ActorBroker.Configuration.Tests --filter SettingsPage -->\n";
+
+    [Fact]
+    public void The_settings_reference_is_up_to_date()
+    {
+        var path = Path.Combine(Checkout.Root, "docs", "reference", "settings.md");
+        var text = File.ReadAllText(path).ReplaceLineEndings("\n");
+        Assert.Contains(Marker, text, StringComparison.Ordinal);
+        var expected = text[..text.IndexOf(Marker, StringComparison.Ordinal)] + Marker + SettingsPage.RenderTables();
+        if (Environment.GetEnvironmentVariable("ACTORBROKER_WRITE_DOCS") is not null)
+        {
+            File.WriteAllText(path, expected);
+            return;
+        }
+
+        Assert.True(expected == text, $"{path} is out of date. Run the command in its comment: {Marker}");
+    }
+
+    [Fact]
+    public void Every_key_is_listed_once_with_a_description()
+    {
+        var listed = SettingsPage.ReadReference().ToList();
+
+        Assert.Equal(SettingKeys.ByName.Keys.Order(), listed.Select(static setting => setting.Key.Name).Order());
+        Assert.All(listed, static setting => Assert.NotEmpty(setting.Description));
+    }
+}

@@ -1,0 +1,198 @@
+import type { JSX } from "preact";
+import { useEffect, useId, useState } from "preact/hooks";
+import { address, has, query, request } from "../api/client";
+import { useApi } from "../api/hooks";
+import type { Message, Schemas, TopicRow } from "../api/types";
+import { route } from "../router";
+import { bytes, count, plural } from "../ui/format";
+import { ActionDialog, Field, say } from "../ui/parts";
+import type { Question } from "./MessageTools";
+
+/** The server's limit on a request body. */
+const maxImportBytes = 32 * 1024 * 1024;
+
+type CopyResult = Schemas["RecordCopyResult"];
+interface Keep { keepPartitions: boolean; keepTimestamps: boolean }
+interface DialogProps { topic: string; onClose: () => void }
+/** The listed records, and the search that found them. A single record has no search. */
+interface Results { records: Message[]; question: Question | null }
+
+const listed = (records: Message[]) => ({ records: records.map(({ partition, offset }) => ({ partition, offset })) });
+const matching = ({ from, partition, filter, live }: Question) =>
+    ({ from: live || from === "end" ? "beginning" : from, partition: partition === "" ? null : Number(partition), filter });
+
+/** The toolbar buttons that export, import and copy records. */
+export function TransferActions({ topic, changed, ...results }: Results & { topic: string; changed: () => void }): JSX.Element {
+    // The results are captured when a dialog opens, because a live tail keeps changing them.
+    const [dialog, setDialog] = useState<{ name: string; results: Results } | null>(null);
+    const button = (name: string) => <button type="button" onClick={() => setDialog({ name, results })}>{name}</button>;
+    const close = () => {
+        setDialog(null);
+        changed();
+    };
+    return (
+        <>
+            {has("GET", "/topics/{topic}/export") && button("Export")}
+            {has("POST", "/topics/{topic}/import") && button("Import")}
+            {has("POST", "/topics/{topic}/copy") && button("Copy to topic")}
+            {dialog?.name === "Export" && <ExportDialog topic={topic} {...dialog.results} onClose={() => setDialog(null)} />}
+            {dialog?.name === "Import" && <ImportDialog topic={topic} onClose={close} />}
+            {dialog?.name === "Copy to topic" && <CopyDialog topic={topic} {...dialog.results} onClose={close} />}
+        </>
+    );
+}
+
+/** The buttons that resend or copy one record. */
+export function RecordActions({ topic, record, changed }: { topic: string; record: Message; changed: () => void }): JSX.Element | null {
+    const [dialog, setDialog] = useState<"resend" | "copy" | null>(null);
+    const close = () => setDialog(null);
+    const resend = async () => {
+        const body = { to: topic, selection: listed([record]), keepPartitions: true };
+        if ((await request<CopyResult>("POST", route("topics", topic, "copy"), body)).records === 0) {
+            throw new Error("The record no longer exists.");
+        }
+
+        changed();
+    };
+    return !has("POST", "/topics/{topic}/copy") ? null : (
+        <div class="actions">
+            <button type="button" class="small" onClick={() => setDialog("resend")}>Resend</button>
+            <button type="button" class="small" onClick={() => setDialog("copy")}>Copy record to topic</button>
+            {dialog === "copy" && <CopyDialog topic={topic} records={[record]} question={null} onClose={close} />}
+            {dialog === "resend" && (
+                <ActionDialog title="Resend record" act="Resend" work={resend} done="Record resent" onClose={close}>
+                    <p>
+                        This appends a copy of the record at offset {count(record.offset)} to partition {record.partition} of {topic}.
+                        All consumer groups will receive it again.
+                    </p>
+                </ActionDialog>
+            )}
+        </div>
+    );
+}
+
+function download(url: string, name: string): void {
+    Object.assign(document.createElement("a"), { href: url, download: name }).click();
+}
+
+function ExportDialog({ topic, records, question, onClose }: DialogProps & Results): JSX.Element {
+    const [all, setAll] = useState(records.length === 0);
+    const [format, setFormat] = useState("jsonl");
+    const path = route("topics", topic, "export");
+    const work = async () => {
+        if (all && question) {
+            // The browser streams this download to disk but hides error messages, so check the filter and partitions first.
+            await request("POST", path, { ...matching(question), from: `offset:${Number.MAX_SAFE_INTEGER}` });
+            download(address(path + query({ format, ...matching(question) })), `${topic}.${format}`);
+        } else {
+            const url = URL.createObjectURL(await request<Blob>("POST", path + query({ format }), listed(records)));
+            download(url, `${topic}.${format}`);
+            setTimeout(() => URL.revokeObjectURL(url), 60_000);
+        }
+    };
+    return (
+        <ActionDialog title={`Export from ${topic}`} act="Export" work={work} done="Download started" onClose={onClose}>
+            <Scope records={records} all={all} onChange={setAll} />
+            <Field label="File format">
+                <select value={format} onChange={(event) => setFormat(event.currentTarget.value)}>
+                    <option value="jsonl">JSON Lines</option>
+                    <option value="csv">CSV</option>
+                </select>
+            </Field>
+            <p class="muted">The file contains complete keys, values and headers, with binary data in Base64.</p>
+            {records.some((record) => record.masked) && <p class="is-warning">Masked fields are exported as ***.</p>}
+        </ActionDialog>
+    );
+}
+
+function ImportDialog({ topic, onClose }: DialogProps): JSX.Element {
+    const [file, setFile] = useState<File | null>(null);
+    const [keep, setKeep] = useState<Keep>({ keepPartitions: false, keepTimestamps: false });
+    const work = async () => {
+        if (file && file.size > maxImportBytes) {
+            throw new Error(`${file.name} exceeds the limit of ${bytes(maxImportBytes)}. Split it into smaller files.`);
+        }
+
+        const { records } = await request<{ records: number }>("POST", route("topics", topic, "import") + query({ ...keep }), file);
+        say(`Imported ${plural(records, "record")}`);
+        onClose();
+    };
+    return (
+        <ActionDialog title={`Import into ${topic}`} act="Import" ready={file !== null} work={work} done={null} onClose={onClose}>
+            <Field label="File" hint={`JSON Lines or CSV, up to ${bytes(maxImportBytes)}`}>
+                <input type="file" onChange={(event) => setFile(event.currentTarget.files?.[0] ?? null)} />
+            </Field>
+            <p class="muted">
+                Use an exported file, lines such as <code>{'{"key": "a", "value": "b"}'}</code>, or CSV with the
+                header <code>key,value</code>.
+            </p>
+            <KeepOptions keep={keep} onChange={setKeep} />
+        </ActionDialog>
+    );
+}
+
+function CopyDialog({ topic, records, question, onClose }: DialogProps & Results): JSX.Element {
+    const list = useId();
+    const topics = useApi<TopicRow[]>("/topics").data ?? [];
+    const [to, setTo] = useState("");
+    const [all, setAll] = useState(records.length === 0);
+    const [keep, setKeep] = useState<Keep>({ keepPartitions: false, keepTimestamps: false });
+    const [progress, setProgress] = useState("");
+    const [closed] = useState(() => new AbortController());
+    useEffect(() => () => closed.abort(), [closed]);
+    const work = async () => {
+        let selection: object | null = all && question ? matching(question) : listed(records);
+        let copied = 0;
+        // A request in flight always finishes, so that the reported count is exact.
+        while (selection !== null && !closed.signal.aborted) {
+            const result: CopyResult = await request("POST", route("topics", topic, "copy"), { to: to.trim(), selection, ...keep });
+            copied += result.records;
+            selection = result.next;
+            setProgress(`${plural(copied, "record")} copied, ${count(result.remaining)} left to scan`);
+        }
+
+        say(`${selection === null ? "Copied" : "Stopped after copying"} ${plural(copied, "record")} to ${to}`);
+        if (!closed.signal.aborted) {
+            onClose();
+        }
+    };
+    const suggestions = topics.filter(({ name, internal }) => !internal && name.includes(to)).slice(0, 50);
+    return (
+        <ActionDialog title={`Copy from ${topic}`} act="Copy" ready={to.trim() !== ""} work={work} done={null} onClose={onClose}>
+            <Field label="Destination topic" hint="The topic must exist. Choose the source topic to resend the records.">
+                <input value={to} list={list} autofocus autocomplete="off" onInput={(event) => setTo(event.currentTarget.value)} />
+            </Field>
+            <datalist id={list}>{suggestions.map(({ name }) => <option key={name} value={name} />)}</datalist>
+            {question && <Scope records={records} all={all} onChange={setAll} />}
+            <KeepOptions keep={keep} onChange={setKeep} />
+            {progress && <p role="status">{progress}</p>}
+        </ActionDialog>
+    );
+}
+
+function Scope({ records, all, onChange }: { records: Message[]; all: boolean; onChange: (all: boolean) => void }): JSX.Element {
+    return (
+        <Field label="Records" hint={all && "Uses the current search. Skips aborted records and stops at an open transaction."}>
+            <select value={all ? "all" : "listed"} onChange={(event) => onChange(event.currentTarget.value === "all")}>
+                <option value="listed" disabled={records.length === 0}>{plural(records.length, "listed record")}</option>
+                <option value="all">All matching records</option>
+            </select>
+        </Field>
+    );
+}
+
+function KeepOptions({ keep, onChange }: { keep: Keep; onChange: (keep: Keep) => void }): JSX.Element {
+    const option = (name: keyof Keep, label: string) => (
+        <label class="check">
+            <input type="checkbox" checked={keep[name]} onChange={(event) => onChange({ ...keep, [name]: event.currentTarget.checked })} />
+            {label}
+        </label>
+    );
+    return (
+        <>
+            {option("keepPartitions", "Keep the original partitions")}
+            {option("keepTimestamps", "Keep the original timestamps")}
+            {keep.keepTimestamps && <p class="muted">Records older than the topic's retention time may be deleted soon.</p>}
+        </>
+    );
+}
