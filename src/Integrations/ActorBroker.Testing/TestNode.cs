@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Engine;
 using ActorBroker.Membership;
 using ActorBroker.Metadata;
@@ -12,6 +13,7 @@ using Akka.Cluster;
 namespace ActorBroker.Testing;
 
 /// <summary>A node of a <see cref="TestKafka"/> cluster. Do not call its methods concurrently.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Stopping the node disposes its services.")]
 public sealed class TestNode
 {
     private readonly Func<int, BrokerOptions> optionsAt;

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -8,6 +9,7 @@ namespace ActorBroker.Http.Access;
 
 /// <summary>Verifies Authorization headers and caches the results, because a SCRAM password takes milliseconds to check.</summary>
 /// <remarks>Entries are keyed by an HMAC. Every use checks that the credential has not expired or changed.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
 internal sealed class CredentialCache(IServiceNode node)
 {
     private const int MaxEntries = 10_000;

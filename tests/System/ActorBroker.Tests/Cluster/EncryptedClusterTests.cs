@@ -40,7 +40,7 @@ public sealed class EncryptedClusterTests : IAsyncLifetime
         await using var stranger = new LoggedNode();
         stranger.Start(
             [.. SettingsOf(4, "theirs", "required"), "node.id=4", "process.roles=broker", $"controller.quorum.voters={cluster.Voters}", $"actorbroker.cluster.listener=127.0.0.1:{FreePorts.One()}", "actorbroker.cluster.links.listener=127.0.0.1:0"]);
-        await stranger.Says("the connection with 127.0.0.1:", "was refused: the certificate CN=node-");
+        await stranger.Says("the connection with 127.0.0.1:", "was rejected: the certificate CN=node-");
         await AssertAllThere(cluster);
     }
 

@@ -45,11 +45,11 @@ public sealed class EncryptedTransportTests : IAsyncLifetime
         var (node, stranger) = (Start(1, certificates.Node()), Start(2, certificates.Stranger(flaw)));
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(stranger.System, node.Port, TimeSpan.FromMilliseconds(300)));
-        await node.Log.Says("the connection with 127.0.0.1 was rejected: the certificate CN=stranger is refused");
+        await node.Log.Says("the connection with 127.0.0.1 was rejected: the certificate CN=stranger was rejected");
         await stranger.Log.Says($"the connection with 127.0.0.1:{node.Port} was rejected: it rejected this node's certificate");
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => GuardedSystem.Ask(node.System, stranger.Port, TimeSpan.FromMilliseconds(300)));
-        await node.Log.Says($"the connection with 127.0.0.1:{stranger.Port} was rejected: the certificate CN=stranger is refused");
+        await node.Log.Says($"the connection with 127.0.0.1:{stranger.Port} was rejected: the certificate CN=stranger was rejected");
         await stranger.Log.Says("the connection with 127.0.0.1 was rejected: it rejected this node's certificate");
     }
 
