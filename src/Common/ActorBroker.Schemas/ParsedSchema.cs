@@ -21,6 +21,21 @@ internal abstract class ParsedSchema(SchemaSource source)
         _ => throw new ArgumentOutOfRangeException(nameof(format)),
     };
 
+    /// <summary>Returns the text that a registry stores and hashes.</summary>
+    /// <param name="normalize">Whether to also remove differences that have no meaning, such as the order of keys.</param>
+    public virtual string Canonicalize(bool normalize) => throw new NotSupportedException();
+
+    /// <summary>Returns the schema as <c>resolved</c> (Avro) or <c>serialized</c> (Protobuf), or null for any other format.</summary>
+    public virtual string? Render(string format) => null;
+
+    /// <summary>Rejects mistakes that are tolerated in a stored schema but not in a new one, such as an invalid default.</summary>
+    public virtual void ValidateStrictly() => throw new NotSupportedException();
+
+    /// <summary>Returns the reasons why this schema cannot read the writer's data; empty if it can.</summary>
+    /// <param name="writer">A schema of the same format.</param>
+    /// <param name="lenient">Whether the <c>LENIENT</c> compatibility policy applies. It affects JSON Schema only.</param>
+    public virtual IReadOnlyList<SchemaViolation> CheckCanRead(ParsedSchema writer, bool lenient) => throw new NotSupportedException();
+
     /// <summary>Converts a payload to the format's standard JSON encoding, in UTF-8.</summary>
     public abstract ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null);
 
@@ -40,4 +55,11 @@ internal abstract class ParsedSchema(SchemaSource source)
             return problem.Message;
         }
     }
+
+    /// <summary>The result of <see cref="CheckCanRead"/> for a writer of another format.</summary>
+    protected IReadOnlyList<SchemaViolation> FormatChanged(ParsedSchema writer) =>
+    [
+        new("SCHEMA_TYPE_CHANGED", "/", $"The reader schema is {Format}, but the writer schema is {writer.Format}.",
+            "Use a new subject, or set the compatibility level to NONE."),
+    ];
 }

@@ -10,9 +10,12 @@ internal sealed class WorkBudget
 
     private const int MaxAllocatedMiB = 256;
     private const int MaxSeconds = 5;
+    private const int SampleIntervalMs = 20;
 
     private readonly long allocationLimit = GC.GetAllocatedBytesForCurrentThread() + (MaxAllocatedMiB * 1024L * 1024);
-    private readonly long deadlineMs = Environment.TickCount64 + (MaxSeconds * 1_000);
+    private readonly SchemaRequestBudget? request = SchemaRequestBudget.Current;
+    private long nextSampleMs = Environment.TickCount64 + SampleIntervalMs;
+    private TimeSpan? deadline;
 
     /// <summary>The libraries report bad input with many exception types, including null references. Callers get one.</summary>
     /// <param name="subject">What is being read, such as "Avro schema".</param>
@@ -40,9 +43,20 @@ internal sealed class WorkBudget
             throw new FormatException($"the result exceeds {MaxOutputBytes} bytes");
         }
 
-        if (GC.GetAllocatedBytesForCurrentThread() > allocationLimit || Environment.TickCount64 > deadlineMs)
+        var nowMs = Environment.TickCount64;
+        request?.Check(nowMs);
+        if (GC.GetAllocatedBytesForCurrentThread() > allocationLimit || (nowMs >= nextSampleMs && IsOutOfTime(nowMs)))
         {
             throw new FormatException($"it is too complex to process within {MaxAllocatedMiB} MiB and {MaxSeconds} seconds");
         }
+    }
+
+    /// <summary>The CPU clock starts at the first sample, so that decoding a record needs no system call.</summary>
+    private bool IsOutOfTime(long nowMs)
+    {
+        var used = ThreadWorkClock.Now;
+        nextSampleMs = nowMs + SampleIntervalMs;
+        deadline ??= used + TimeSpan.FromSeconds(MaxSeconds);
+        return used > deadline;
     }
 }
