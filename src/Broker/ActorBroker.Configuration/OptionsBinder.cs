@@ -37,6 +37,7 @@ internal static class OptionsBinder
             Otlp = MonitoringBinder.BindOtlp(read),
             Console = ConsoleBinder.Bind(read),
             Rest = RestBinder.Bind(read),
+            Registry = RegistryBinder.Bind(read),
             Http = HttpBinder.Bind(read),
             ClientMetrics = ClientMetricsBinder.Bind(read),
             Topics = Topics(read),

@@ -223,6 +223,11 @@ internal static class SettingKeys
         Int("rest.max-consumers", 1, 100_000),
         Time("rest.consumer-idle-timeout", 1000, 24L * 60 * Minute),
         Time("rest.request-timeout", 1000, 60L * Minute),
+        new("registry.enabled", SettingKind.Boolean),
+        new("registry.listener", SettingKind.Text),
+        new("registry.topic", SettingKind.Text),
+        Size("registry.max-schema-size", 1024, 4 << 20),
+        Time("registry.request-timeout", 1000, 60L * Minute),
 
         new("topics.auto-create", SettingKind.Boolean) { Kafka = [new("auto.create.topics.enable")] },
         new("topics.delete-enabled", SettingKind.Boolean) { Kafka = [new("delete.topic.enable")] },

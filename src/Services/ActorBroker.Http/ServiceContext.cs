@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Http;
 
 /// <summary>The node's facilities for one instance of a service.</summary>
-internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFactory loggers) : IAsyncDisposable
+internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFactory loggers, IServiceDirectory services) : IAsyncDisposable
 {
     private readonly Lazy<Caller> self = new(() => new Caller(CallerIdentity.Node, node.Gateway!, name));
 
@@ -24,6 +24,8 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
 
     public ILoggerFactory Loggers => loggers;
 
+    public IServiceDirectory Services => services;
+
     /// <summary>Gets the node's own identity, which bypasses ACLs and quotas. Use it only for the service's own state.</summary>
     public Caller Self => self.Value;
 
@@ -33,6 +35,10 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
     /// <summary>Creates a caller for work that outlives a request. The service must dispose it.</summary>
     public Caller CreateCaller(string principal, IPAddress address) =>
         new(new CallerIdentity(principal, address) { Listener = node.ClientListener.Name }, node.Gateway!, name);
+
+    /// <summary>Returns the schema registry, and starts it if necessary; null if it is disabled.</summary>
+    public ValueTask<ISchemaRegistry?> GetRegistryAsync(CancellationToken cancellation) =>
+        services.GetAsync<ISchemaRegistry>(ISchemaRegistry.ServiceName, cancellation);
 
     public ValueTask DisposeAsync()
     {

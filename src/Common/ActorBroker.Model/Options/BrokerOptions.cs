@@ -35,6 +35,8 @@ public sealed record BrokerOptions
 
     internal RestOptions Rest { get; init; } = new();
 
+    internal RegistryOptions Registry { get; init; } = new();
+
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
 
     public TopicOptions Topics { get; init; } = new();

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Options;
 namespace ActorBroker.Http.Hosting;
 
 /// <summary>One Kestrel server for all services and ports of a node. The node accepts the connections.</summary>
-internal sealed class HttpHost : IAsyncDisposable
+internal sealed class HttpHost : IServiceDirectory, IAsyncDisposable
 {
     private static readonly TimeSpan DataRateGracePeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
@@ -28,7 +28,7 @@ internal sealed class HttpHost : IAsyncDisposable
     private HttpHost(IServiceNode node, IEnumerable<ServiceMount> mounts, ILoggerFactory loggers)
     {
         var logger = loggers.CreateLogger("ActorBroker.Http");
-        services = [.. mounts.Select(mount => new ServiceSupervisor(mount, node, loggers, stopping.Token))];
+        services = [.. mounts.Select(mount => new ServiceSupervisor(mount, node, this, loggers, stopping.Token))];
         sockets = new HandedSockets(node.Options.Http.MaxConnections, logger);
         pipeline = new HttpPipeline(node, services, logger);
         server = new KestrelServer(Options.Create(Configure(node.Options.Http, logger)), sockets, loggers);
@@ -62,6 +62,12 @@ internal sealed class HttpHost : IAsyncDisposable
         service.Activate();
     }
 
+    public async ValueTask<T?> GetAsync<T>(string service, CancellationToken cancellation)
+        where T : class => Find(service) is { } found ? (T)await found.GetAsync(cancellation).ConfigureAwait(false) : null;
+
+    public Task<(int Status, byte[] Body)> CallAsync(string service, int nodeId, ServiceCall call, CancellationToken cancellation) =>
+        pipeline.Forwarder.CallAsync(Find(service)!.Mount.Prefix, nodeId, call, cancellation);
+
     public async ValueTask DisposeAsync()
     {
         using var drain = new CancellationTokenSource(DrainTimeout);
@@ -77,6 +83,8 @@ internal sealed class HttpHost : IAsyncDisposable
         pipeline.Dispose();
         meters.Dispose();
     }
+
+    private ServiceSupervisor? Find(string name) => Array.Find(services, service => service.Mount.Name == name);
 
     private KestrelServerOptions Configure(HttpOptions options, ILogger logger)
     {

@@ -74,25 +74,49 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
         }
     }
 
+    public async Task<(int Status, byte[] Body)> CallAsync(string prefix, int nodeId, ServiceCall call, CancellationToken cancellation)
+    {
+        using var fenced = new PolledCancellation(() => node.LiveBrokers.Contains(nodeId), cancellation, CancellationToken.None);
+        using var message = CreateMessage(prefix, nodeId, call);
+        message.Content!.Headers.ContentType = new("application/json");
+        try
+        {
+            using var reply = await client.SendAsync(message, fenced.Token).ConfigureAwait(false);
+            return ((int)reply.StatusCode, await reply.Content.ReadAsByteArrayAsync(fenced.Token).ConfigureAwait(false));
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException
+            && !cancellation.IsCancellationRequested)
+        {
+            throw Unreachable(nodeId, error is OperationCanceledException ? "it is unresponsive" : error.GetBaseException().Message);
+        }
+    }
+
     public void Dispose() => client.Dispose();
+
+    private static HttpRequestMessage CreateMessage(string prefix, int nodeId, ServiceCall call)
+    {
+        var url = new Uri(
+            $"http://{HostPrefix}{nodeId}{prefix}{call.Target}",
+            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        var message = new HttpRequestMessage(HttpMethod.Parse(call.Method), url) { Content = new ByteArrayContent(call.Body) };
+        message.Headers.Add(PrincipalHeader, Uri.EscapeDataString(call.Caller.Principal));
+        message.Headers.Add(AddressHeader, call.Caller.Address.ToString());
+        return message;
+    }
 
     private static HttpRequestMessage CreateMessage(ServiceRequest request, string prefix, int nodeId, byte[] body)
     {
         var original = request.Http.Request;
-        var url = new Uri(
-            $"http://{HostPrefix}{nodeId}{prefix}{original.Path.ToUriComponent()}{original.QueryString}",
-            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
-        var message = new HttpRequestMessage(HttpMethod.Parse(original.Method), url) { Content = new ByteArrayContent(body) };
+        var target = $"{original.Path.ToUriComponent()}{original.QueryString}";
+        var message = CreateMessage(prefix, nodeId, new ServiceCall(request.Caller, original.Method, target, body));
         foreach (var (name, values) in original.Headers)
         {
             if (!NotRelayed.Contains(name) && !message.Headers.TryAddWithoutValidation(name, values.AsEnumerable()))
             {
-                message.Content.Headers.TryAddWithoutValidation(name, values.AsEnumerable());
+                message.Content!.Headers.TryAddWithoutValidation(name, values.AsEnumerable());
             }
         }
 
-        message.Headers.Add(PrincipalHeader, Uri.EscapeDataString(request.Caller.Principal));
-        message.Headers.Add(AddressHeader, request.Caller.Address.ToString());
         message.Headers.Add(BaseUrlHeader, request.BaseUrl);
         return message;
     }

@@ -3,7 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Http.Hosting;
 
 /// <summary>Creates a service on demand, and restarts it with exponential backoff when it throws.</summary>
-internal sealed class ServiceSupervisor(ServiceMount mount, IServiceNode node, ILoggerFactory loggers, CancellationToken stopping)
+internal sealed class ServiceSupervisor(
+    ServiceMount mount, IServiceNode node, IServiceDirectory directory, ILoggerFactory loggers, CancellationToken stopping)
 {
     private const int MinBackoffMs = 250;
     private const int MaxBackoffMs = 30_000;
@@ -60,6 +61,24 @@ internal sealed class ServiceSupervisor(ServiceMount mount, IServiceNode node, I
     /// <summary>Lets a loaded service start. Loading alone does not, so that an unauthenticated request creates no state.</summary>
     public void Activate() => activated.TrySetResult();
 
+    /// <summary>Returns the running service, and starts it if necessary.</summary>
+    public async ValueTask<INodeService> GetAsync(CancellationToken cancellation)
+    {
+        var instance = Load() ?? throw Unavailable();
+        if (!instance.Started.Task.IsCompleted)
+        {
+            if (node.Health is (false, var state))
+            {
+                throw HttpProblem.NotServing(state);
+            }
+
+            Activate();
+            await instance.Started.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+
+        return instance.Stopping.IsCancellationRequested ? throw Unavailable() : instance.Service;
+    }
+
     public HttpProblem Unavailable() => new(
         503, "SERVICE_UNAVAILABLE", $"The {mount.Name} service is {(stopping.IsCancellationRequested ? "stopping" : "restarting")}.",
         "Retry, or use another node. The node's log has the details.");
@@ -101,7 +120,7 @@ internal sealed class ServiceSupervisor(ServiceMount mount, IServiceNode node, I
 
     private async Task RunAsync(Stack<IAsyncDisposable> resources, CancellationToken lifetime)
     {
-        var context = Own(new ServiceContext(mount.Name, node, loggers));
+        var context = Own(new ServiceContext(mount.Name, node, loggers, directory));
         var callers = Own(new CallerPool(context, CloseAsync));
         var service = Own(mount.Create());
         var instance = current = new ServiceInstance(service, Own(new ServiceRouter(mount.Name, service.Routes)), callers, lifetime);
