@@ -248,9 +248,9 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         {
             response.Headers.RetryAfter = "1";
         }
-        else if (problem.Status == 401 && service is { Mount.IsConsole: false })
+        else if (problem.Status == 401 && service is { Mount.IsConsole: false } && !http.Request.Headers.ContainsKey("X-CSRF-Token"))
         {
-            // On the console's routes, a challenge would open the browser's password dialog over the login page.
+            // For the console's page, a challenge would open the browser's password dialog over the login form.
             response.Headers.WWWAuthenticate = Authenticator.Challenges;
         }
     }

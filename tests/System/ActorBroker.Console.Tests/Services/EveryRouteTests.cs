@@ -18,7 +18,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
     private static readonly string[] Filtered =
     [
         "GET /api/v1/events", "GET /api/v1/groups", "GET /api/v1/overview", "GET /api/v1/tokens", "GET /api/v1/topics",
-        "GET /api/v1/transactions", "POST /api/v1/filter/check",
+        "GET /api/v1/transactions", "POST /api/v1/filter/check", "GET /api/v1/schemas",
     ];
 
     /// <summary>Valid input for the console, which validates a request before the cluster authorizes it.</summary>
