@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Network;
@@ -27,6 +28,9 @@ public sealed record NodeEnvironment
 
     /// <summary>Gets the handler that takes ownership of channels from other nodes' services. It must not block.</summary>
     internal Action<Stream>? AcceptServiceChannel { get; init; }
+
+    /// <summary>Gets the validator for topics with schema validation; null if the process hosts no schema registry.</summary>
+    internal ISchemaValidator? SchemaValidator { get; init; }
 
     /// <summary>The clocks of the node, with their timers.</summary>
     public Clocks Clocks { get; init; } = Clocks.System;

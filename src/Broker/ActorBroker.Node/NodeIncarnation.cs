@@ -142,7 +142,11 @@ internal sealed class NodeIncarnation : IDisposable
             });
         }
 
-        var start = new NodeStart(system, node, links?.Advertise(options) ?? options, logs, metrics, environment.Clocks, links, meters, ended.Token) { LogLevels = environment.LogLevels };
+        var start = new NodeStart(system, node, links?.Advertise(options) ?? options, logs, metrics, environment.Clocks, links, meters, ended.Token)
+        {
+            LogLevels = environment.LogLevels,
+            SchemaValidator = environment.SchemaValidator,
+        };
         ProcessMetrics.Declare(meters, OpenFileLimit.OfProcess);
         _ = new ActorMetrics(meters, system, node);
         try

@@ -118,6 +118,7 @@ internal sealed class NodeParts
             OnTopicRefused = reason => NodeTrace.TopicRefused(log, reason),
             LogLevels = start.LogLevels,
             ConfigLog = log,
+            SchemaValidator = start.SchemaValidator,
         };
         var transactions = await NodeTransactions.StartAsync(
             start.System, cluster, partitions, options.Node.Id, options.Transactions, groups, broker.ProducerIds.TryNext, clocks, start.StartPart).ConfigureAwait(false);

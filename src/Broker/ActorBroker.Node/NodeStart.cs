@@ -2,6 +2,7 @@ using ActorBroker.Engine;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Server.Configs;
 using ActorBroker.Storage;
 using Akka.Actor;
@@ -21,6 +22,8 @@ internal sealed record NodeStart(
 
     /// <summary>Of the node's loggers; null where they are fixed.</summary>
     public LogLevels? LogLevels { get; init; }
+
+    public ISchemaValidator? SchemaValidator { get; init; }
 
     /// <summary>A part starts within milliseconds: when it takes so long, the process is broken.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

@@ -2,6 +2,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Upkeep;
@@ -79,6 +80,9 @@ public sealed partial class Broker
 
     /// <summary>The levels of this node's loggers; null when whoever runs it keeps them fixed.</summary>
     public LogLevels? LogLevels { get; init; }
+
+    /// <summary>Gets the validator for topics with schema validation; null if the node has no schema registry.</summary>
+    internal ISchemaValidator? SchemaValidator { get; init; }
 
     /// <summary>Whether this node serves consumer groups (KIP-848).</summary>
     public bool HasConsumerGroups => cluster.Image.LevelOf(Feature.GroupVersion) > 0 && protocols.Contains("consumer");

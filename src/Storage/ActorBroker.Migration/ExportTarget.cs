@@ -13,6 +13,7 @@ internal sealed record ExportTarget(string Version, short MetadataVersion, short
         TopicConfigNames.FlushMode, GroupConfigs.ShareRedeliveryBackoff, GroupConfigs.ShareRedeliveryBackoffMax,
         GroupConfigs.SharePartitionMaxDelayedRecords, GroupConfigs.ShareDeliveryTimeHeader, GroupConfigs.SharePriorityHeader,
         GroupConfigs.SharePriorityWindow, GroupConfigs.ShareDuplicateIdHeader, GroupConfigs.ShareDuplicateWindow,
+        .. SchemaValidation.Settings,
     ]);
 
     /// <summary>Gets the oldest target. Later Kafka releases open its directories too.</summary>

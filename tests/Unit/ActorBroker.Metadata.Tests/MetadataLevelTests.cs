@@ -103,6 +103,27 @@ public sealed class MetadataLevelTests
             Assert.Throws<ArgumentException>(() => ClusterImage.Empty.Apply(later)).Message);
     }
 
+    [Fact]
+    public void Schema_validation_cannot_be_enabled_until_every_broker_enforces_it()
+    {
+        const string Setting = "confluent.value.schema.validation";
+        var controller = TestController.With(2, Clusters.Options with { TopicConfigProblem = static (_, _) => null });
+        Register(controller, 1, Feature.Ranges);
+        Register(controller, 2, [.. Feature.Ranges.Select(static range => range.Name == Level.Name ? range with { Max = 30 } : range)]);
+
+        var created = controller.Do<CreateTopicsReply>(new CreateTopics([Clusters.New("u", 1, 1, (Setting, "true"))], false));
+        controller.Configure(Setting, "false");
+        controller.Configure(Setting, "true");
+
+        Assert.Contains("broker 2 has not reported support", created.Topics[0].Verdict.Message);
+        Assert.Equal("false", controller.Image.ConfigOf(ConfigResource.Topic("t"))[Setting]);
+
+        Register(controller, 2, Feature.Ranges);
+        controller.Configure(Setting, "true");
+
+        Assert.Equal("true", controller.Image.ConfigOf(ConfigResource.Topic("t"))[Setting]);
+    }
+
     private static TestController Raised()
     {
         var controller = new TestController();

@@ -52,6 +52,19 @@ public sealed class ExportTests : IDisposable
         Assert.Equal(["group queue: Kafka has no share.priority.header.name", "topic orders: Kafka has no flush.mode"], notes.Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public void Schema_validation_is_omitted_and_reported()
+    {
+        var notes = new List<string>();
+        var names = TopicConfigs.All.Select(static config => config.Name)
+            .Where(static name => name.Split('.')[0] is "confluent" or "schema").ToList();
+        var image = names.Aggregate(
+            ClusterImage.Empty, static (image, name) => image.Apply(new ConfigChanged(ConfigResource.Topic("orders"), name, "true")));
+
+        Assert.Empty(ImageTranslation.ToKafka(image, ExportTarget.Latest, notes).Configs);
+        Assert.Contains($"topic orders: Kafka has no {string.Join(", ", names)}", notes);
+    }
+
     [KafkaFacts]
     public void Each_setting_is_one_that_Kafka_has_or_one_that_stays_behind()
     {

@@ -59,11 +59,7 @@ internal sealed class PartitionAppend : Append
         validated = BatchValidator.Validate(MemoryMarshal.AsMemory(memory), options);
         if (!validated.IsValid)
         {
-            answer.RecordErrors = [.. validated.RecordErrors.Select(error => new ProduceResponse.BatchIndexAndErrorMessage
-            {
-                BatchIndex = error.BatchIndex,
-                BatchIndexErrorMessage = error.Message,
-            })];
+            ReportRecords(validated.RecordErrors);
             refused = new ProduceError(validated.Error.ToErrorCode(), validated.Message);
             CountRefused(refused.Code, memory.Length);
             validated.Dispose();
@@ -78,6 +74,27 @@ internal sealed class PartitionAppend : Append
 
     /// <summary>Hands the batches to the partition.</summary>
     public void Send() => partition.Append(this);
+
+    /// <summary>Sends the batch, or leaves it to the transaction that it is part of.</summary>
+    public void Send(TransactionalAppends? transaction)
+    {
+        if (transaction is not null && IsTransactional)
+        {
+            transaction.Add(this);
+        }
+        else
+        {
+            Send();
+        }
+    }
+
+    /// <summary>Lists the invalid records in the response (KIP-467).</summary>
+    public void ReportRecords(IEnumerable<RecordError> errors) =>
+        answer.RecordErrors = [.. errors.Select(static error => new ProduceResponse.BatchIndexAndErrorMessage
+        {
+            BatchIndex = error.BatchIndex,
+            BatchIndexErrorMessage = error.Message,
+        })];
 
     /// <summary>Answers for batches that do not go to the partition.</summary>
     public void Refuse(in ProduceError error)

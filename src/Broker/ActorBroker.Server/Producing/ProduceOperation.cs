@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Replicas.Partitions;
@@ -23,6 +24,7 @@ internal sealed class ProduceOperation
     private volatile string? failure;
     private volatile bool anyElsewhere;
     private volatile Exception? defect;
+    private DeferredAppends? deferred;
     private int undecided = 1;
 
     public ProduceOperation(Broker broker, RequestContext context, ProduceRequest request)
@@ -57,6 +59,12 @@ internal sealed class ProduceOperation
         catch (Exception exception)
         {
             Abandon(exception);
+        }
+
+        if (deferred is not null)
+        {
+            deferred.Start(request.TimeoutMs, transaction);
+            return;
         }
 
         transaction?.Send();
@@ -128,20 +136,31 @@ internal sealed class ProduceOperation
         if (append.TryValidate(data.Records, context.ApiVersion, broker.WallClockMs(), out var invalid))
         {
             context.Times?.Trace?.LinkWith(append.Batches.Span);
+            var isDeferred = partition!.Config.SchemaValidation is { } rules && TryDefer(append, rules);
             Interlocked.Increment(ref undecided);
-            if (transaction is not null && append.IsTransactional)
+            if (!isDeferred)
             {
-                transaction.Add(append);
-            }
-            else
-            {
-                append.Send();
+                append.Send(transaction);
             }
         }
         else
         {
             Fail(answer, invalid, partition!.Id);
         }
+    }
+
+    /// <summary>Defers an append unless its schemas are known to be valid.</summary>
+    private bool TryDefer(PartitionAppend append, SchemaValidation rules)
+    {
+        // The registry must be able to write its own topic even if validation is the default for all topics.
+        var check = new BatchSchemaCheck(broker.SchemaValidator, append.Partition.Id.Topic, rules, append.Batches);
+        if (context.Connection.IsNode || check.PassesImmediately())
+        {
+            return false;
+        }
+
+        (deferred ??= new(broker.SchemaValidator, context, this)).Add(append, check);
+        return true;
     }
 
     /// <summary>The producer will send the batches again, if the error passes.</summary>

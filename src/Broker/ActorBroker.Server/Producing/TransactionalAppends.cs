@@ -14,17 +14,19 @@ internal sealed class TransactionalAppends(TransactionGate gate, RequestContext 
 
     public void Add(PartitionAppend append) => appends.Add(append);
 
-    /// <summary>From the request's handler.</summary>
-    public void Send()
+    /// <summary>Call it from the request's handler, or while the connection's next request is held.</summary>
+    /// <returns>False if the appends wait for the coordinator. The next request is then released after them.</returns>
+    public bool Send()
     {
         if (writer.IsKnownTo(appends.Select(static append => append.Partition)))
         {
             appends.ForEach(static append => append.Send());
-            return;
+            return true;
         }
 
         context.HoldNext();
         _ = SendAdmittedAsync();
+        return false;
     }
 
     private async Task SendAdmittedAsync()

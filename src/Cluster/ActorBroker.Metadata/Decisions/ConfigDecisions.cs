@@ -86,6 +86,11 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
 
             if (value != before.GetValueOrDefault(edit.Name))
             {
+                if (SchemaValidationSupport.ProblemOf(image, edit.Name, value) is { } unsupported)
+                {
+                    return new Verdict(MetadataError.InvalidConfig, unsupported);
+                }
+
                 changes.Add(new ConfigChanged(resource, edit.Name, value));
             }
         }

@@ -90,7 +90,7 @@ internal static class FeatureDecisions
     }
 
     /// <summary>Null when all brokers know that level, also those that are down just now.</summary>
-    private static string? ProblemOfBrokers(ClusterImage image, Feature feature, short level)
+    public static string? ProblemOfBrokers(ClusterImage image, Feature feature, short level)
     {
         var behind = image.Brokers.Values.Where(broker => feature.RangeOf(broker.Features).Max < level).Select(static broker => broker.Id).Order().ToList();
         return behind.Count == 0

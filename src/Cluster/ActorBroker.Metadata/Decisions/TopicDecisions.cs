@@ -100,7 +100,7 @@ internal sealed class TopicDecisions(ControllerOptions options)
                 return new Verdict(MetadataError.InvalidConfig, $"Null value not supported for topic configs: {name}");
             }
 
-            if (options.TopicConfigProblem(name, value) is { } wrong)
+            if ((options.TopicConfigProblem(name, value) ?? SchemaValidationSupport.ProblemOf(image, name, value)) is { } wrong)
             {
                 return new Verdict(MetadataError.InvalidConfig, wrong);
             }

@@ -126,6 +126,9 @@ public sealed record TopicConfig
 
     public required bool UncleanLeaderElectionEnable { get; init; }
 
+    /// <summary>Gets the rules for the schemas of produced records; null if the topic has none.</summary>
+    internal SchemaValidation? SchemaValidation { get; private init; }
+
     public bool IsCompacted => (CleanupPolicy & CleanupPolicy.Compact) != 0;
 
     /// <summary>Reads a topic's settings.</summary>
@@ -173,6 +176,7 @@ public sealed record TopicConfig
             Preallocate = read.Bool(N.Preallocate),
             RetentionBytes = read.Long(N.RetentionBytes),
             RetentionMs = read.Long(N.RetentionMs),
+            SchemaValidation = SchemaValidation.From(overrides, brokerDefaults),
             SegmentBytes = read.Int(N.SegmentBytes),
             SegmentIndexBytes = read.Int(N.SegmentIndexBytes),
             SegmentJitterMs = read.Long(N.SegmentJitterMs),

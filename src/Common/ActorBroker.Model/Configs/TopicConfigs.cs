@@ -4,7 +4,8 @@ using N = ActorBroker.Model.Configs.TopicConfigNames;
 namespace ActorBroker.Model.Configs;
 
 /// <summary>
-/// Every setting that a topic can have: Apache Kafka's names, types, defaults, legal values and broker synonyms, and <c>flush.mode</c>, which is ours.
+/// Every setting that a topic can have: Apache Kafka's names, types, defaults, legal values and broker synonyms,
+/// and our own <c>flush.mode</c> and <see cref="SchemaValidation"/>.
 /// </summary>
 public static class TopicConfigs
 {
@@ -26,6 +27,16 @@ public static class TopicConfigs
             { Allowed = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"], Synonyms = [new("compression.type")] },
         new(N.CompressionZstdLevel, ConfigType.Int, "3", "The compression level when compression.type is zstd.")
             { Min = -131072, Max = 22, Synonyms = [new("compression.zstd.level")] },
+        new(SchemaValidation.KeySetting, ConfigType.Boolean, "false",
+            "Whether a record is rejected unless its key's schema is registered for the topic. Null keys are accepted."),
+        new(SchemaValidation.KeyStrategySetting, ConfigType.String, SchemaValidation.TopicNameStrategy,
+            "How schema validation derives the subject of a key.") { Allowed = SchemaValidation.Strategies },
+        new(SchemaValidation.ContextSetting, ConfigType.String, "default",
+            "The registry context in which schema validation looks for subjects.") { Rule = SchemaValidation.ContextProblem },
+        new(SchemaValidation.ValueSetting, ConfigType.Boolean, "false",
+            "Whether a record is rejected unless its value's schema is registered for the topic. Null values are accepted."),
+        new(SchemaValidation.ValueStrategySetting, ConfigType.String, SchemaValidation.TopicNameStrategy,
+            "How schema validation derives the subject of a value.") { Allowed = SchemaValidation.Strategies },
         new(N.DeleteRetentionMs, ConfigType.Long, "86400000",
             "The time in milliseconds for which compaction retains tombstones, so that consumers reading from the beginning see them.")
             { Min = 0, Synonyms = [new("log.cleaner.delete.retention.ms")] },
@@ -100,6 +111,9 @@ public static class TopicConfigs
             { Synonyms = [new("log.retention.bytes")] },
         new(N.RetentionMs, ConfigType.Long, "604800000", "Milliseconds after which segments are deleted; -1 is never.")
             { Min = -1, Synonyms = [new("log.retention.ms"), new("log.retention.minutes", Minute), new("log.retention.hours", Hour)] },
+        new(SchemaValidation.LevelSetting, ConfigType.String, "id",
+            "What schema validation checks once it is enabled: id checks the registration, and payload also decodes the data.")
+            { Allowed = ["id", "payload"] },
         new(N.SegmentBytes, ConfigType.Int, "1073741824", "The size in bytes at which a segment is rolled.")
             { Min = 14, Synonyms = [new("log.segment.bytes")] },
         new(N.SegmentIndexBytes, ConfigType.Int, "10485760", "Largest offset index of a segment, in bytes.")

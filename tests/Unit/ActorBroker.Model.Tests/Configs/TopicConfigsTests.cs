@@ -105,7 +105,8 @@ public sealed class TopicConfigsTests
         rows.Add(["remote.copy.lag.bytes", "LONG", "-1", "", "", "log.remote.copy.lag.bytes"]);
         rows.Add(["remote.copy.lag.ms", "LONG", "0", "", "", "log.remote.copy.lag.ms"]);
 
-        Assert.Equal(rows.Select(row => row[0]).Concat(OfKafka3).Append("flush.mode").Append("errors.deadletterqueue.group.enable").Order(StringComparer.Ordinal), TopicConfigs.All.Select(config => config.Name));
+        Assert.Equal(rows.Select(row => row[0]).Concat(OfKafka3).Concat(SchemaValidation.Settings).Append("flush.mode")
+            .Append("errors.deadletterqueue.group.enable").Order(StringComparer.Ordinal), TopicConfigs.All.Select(config => config.Name));
         Assert.All(rows, row =>
         {
             var config = TopicConfigs.Find(row[0])!;

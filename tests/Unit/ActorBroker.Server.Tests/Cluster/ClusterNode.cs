@@ -69,7 +69,10 @@ internal sealed class ClusterNode : IAsyncDisposable
         groups = new GroupCoordinators(cluster, Partitions, live, TimeProvider.System, (task, group) => shares?.Begin(task, group));
         Part(groups.Manager, "groups");
         broker = new Broker(
-            live, cluster, Partitions, controller, replicas, new DataDirectories(Options.Storage.DataDirs, logs, ActorRefs.Nobody), TimeProvider.System);
+            live, cluster, Partitions, controller, replicas, new DataDirectories(Options.Storage.DataDirs, logs, ActorRefs.Nobody), TimeProvider.System)
+        {
+            SchemaValidator = Schemas,
+        };
         var transactions = NodeTransactions.StartAsync(
             system, cluster, Partitions, Self, Options.Transactions, groups, broker.ProducerIds.TryNext, TimeProvider.System, (props, name) => Task.FromResult(Part(props, name))).GetAwaiter().GetResult();
         shares = NodeShares.StartAsync(
@@ -87,6 +90,8 @@ internal sealed class ClusterNode : IAsyncDisposable
     public LocalPartitions Partitions { get; } = new();
 
     public RecordedLog Log { get; } = new();
+
+    public ScriptedSchemas Schemas { get; } = new();
 
     /// <summary>Who coordinates transactions.</summary>
     public ScriptedTransactions Transactions { get; } = new();
