@@ -38,6 +38,7 @@ internal static partial class HttpParserFuzz
         ("v2 json", """{"records":[{"key":1,"value":{"a b": [1, "\" x", {}]},"partition":0},{"value":null}],"key_schema":null}""", CheckV2),
         ("v2 binary", """{"records":[{"key":"Pz8\/Pw","value":"aGVsbG8gd29ybGQ="}]}""", static bytes => ParseV2(bytes, "binary")),
         ("v2 text", """{"records":[{"key":"k","value":"\u00e4\n"}]}""", static bytes => ParseV2(bytes, "text")),
+        ("v2 avro", """{"key_schema_id":1,"value_schema":"\"int\"","records":[{"value":1}]}""", static bytes => ParseV2(bytes, "avro")),
         ("ndjson", "{\"a\":[1]}\r\n\n\"x\"\n2", static bytes => RawRecordParser.ParseLines(bytes, default, MaxDepth, MaxRecords)
             .ForEach(static record => Require(IsJson(record.Value!.Value)))),
         ("v3 stream", "{\"a\":[12,{\"b\":\"}\"}]}\r\n{} {\"c\":true}", static bytes => Require(Split(bytes, 3) == Split(bytes, 1 << 20))),

@@ -71,7 +71,7 @@ public sealed partial class RestInstanceTests(RestClusters clusters)
         for (var node = 0; node < 3; node++)
         {
             (await rest.PostAsync($"consumers/{topic}", """{"name":"c"}""")).AssertError(40902);
-            (await rest.PostAsync($"consumers/{topic}", """{"format":"avro"}""")).AssertError(42204);
+            (await rest.PostAsync($"consumers/{topic}", """{"format":"thrift"}""")).AssertError(42204);
             (await rest.GetAsync(instance + "/records", "Accept: application/vnd.kafka.binary.v2+json")).AssertError(40601);
             (await rest.PostAsync(instance + "/assignments", """{"partitions":[]}""")).AssertError(40903);
             (await rest.PostAsync(instance + "/offsets", """{"offsets":[{}]}""")).AssertError(400);

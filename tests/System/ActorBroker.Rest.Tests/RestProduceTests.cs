@@ -35,7 +35,7 @@ public sealed class RestProduceTests(RestClusters clusters)
         (await rest.PostAsync(path, """{"records":[{},{"partition":1}]}""")).AssertError(40402);
         (await rest.PostAsync(path, """{"records":[{"vlaue":""}]}""")).AssertError(422, "vlaue");
         (await rest.PostAsync(path, """{"records":[{}]""")).AssertError(400);
-        (await rest.PostAsync(path, """{"records":[{}]}""", TypeOf("avro"))).AssertError(415, "not supported");
+        (await rest.PostAsync(path, """{"records":[{}]}""", TypeOf("thrift"))).AssertError(415, "Unknown format");
         (await rest.PostAsync(path + "/records", "1\n\n{", RestClient.Ndjson)).AssertError(400, "Line 3");
         (await rest.PostAsync(path + "/records", new string('[', 99), RestClient.Ndjson)).AssertError(413, "http.max-json-depth");
         (await rest.PostAsync(path + "/records", new string('x', 2 << 20))).AssertError(413, "max.message.bytes");
@@ -89,7 +89,7 @@ public sealed class RestProduceTests(RestClusters clusters)
         Assert.Contains("""
             "offset":0,"timestamp":"2020-01-05T10:00:00Z","key":{"type":"STRING","size":1},"value":{"type":"JSON","size":7}}]
             """, reply.Text);
-        Assert.Contains("""[{"id":"b","error_code":400,"message":"Schemas""", reply.Text);
+        Assert.Contains("""[{"id":"b","error_code":400,"message":"Cannot use the value schema""", reply.Text);
         Assert.Contains(
             """[{"key":"h","value":"hi"},{"key":"n","value":null}]""",
             (await rest.GetAsync($"topics/{topic}/partitions/0/records")).Text);

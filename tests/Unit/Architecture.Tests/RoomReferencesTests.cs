@@ -30,7 +30,7 @@ public sealed class RoomReferencesTests
         ["Client"] = ["Model", "Network", "Sasl", "Records", "Protocol"],
         ["Client.Hosting"] = ["Client", "Model"],
         ["Http"] = ["Schemas", "Client", "Model", "Protocol"],
-        ["Rest"] = ["Http", "Client", "Model", "Records", "Protocol"],
+        ["Rest"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["SchemaRegistry"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["Services"] = ["SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
         ["Console"] = ["Http", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],

@@ -11,7 +11,11 @@ internal sealed record V3Header(string Name, byte[]? Value = null);
 
 internal sealed record V3Data(
     string? Type = null, JsonElement? Data = null, string? Schema = null, int? SchemaId = null, int? SchemaVersion = null,
-    string? Subject = null, string? SubjectNameStrategy = null);
+    string? Subject = null, string? SubjectNameStrategy = null)
+{
+    public bool SelectsSchema() =>
+        this is not { Schema: null, SchemaId: null, SchemaVersion: null, Subject: null, SubjectNameStrategy: null };
+}
 
 internal sealed record V3Record(
     int? PartitionId = null, V3Header[]? Headers = null, V3Data? Key = null, V3Data? Value = null,
@@ -19,7 +23,7 @@ internal sealed record V3Record(
 
 internal sealed record V3Batch(V3Record[]? Entries = null);
 
-internal sealed record V3DataReport(string Type, int Size);
+internal sealed record V3DataReport(string Type, int Size, string? Subject = null, int? SchemaId = null, int? SchemaVersion = null);
 
 internal sealed record V3Report(
     string? Id = null, int? ErrorCode = null, string? Message = null, string? ClusterId = null, string? TopicName = null,

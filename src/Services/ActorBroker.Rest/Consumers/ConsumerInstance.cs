@@ -141,8 +141,10 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
                 request.Caller.Demand(AclOperation.Read, AclResourceType.Topic, topic);
             }
 
+            var writer = await new RecordJsonWriter(Format, Format, null).WithSchemasAsync(node, request, page.Records)
+                .ConfigureAwait(false);
             ended.Token.ThrowIfCancellationRequested();
-            await new RecordJsonWriter(Format, Format, null).RespondAsync(request.Http.Response, page.Records).ConfigureAwait(false);
+            await writer.RespondAsync(request.Http.Response, page.Records).ConfigureAwait(false);
             hasUncommitted |= page.Records.Count > 0;
         }
         catch

@@ -12,9 +12,18 @@ internal abstract class EmbeddedFormat(string name)
 {
     public static EmbeddedFormat Binary { get; } = new Base64Format();
 
-    public static EmbeddedFormat Json { get; } = new JsonValueFormat();
+    public static EmbeddedFormat Json { get; } = new JsonValueFormat("json");
 
     public static EmbeddedFormat Text { get; } = new Utf8TextFormat();
+
+    public static EmbeddedFormat Avro { get; } = new JsonValueFormat("avro") { UsesRegistry = true };
+
+    public static EmbeddedFormat Protobuf { get; } = new JsonValueFormat("protobuf") { UsesRegistry = true };
+
+    public static EmbeddedFormat JsonSchema { get; } = new JsonValueFormat("jsonschema") { UsesRegistry = true };
+
+    /// <summary>Gets whether a schema must also convert between this format's JSON and the stored bytes.</summary>
+    public bool UsesRegistry { get; private init; }
 
     /// <summary>Gets the name in v2 media types.</summary>
     public string Name => name;
@@ -24,12 +33,14 @@ internal abstract class EmbeddedFormat(string name)
     /// <param name="hasSchema">Whether the request specifies a schema, a schema id or a subject.</param>
     public static EmbeddedFormat Resolve(string name, int errorCode, bool hasSchema = false) => (name.ToLowerInvariant(), hasSchema) switch
     {
-        ("avro" or "protobuf" or "jsonschema", _) or (_, true) => throw RestErrors.Create(
-            errorCode, "Schemas (avro, protobuf and jsonschema) are not supported. Serialize in the client, and use the binary format."),
+        ("avro", _) => Avro,
+        ("protobuf", _) => Protobuf,
+        ("jsonschema", _) => JsonSchema,
+        (_, true) => throw RestErrors.Create(errorCode, $"The format '{name}' has no schemas. Use avro, protobuf or jsonschema."),
         ("binary", _) => Binary,
         ("json", _) => Json,
         ("text" or "string", _) => Text,
-        _ => throw RestErrors.Create(errorCode, $"Unknown format '{name}'. Use binary, json or string."),
+        _ => throw RestErrors.Create(errorCode, $"Unknown format '{name}'. Use binary, json, string, avro, protobuf or jsonschema."),
     };
 
     /// <summary>Returns the bytes to store for a valid JSON value other than null. It may overwrite its input.</summary>
@@ -74,7 +85,7 @@ internal abstract class EmbeddedFormat(string name)
         }
     }
 
-    private sealed class JsonValueFormat() : EmbeddedFormat("json")
+    private sealed class JsonValueFormat(string name) : EmbeddedFormat(name)
     {
         /// <summary>A deeper value could make a client's parser reject the whole response.</summary>
         private const int MaxStoredDepth = 128;

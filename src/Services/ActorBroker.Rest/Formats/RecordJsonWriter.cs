@@ -10,6 +10,8 @@ namespace ActorBroker.Rest.Formats;
 /// <param name="Headers">The format of header values, or null to omit headers and the timestamp, as Confluent does.</param>
 internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value, EmbeddedFormat? Headers)
 {
+    private PageSchemas? Schemas { get; init; }
+
     /// <summary>Selects the formats from the query. Keys and headers are text, unless the format is binary.</summary>
     public static RecordJsonWriter From(ServiceRequest request)
     {
@@ -18,12 +20,26 @@ internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value
         return new(request.Query("key_format") is { } key ? EmbeddedFormat.Resolve(key, 400) : others, value, others);
     }
 
+    /// <summary>Returns a writer for the given records, with their schemas if a format uses the registry.</summary>
+    public async ValueTask<RecordJsonWriter> WithSchemasAsync(RestNode node, ServiceRequest request, IReadOnlyList<ConsumeResult> records)
+    {
+        if (!Key.UsesRegistry && !Value.UsesRegistry)
+        {
+            return this;
+        }
+
+        var schemas = new PageSchemas(node, request);
+        await schemas.LoadAsync(Key.UsesRegistry ? records : [], isKey: true).ConfigureAwait(false);
+        await schemas.LoadAsync(Value.UsesRegistry ? records : [], isKey: false).ConfigureAwait(false);
+        return this with { Schemas = schemas };
+    }
+
     public void Write(Utf8JsonWriter json, ConsumeResult record, string? receipt = null)
     {
         json.WriteStartObject();
         json.WriteString("topic"u8, record.Partition.Topic);
-        WriteField(json, "key", record.Key, Key);
-        WriteField(json, "value", record.Value, Value);
+        WriteField(json, record, "key", record.Key, Key);
+        WriteField(json, record, "value", record.Value, Value);
         json.WriteNumber("partition"u8, record.Partition.Partition);
         json.WriteNumber("offset"u8, record.Offset);
         if (Headers is not null)
@@ -34,7 +50,7 @@ internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value
             {
                 json.WriteStartObject();
                 json.WriteString("key"u8, header.Key);
-                WriteField(json, "value", header.Value, Headers);
+                WriteField(json, record, "value", header.Value, Headers);
                 json.WriteEndObject();
             }
 
@@ -77,14 +93,15 @@ internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value
         await buffer.SendAsync(response, envelope is null ? MediaTypes.Of(Value.Name) : MediaTypes.Json).ConfigureAwait(false);
     }
 
-    private static void WriteField(Utf8JsonWriter json, string name, ReadOnlyMemory<byte>? field, EmbeddedFormat format)
+    private void WriteField(Utf8JsonWriter json, ConsumeResult record, string name, ReadOnlyMemory<byte>? field, EmbeddedFormat format)
     {
         json.WritePropertyName(name);
         if (field is not { } bytes)
         {
             json.WriteNullValue();
         }
-        else if (format.TryWrite(json, bytes.Span) is { } error)
+        else if ((format.UsesRegistry ? Schemas!.TryWrite(json, record, name == "key", format) : format.TryWrite(json, bytes.Span))
+            is { } error)
         {
             json.WriteNullValue();
             json.WriteString(name + "_error", error);

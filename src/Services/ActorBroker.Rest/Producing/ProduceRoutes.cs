@@ -6,6 +6,7 @@ using System.Text.Unicode;
 using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Rest.Common;
+using ActorBroker.Rest.Formats;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Rest.Producing;
@@ -16,7 +17,8 @@ internal sealed class ProduceRoutes(RestNode node)
     private const int KafkaError = 50002;
     private const int RetriableKafkaError = 50003;
 
-    private static readonly string[] V2Types = [MediaTypes.Of("json"), MediaTypes.Of("binary"), MediaTypes.Of("text")];
+    private static readonly string[] V2Types =
+        Array.ConvertAll(["json", "binary", "text", "avro", "protobuf", "jsonschema"], MediaTypes.Of);
 
     public ServiceRoute[] Routes =>
     [
@@ -40,14 +42,18 @@ internal sealed class ProduceRoutes(RestNode node)
         var topic = await clients.GetTopicAsync(name, create: true, request.Cancellation).ConfigureAwait(false);
         var defaults = new ProducerRecord { Topic = name, Partition = hasPartition ? request.Partition(topic) : null };
         var format = MediaTypes.FormatIn(request.Http.Request.ContentType) ?? "binary";
-        var records = new V2ProduceParser(body.Written, node.MaxJsonDepth).Parse(defaults, format, node.Options.MaxRecords);
+        var parser = new V2ProduceParser(body.Written, node.MaxJsonDepth);
+        var records = parser.Parse(defaults, format, node.Options.MaxRecords);
         foreach (var record in records)
         {
             RestErrors.CheckPartition(topic, record.Partition ?? 0);
         }
 
+        var schemaIds = EmbeddedFormat.Resolve(format, 415).UsesRegistry
+            ? await new SchemaEncoder(node, request, name).EncodeAsync(records, parser.KeySchema, parser.ValueSchema).ConfigureAwait(false)
+            : default;
         var reports = await RecordSender.SendAsync(request, clients, topic, records).ConfigureAwait(false);
-        await RespondAsync(request.Http, reports, isV2: true).ConfigureAwait(false);
+        await RespondAsync(request.Http, reports, isV2: true, schemaIds).ConfigureAwait(false);
     }
 
     private async Task ProduceRawAsync(ServiceRequest request)
@@ -72,7 +78,7 @@ internal sealed class ProduceRoutes(RestNode node)
     }
 
     /// <summary>Writes the offsets. As in Confluent's proxy, a v2 response has status 200 even if records failed.</summary>
-    private static async ValueTask RespondAsync(HttpContext http, DeliveryReport[] reports, bool isV2)
+    private static async ValueTask RespondAsync(HttpContext http, DeliveryReport[] reports, bool isV2, (int? Key, int? Value) ids = default)
     {
         using var buffer = new BodyBuffer();
         buffer.Write("{\"offsets\":["u8);
@@ -81,7 +87,13 @@ internal sealed class ProduceRoutes(RestNode node)
             WriteReport(buffer, reports[index], isFirst: index == 0, isV2);
         }
 
-        buffer.Write(isV2 ? "],\"key_schema_id\":null,\"value_schema_id\":null"u8 : "]"u8);
+        buffer.Write("]"u8);
+        if (isV2)
+        {
+            WriteSchemaId(buffer, ",\"key_schema_id\":"u8, ids.Key);
+            WriteSchemaId(buffer, ",\"value_schema_id\":"u8, ids.Value);
+        }
+
         if (Array.Find(reports, static report => report.Error is not null).Error is { } error
             && RestErrors.From(error) is var problem && (!isV2 || problem.Status == 403))
         {
@@ -91,6 +103,12 @@ internal sealed class ProduceRoutes(RestNode node)
 
         buffer.Write("}"u8);
         await buffer.SendAsync(http.Response, isV2 ? MediaTypes.V2 : MediaTypes.Json).ConfigureAwait(false);
+    }
+
+    private static void WriteSchemaId(BodyBuffer buffer, ReadOnlySpan<byte> property, int? id)
+    {
+        buffer.Write(property);
+        buffer.Write(id is null ? "null"u8 : Encoding.UTF8.GetBytes($"{id}"));
     }
 
     /// <summary>Formats directly, because this runs for every record.</summary>

@@ -23,11 +23,15 @@ internal ref struct V2ProduceParser
         reader = JsonBytes.CreateReader(this.body.Span);
     }
 
+    /// <summary>Gets the request's selection of a key schema, after parsing; null if it has none.</summary>
+    public V3Data? KeySchema { get; private set; }
+
+    public V3Data? ValueSchema { get; private set; }
+
     /// <param name="defaults">The topic, and the partition if the route has one.</param>
     public List<ProducerRecord> Parse(ProducerRecord defaults, string formatName, int maxRecords)
     {
         List<ProducerRecord> records = [];
-        var hasSchema = false;
         Require(!body.IsEmpty && Next() == JsonTokenType.StartObject, "The body must be an object with a \"records\" array.");
         while (Next() == JsonTokenType.PropertyName)
         {
@@ -39,10 +43,13 @@ internal ref struct V2ProduceParser
                     records.Add(records.Count < maxRecords ? ReadRecord(defaults) : throw RestErrors.TooManyRecords(maxRecords));
                 }
             }
-            else if (IsProperty("key_schema"u8) || IsProperty("key_schema_id"u8)
-                || IsProperty("value_schema"u8) || IsProperty("value_schema_id"u8))
+            else if (IsProperty("key_schema"u8) || IsProperty("key_schema_id"u8))
             {
-                hasSchema |= ReadValue() is not null;
+                KeySchema = ReadSchema(KeySchema, formatName);
+            }
+            else if (IsProperty("value_schema"u8) || IsProperty("value_schema_id"u8))
+            {
+                ValueSchema = ReadSchema(ValueSchema, formatName);
             }
             else
             {
@@ -51,7 +58,7 @@ internal ref struct V2ProduceParser
         }
 
         reader.Read(); // Throws if anything follows the object.
-        var format = EmbeddedFormat.Resolve(formatName, 415, hasSchema);
+        var format = EmbeddedFormat.Resolve(formatName, 415, hasSchema: (KeySchema ?? ValueSchema) is not null);
         Require(records.Count > 0, "\"records\" must have at least one record.");
         var index = 0;
         foreach (ref var record in CollectionsMarshal.AsSpan(records))
@@ -112,6 +119,31 @@ internal ref struct V2ProduceParser
         }
 
         return defaults with { Key = key, Value = value, Partition = partition };
+    }
+
+    /// <summary>Reads a schema or a schema id. If a request has both, the id applies.</summary>
+    private V3Data? ReadSchema(V3Data? earlier, string formatName)
+    {
+        var isId = reader.ValueSpan.EndsWith("_id"u8);
+        if (ReadValue() is not { Span: var json })
+        {
+            return earlier;
+        }
+
+        if (isId)
+        {
+            Require(int.TryParse(json.Trim((byte)'"'), CultureInfo.InvariantCulture, out var id), "A schema id must be an integer.");
+            return new(formatName, SchemaId: id);
+        }
+
+        try
+        {
+            return earlier ?? new(formatName, Schema: json[0] == '"' ? JsonBytes.ReadString(json) : Encoding.UTF8.GetString(json));
+        }
+        catch (FormatException error)
+        {
+            throw RestErrors.Create(422, $"The schema {error.Message}.");
+        }
     }
 
     private ReadOnlyMemory<byte>? ReadValue()

@@ -10,6 +10,7 @@ namespace ActorBroker.Rest.Producing;
 /// <summary>A v3 record that is ready to produce, with the descriptions of its key and value for the delivery report.</summary>
 internal sealed record V3ParsedRecord(ProducerRecord Record, V3DataReport? Key, V3DataReport? Value)
 {
+    /// <summary>Parses a record without schemas. <see cref="SchemaEncoder"/> handles data with a schema or without a type.</summary>
     public static V3ParsedRecord From(V3Record source, TopicDescription topic)
     {
         var (key, keyReport) = Encode(source.Key, "key");
@@ -28,19 +29,17 @@ internal sealed record V3ParsedRecord(ProducerRecord Record, V3DataReport? Key, 
 
     private static (ReadOnlyMemory<byte>? Bytes, V3DataReport? Report) Encode(V3Data? field, string name)
     {
-        if (field is null)
+        if (field is not { Type: { } type })
         {
             return default;
         }
 
-        var hasSchema = field is not { Schema: null, SchemaId: null, SchemaVersion: null, Subject: null, SubjectNameStrategy: null };
-        var format = EmbeddedFormat.Resolve(field.Type ?? "binary", 400, hasSchema);
+        var format = EmbeddedFormat.Resolve(type, 400, field.SelectsSchema());
         if (field.Data is not { ValueKind: not JsonValueKind.Null } data)
         {
             return default;
         }
 
-        var type = field.Type ?? throw RestErrors.Create(400, $"{name}.type is required. Use BINARY, JSON or STRING.");
         try
         {
             var bytes = format.Encode(JsonBytes.Normalize(JsonMarshal.GetRawUtf8Value(data).ToArray()));

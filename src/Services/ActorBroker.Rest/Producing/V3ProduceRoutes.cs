@@ -58,11 +58,12 @@ internal sealed class V3ProduceRoutes(RestNode node)
         var entries = await ReadEntriesAsync(request).ConfigureAwait(false);
         List<V3Report> reports = [];
         List<(string? Id, V3ParsedRecord Parsed)> valid = [];
+        var encoder = new SchemaEncoder(node, request, topic.Name);
         foreach (var entry in entries)
         {
             try
             {
-                valid.Add((entry.Id, V3ParsedRecord.From(entry, topic)));
+                valid.Add((entry.Id, await encoder.ParseAsync(entry, topic).ConfigureAwait(false)));
             }
             catch (HttpProblem problem)
             {
@@ -114,6 +115,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
         using var ended = length <= MaxShortBodyBytes ? new CancellationTokenSource() : request.CreateStreamCancellation();
         using var splitter = new JsonStreamSplitter(node.MaxJsonDepth);
         List<Task<V3Report>> inFlight = [];
+        var encoder = new SchemaEncoder(node, request, topic.Name);
         long count = 0, received = 0;
         request.Http.Response.ContentType = MediaTypes.Json;
         try
@@ -123,6 +125,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
             {
                 await WriteReportsAsync(request, inFlight, flush: true).ConfigureAwait(false);
                 var read = await ReadAsync(request, ended).ConfigureAwait(false);
+                encoder.Reset();
                 received += read.Buffer.Length;
                 isCompleted = read.IsCompleted || received == length;
                 splitter.Append(read.Buffer);
@@ -130,7 +133,8 @@ internal sealed class V3ProduceRoutes(RestNode node)
                 while (splitter.TryRead(out var json))
                 {
                     request.ReserveBody(json.Length);
-                    inFlight.Add(ProduceAsync(request, topic, json, key is null ? null : $"{key}\n{count}"));
+                    var (parsed, failure) = await ParseAsync(encoder, topic, json).ConfigureAwait(false);
+                    inFlight.Add(failure ?? ProduceAsync(request, topic, parsed!, key is null ? null : $"{key}\n{count}"));
                     count++;
                     if (key is not null || inFlight.Count == MaxRecordsInFlight)
                     {
@@ -174,18 +178,31 @@ internal sealed class V3ProduceRoutes(RestNode node)
         }
     }
 
-    /// <summary>Parses and enqueues a record before it first yields, so the records keep their order.</summary>
-    private async Task<V3Report> ProduceAsync(ServiceRequest request, TopicDescription topic, ReadOnlyMemory<byte> json, string? key)
+    private static async ValueTask<(V3ParsedRecord? Parsed, Task<V3Report>? Failure)> ParseAsync(
+        SchemaEncoder encoder, TopicDescription topic, ReadOnlyMemory<byte> json)
     {
         try
         {
-            var parsed = V3ParsedRecord.From(JsonSerializer.Deserialize(json.Span, RestJson.Default.V3Record)!, topic);
+            var source = JsonSerializer.Deserialize(json.Span, RestJson.Default.V3Record)!;
+            return (await encoder.ParseAsync(source, topic).ConfigureAwait(false), null);
+        }
+        catch (Exception error) when (error is JsonException or HttpProblem)
+        {
+            return (null, Task.FromResult(Failure(error)));
+        }
+    }
+
+    /// <summary>Enqueues a record before it first yields, so the records keep their order.</summary>
+    private async Task<V3Report> ProduceAsync(ServiceRequest request, TopicDescription topic, V3ParsedRecord parsed, string? key)
+    {
+        try
+        {
             var clients = node.ClientsOf(request);
             return Report(parsed, key is null
                 ? await RecordSender.SendOneAsync(clients.Producer, parsed.Record).ConfigureAwait(false)
                 : (await new IdempotentWrite(request, clients, topic, key, [parsed.Record]).SendAsync().ConfigureAwait(false))[0]);
         }
-        catch (Exception error) when (error is JsonException or HttpProblem)
+        catch (HttpProblem error)
         {
             return Failure(error);
         }

@@ -69,6 +69,7 @@ internal sealed class QueueRoutes(RestNode node)
 
         reader.InitializedPartitions = topic.Partitions.Count;
         await PollAsync(request, reader, name, page).ConfigureAwait(false);
+        writer = await writer.WithSchemasAsync(node, request, page.Records).ConfigureAwait(false);
         await writer.RespondAsync(
             request.Http.Response, page.Records, [("lock_ms", reader.LockMs)], record => reader.ReceiptOf(record).ToString())
                 .ConfigureAwait(false);

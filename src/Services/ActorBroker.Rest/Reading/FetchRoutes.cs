@@ -63,6 +63,7 @@ internal sealed class FetchRoutes(RestNode node)
         while (page.Records.Count == 0 && (page.RemainingMs > 0 || (next > previous && next < end)));
 
         request.Http.Response.Headers["Kafka-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
+        writer = await writer.WithSchemasAsync(node, request, page.Records).ConfigureAwait(false);
         await writer.RespondAsync(request.Http.Response, page.Records, v2 is null ? [("next_offset", next), ("end_offset", end)] : null)
             .ConfigureAwait(false);
     }

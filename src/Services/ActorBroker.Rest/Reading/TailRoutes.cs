@@ -93,7 +93,8 @@ internal sealed class TailRoutes(RestNode node)
                 && await consumer.ConsumeAsync(wait, cancellation).ConfigureAwait(false) is { } record)
             {
                 next[record.Partition] = record.Offset + 1;
-                WriteEvent(buffer, writer, record, ReadPositions.FormatEventId(next));
+                var resolved = await writer.WithSchemasAsync(node, request, [record]).ConfigureAwait(false);
+                WriteEvent(buffer, resolved, record, ReadPositions.FormatEventId(next));
                 (wait, count) = (TimeSpan.Zero, count - 1);
             }
 

@@ -1,0 +1,43 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ActorBroker.Schemas;
+
+/// <summary>What Confluent's serializers add to the formats' own rules.</summary>
+internal static class SerializerConventions
+{
+    /// <summary>Returns the name that the record name strategies use, or null if the schema has none.</summary>
+    public static string? RecordName(this ParsedSchema schema, int[]? messageIndexes = null) => schema switch
+    {
+        AvroSchema { Root: Avro.RecordSchema record } => AvroSchemaLoader.FullNameOf(record),
+        ProtobufSchema protobuf => protobuf.Find(messageIndexes)?.FullName.TrimStart('.'),
+        JsonValueSchema { Documents.Root: JsonObject root } when root["title"] is JsonValue title =>
+            title.GetValueKind() == JsonValueKind.String ? title.GetValue<string>() : null,
+        _ => null,
+    };
+
+    /// <summary>Returns the bytes that a serializer writes for the schema's first type, with the id prefix.</summary>
+    public static byte[] Serialize(this ParsedSchema schema, int id, JsonElement value)
+    {
+        var payload = schema.Encode(value).AsSpan();
+        var start = IsRawBytes(schema) ? payload.IndexOfAnyInRange<byte>(0, 127) + 1 : 0;
+        return ConfluentFraming.Frame(id, payload[start..], schema.Format == SchemaFormat.Protobuf ? [0] : null);
+    }
+
+    /// <summary>Converts what a serializer wrote after the framing to the input of <see cref="ParsedSchema.Decode"/>.</summary>
+    public static ReadOnlyMemory<byte> ToPayload(this ParsedSchema schema, ReadOnlyMemory<byte> serialized)
+    {
+        if (!IsRawBytes(schema))
+        {
+            return serialized;
+        }
+
+        using var stream = new MemoryStream();
+        new Avro.IO.BinaryEncoder(stream).WriteLong(serialized.Length);
+        stream.Write(serialized.Span);
+        return stream.ToArray();
+    }
+
+    /// <summary>A top-level Avro <c>bytes</c> value is written without its length.</summary>
+    private static bool IsRawBytes(ParsedSchema schema) => schema is AvroSchema { Root.Tag: Avro.Schema.Type.Bytes };
+}
