@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
-using Avro;
 using Avro.IO;
 
 namespace ActorBroker.Schemas;
@@ -14,7 +13,7 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
 
     private readonly BinaryDecoder input = new(stream);
 
-    public static void Decode(Schema schema, ArraySegment<byte> payload, JsonSink output)
+    public static void Decode(AvroType schema, ArraySegment<byte> payload, JsonSink output)
     {
         using var stream = new MemoryStream(payload.Array!, payload.Offset, payload.Count, writable: false);
         new AvroDecoder(payload, stream, output).Write(schema);
@@ -24,31 +23,31 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
         }
     }
 
-    private void Write(Schema schema)
+    private void Write(AvroType schema)
     {
-        switch (schema)
+        switch (schema.Kind)
         {
-            case RecordSchema record:
-                WriteRecord(record);
+            case AvroKind.Record:
+                WriteRecord(schema);
                 break;
-            case UnionSchema union:
-                WriteBranch(Choose(union.Schemas));
+            case AvroKind.Union:
+                WriteBranch(Choose(schema.Children));
                 break;
-            case EnumSchema symbols:
-                output.Json.WriteStringValue(Choose(symbols.Symbols));
+            case AvroKind.Enum:
+                output.Json.WriteStringValue(Choose(schema.Symbols.Keys));
                 break;
-            case ArraySchema array:
+            case AvroKind.Array:
                 output.Json.WriteStartArray();
-                WriteBlocks(array.ItemSchema, hasKeys: false);
+                WriteBlocks(schema.Element, hasKeys: false);
                 output.Json.WriteEndArray();
                 break;
-            case MapSchema map:
+            case AvroKind.Map:
                 output.Json.WriteStartObject();
-                WriteBlocks(map.ValueSchema, hasKeys: true);
+                WriteBlocks(schema.Element, hasKeys: true);
                 output.Json.WriteEndObject();
                 break;
-            case FixedSchema sized:
-                WriteBytes(Take(sized.Size), schema);
+            case AvroKind.Fixed:
+                WriteBytes(Take(schema.Size), schema);
                 break;
             default:
                 WritePrimitive(schema);
@@ -56,26 +55,26 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
         }
     }
 
-    private void WritePrimitive(Schema schema)
+    private void WritePrimitive(AvroType schema)
     {
-        switch (schema.Tag)
+        switch (schema.Kind)
         {
-            case Schema.Type.Boolean:
+            case AvroKind.Boolean:
                 output.Json.WriteBooleanValue(output.IsPreview ? Take(1)[0] != 0 : input.ReadBoolean());
                 break;
-            case Schema.Type.Int or Schema.Type.Long:
+            case AvroKind.Int or AvroKind.Long:
                 WriteInteger(ReadLong(), schema);
                 break;
-            case Schema.Type.Float:
+            case AvroKind.Float:
                 output.Real(input.ReadFloat());
                 break;
-            case Schema.Type.Double:
+            case AvroKind.Double:
                 output.Real(input.ReadDouble());
                 break;
-            case Schema.Type.Bytes:
+            case AvroKind.Bytes:
                 WriteBytes(Take(ReadLong()), schema);
                 break;
-            case Schema.Type.String:
+            case AvroKind.String:
                 output.Json.WriteStringValue(output.TextOf(Take(ReadLong())));
                 break;
             default:
@@ -107,33 +106,33 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
         ? choices[(int)index]
         : throw new FormatException($"the union or enum index {index} before byte {stream.Position} is out of range");
 
-    private void WriteRecord(RecordSchema record)
+    private void WriteRecord(AvroType record)
     {
         output.Json.WriteStartObject();
-        for (var i = 0; output.HasRoom() && i < record.Count; i++)
+        for (var i = 0; output.HasRoom() && i < record.Fields.Count; i++)
         {
-            output.Json.WritePropertyName(record.Fields[i].Name);
-            Write(record.Fields[i].Schema);
+            output.Json.WritePropertyName(record.Fields.GetAt(i).Key);
+            Write(record.Fields.GetAt(i).Value.Type);
         }
 
         output.Json.WriteEndObject();
     }
 
-    private void WriteBranch(Schema branch)
+    private void WriteBranch(AvroType branch)
     {
-        if (output.IsPreview || branch.Tag == Schema.Type.Null)
+        if (output.IsPreview || branch.Kind == AvroKind.Null)
         {
             Write(branch);
             return;
         }
 
         output.Json.WriteStartObject();
-        output.Json.WritePropertyName(AvroSchemaLoader.FullNameOf(branch));
+        output.Json.WritePropertyName(branch.FullName);
         Write(branch);
         output.Json.WriteEndObject();
     }
 
-    private void WriteBlocks(Schema item, bool hasKeys)
+    private void WriteBlocks(AvroType item, bool hasKeys)
     {
         while (output.HasRoom() && input.ReadArrayNext() is var count and not 0)
         {
@@ -149,14 +148,14 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
         }
     }
 
-    private void WriteInteger(long number, Schema schema)
+    private void WriteInteger(long number, AvroType schema)
     {
-        if (!output.IsPreview && schema.Tag == Schema.Type.Int && number != (int)number)
+        if (!output.IsPreview && schema.Kind == AvroKind.Int && number != (int)number)
         {
             throw new FormatException($"{number} before byte {stream.Position} does not fit an int");
         }
 
-        var (unit, format) = (output.IsPreview ? AvroSchemaLoader.LogicalTypeOf(schema) : "") switch
+        var (unit, format) = (output.IsPreview ? schema.LogicalType : "") switch
         {
             "date" => (TimeSpan.TicksPerDay, "yyyy-MM-dd"),
             "timestamp-millis" => (TimeSpan.TicksPerMillisecond, "O"),
@@ -174,16 +173,14 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
         }
     }
 
-    private void WriteBytes(ReadOnlySpan<byte> bytes, Schema schema) => output.Json.WriteStringValue(
+    private void WriteBytes(ReadOnlySpan<byte> bytes, AvroType schema) => output.Json.WriteStringValue(
         !output.IsPreview ? Encoding.Latin1.GetString(output.Clip(bytes))
-        : AvroSchemaLoader.LogicalTypeOf(schema) is "decimal" && bytes.Length is > 0 and <= MaxDecimalBytes ? FormatDecimal(bytes, schema)
+        : schema.LogicalType is "decimal" && bytes.Length is > 0 and <= MaxDecimalBytes ? FormatDecimal(bytes, schema)
         : output.HexOf(bytes));
 
-    private static string FormatDecimal(ReadOnlySpan<byte> bytes, Schema schema)
+    private static string FormatDecimal(ReadOnlySpan<byte> bytes, AvroType schema)
     {
-        var scale = int.TryParse(schema.GetProperty("scale"), CultureInfo.InvariantCulture, out var given)
-            ? Math.Clamp(given, 0, 1_000)
-            : 0;
+        var scale = Math.Clamp(schema.DecimalScale, 0, 1_000);
         var number = new BigInteger(bytes, isUnsigned: false, isBigEndian: true);
         var digits = BigInteger.Abs(number).ToString(CultureInfo.InvariantCulture).PadLeft(scale + 1, '0');
         return (number.Sign < 0 ? "-" : "") + (scale == 0 ? digits : $"{digits[..^scale]}.{digits[^scale..]}");

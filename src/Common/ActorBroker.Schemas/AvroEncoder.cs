@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Avro;
 using Avro.IO;
 
 namespace ActorBroker.Schemas;
@@ -10,7 +9,7 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
 {
     private readonly BinaryEncoder output = new(stream);
 
-    public static byte[] Encode(Schema schema, JsonDatum value, WorkBudget budget)
+    public static byte[] Encode(AvroType schema, JsonDatum value, WorkBudget budget)
     {
         using var stream = new MemoryStream();
         new AvroEncoder(stream, budget).Write(schema, value, isDefault: false);
@@ -18,63 +17,63 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
         return stream.ToArray();
     }
 
-    private void Write(Schema schema, JsonDatum value, bool isDefault)
+    private void Write(AvroType schema, JsonDatum value, bool isDefault)
     {
         budget.Check(value.Depth, stream.Length);
-        switch (schema)
+        switch (schema.Kind)
         {
-            case RecordSchema record:
-                WriteRecord(record, value, isDefault);
+            case AvroKind.Record:
+                WriteRecord(schema, value, isDefault);
                 break;
-            case UnionSchema union:
-                WriteUnion(union, value, isDefault);
+            case AvroKind.Union:
+                WriteUnion(schema, value, isDefault);
                 break;
-            case ArraySchema array:
-                WriteBlock(array.ItemSchema, value.Items(), hasKeys: false, isDefault);
+            case AvroKind.Array:
+                WriteBlock(schema.Element, value.Items(), hasKeys: false, isDefault);
                 break;
-            case MapSchema map:
-                WriteBlock(map.ValueSchema, value.Properties(), hasKeys: true, isDefault);
+            case AvroKind.Map:
+                WriteBlock(schema.Element, value.Properties(), hasKeys: true, isDefault);
                 break;
-            case EnumSchema symbols:
-                output.WriteEnum(symbols.Contains(value.Text())
-                    ? symbols.Ordinal(value.Text())
-                    : throw value.Error($"expected one of {string.Join(", ", symbols.Symbols)}"));
+            case AvroKind.Enum:
+                output.WriteEnum(schema.Symbols.ContainsKey(value.Text())
+                    ? schema.Symbols[value.Text()]
+                    : throw value.Error($"expected one of {string.Join(", ", schema.Symbols.Keys)}"));
                 break;
-            case FixedSchema sized:
-                output.WriteFixed(value.Text().Length == sized.Size ? Bytes(value) : throw value.Error($"expected {sized.Size} bytes"));
+            case AvroKind.Fixed:
+                output.WriteFixed(value.Text().Length == schema.Size ? Bytes(value) : throw value.Error($"expected {schema.Size} bytes"));
                 break;
             default:
-                WritePrimitive(schema.Tag, value);
+                WritePrimitive(schema.Kind, value);
                 break;
         }
     }
 
-    private void WritePrimitive(Schema.Type type, JsonDatum value)
+    private void WritePrimitive(AvroKind type, JsonDatum value)
     {
         switch (type)
         {
-            case Schema.Type.Boolean:
+            case AvroKind.Boolean:
                 output.WriteBoolean(value.Boolean());
                 break;
-            case Schema.Type.Int:
+            case AvroKind.Int:
                 output.WriteInt(value.Integer<int>());
                 break;
-            case Schema.Type.Long:
+            case AvroKind.Long:
                 output.WriteLong(value.Integer<long>());
                 break;
-            case Schema.Type.Float:
+            case AvroKind.Float:
                 output.WriteFloat(value.Real<float>());
                 break;
-            case Schema.Type.Double:
+            case AvroKind.Double:
                 output.WriteDouble(value.Real<double>());
                 break;
-            case Schema.Type.Bytes:
+            case AvroKind.Bytes:
                 output.WriteBytes(Bytes(value));
                 break;
-            case Schema.Type.String:
+            case AvroKind.String:
                 output.WriteString(value.Text());
                 break;
-            case Schema.Type.Null when value.Kind != JsonValueKind.Null:
+            case AvroKind.Null when value.Kind != JsonValueKind.Null:
                 throw value.Error("expected null");
         }
     }
@@ -83,12 +82,12 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
         ? throw value.Error("expected one character from U+0000 to U+00FF for each byte")
         : Encoding.Latin1.GetBytes(text);
 
-    private void WriteRecord(RecordSchema record, JsonDatum value, bool isDefault)
+    private void WriteRecord(AvroType record, JsonDatum value, bool isDefault)
     {
         var given = new Dictionary<string, JsonDatum>();
         foreach (var property in value.Properties())
         {
-            if (!record.Contains(property.Name))
+            if (!record.Fields.ContainsKey(property.Name))
             {
                 throw property.Error($"{record.Name} has no such field");
             }
@@ -99,21 +98,21 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
             }
         }
 
-        foreach (var field in record.Fields)
+        foreach (var field in record.Fields.Values)
         {
             if (given.TryGetValue(field.Name, out var property))
             {
-                Write(field.Schema, property, isDefault);
+                Write(field.Type, property, isDefault);
             }
             else
             {
-                var fallback = AvroSchemaLoader.DefaultOf(field) ?? throw value.Error($"'{field.Name}' is missing and has no default");
-                Write(field.Schema, new JsonDatum(fallback, value, field.Name), isDefault: true);
+                var fallback = field.Default ?? throw value.Error($"'{field.Name}' is missing and has no default");
+                Write(field.Type, new JsonDatum(fallback, value, field.Name), isDefault: true);
             }
         }
     }
 
-    private void WriteBlock(Schema schema, IEnumerable<JsonDatum> items, bool hasKeys, bool isDefault)
+    private void WriteBlock(AvroType schema, IEnumerable<JsonDatum> items, bool hasKeys, bool isDefault)
     {
         output.SetItemCount(items.Count());
         foreach (var item in items)
@@ -129,39 +128,39 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
         output.WriteArrayEnd();
     }
 
-    private void WriteUnion(UnionSchema union, JsonDatum value, bool isDefault)
+    private void WriteUnion(AvroType union, JsonDatum value, bool isDefault)
     {
-        var branches = Enumerable.Range(0, union.Count);
+        var branches = Enumerable.Range(0, union.Children.Length);
         var wrapped = !isDefault && value.Kind == JsonValueKind.Object && value.Value.GetPropertyCount() == 1
             ? value.Properties().First()
             : null;
-        var named = wrapped is null ? -1 : branches.FirstOrDefault(i => AvroSchemaLoader.FullNameOf(union[i]) == wrapped.Name, -1);
-        var index = named >= 0 ? named : branches.FirstOrDefault(i => Fits(union[i], value), -1);
+        var named = wrapped is null ? -1 : branches.FirstOrDefault(i => union.Children[i].FullName == wrapped.Name, -1);
+        var index = named >= 0 ? named : branches.FirstOrDefault(i => Fits(union.Children[i], value), -1);
         if (index < 0)
         {
-            throw value.Error($"expected one of {string.Join(", ", union.Schemas.Select(AvroSchemaLoader.FullNameOf))}");
+            throw value.Error($"expected one of {string.Join(", ", union.Children.Select(static branch => branch.FullName))}");
         }
 
         output.WriteUnionIndex(index);
-        Write(union[index], named >= 0 ? wrapped! : value, isDefault);
+        Write(union.Children[index], named >= 0 ? wrapped! : value, isDefault);
     }
 
     /// <summary>Looks at one level only: trying each branch in full would take exponential time on nested unions.</summary>
-    private bool Fits(Schema schema, JsonDatum value)
+    private bool Fits(AvroType schema, JsonDatum value)
     {
         budget.Check();
-        return (value.Kind, schema) switch
+        return (value.Kind, schema.Kind) switch
         {
-            (JsonValueKind.Object, RecordSchema record) => value.Properties().All(property => record.Contains(property.Name)),
-            (JsonValueKind.Object, MapSchema) or (JsonValueKind.Array, ArraySchema) => true,
-            (JsonValueKind.String, EnumSchema symbols) => symbols.Contains(value.Text()),
-            (JsonValueKind.String, FixedSchema sized) => value.Text().Length == sized.Size,
-            (JsonValueKind.String, _) => schema.Tag is Schema.Type.String or Schema.Type.Bytes,
-            (JsonValueKind.Number, { Tag: Schema.Type.Int }) => value.Value.TryGetInt32(out _),
-            (JsonValueKind.Number, { Tag: Schema.Type.Long }) => value.Value.TryGetInt64(out _),
-            (JsonValueKind.Number, _) => schema.Tag is Schema.Type.Float or Schema.Type.Double,
-            (JsonValueKind.True or JsonValueKind.False, _) => schema.Tag == Schema.Type.Boolean,
-            _ => value.Kind == JsonValueKind.Null && schema.Tag == Schema.Type.Null,
+            (JsonValueKind.Object, AvroKind.Record) => value.Properties().All(property => schema.Fields.ContainsKey(property.Name)),
+            (JsonValueKind.Object, AvroKind.Map) or (JsonValueKind.Array, AvroKind.Array) => true,
+            (JsonValueKind.String, AvroKind.Enum) => schema.Symbols.ContainsKey(value.Text()),
+            (JsonValueKind.String, AvroKind.Fixed) => value.Text().Length == schema.Size,
+            (JsonValueKind.String, _) => schema.Kind is AvroKind.String or AvroKind.Bytes,
+            (JsonValueKind.Number, AvroKind.Int) => value.Value.TryGetInt32(out _),
+            (JsonValueKind.Number, AvroKind.Long) => value.Value.TryGetInt64(out _),
+            (JsonValueKind.Number, _) => schema.Kind is AvroKind.Float or AvroKind.Double,
+            (JsonValueKind.True or JsonValueKind.False, _) => schema.Kind == AvroKind.Boolean,
+            _ => value.Kind == JsonValueKind.Null && schema.Kind == AvroKind.Null,
         };
     }
 }

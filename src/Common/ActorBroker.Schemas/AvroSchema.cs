@@ -5,17 +5,42 @@ namespace ActorBroker.Schemas;
 internal sealed class AvroSchema : ParsedSchema
 {
     private const string Subject = "Avro value";
+    private const string SchemaSubject = "Avro schema";
 
-    private AvroSchema(SchemaSource source, Avro.Schema root)
-        : base(source) => Root = root;
+    private readonly List<AvroType> referenced;
+    private readonly List<AvroType> declared;
+    private readonly string? toleratedError;
+
+    private AvroSchema(SchemaSource source, WorkBudget budget)
+        : base(source)
+    {
+        var loader = new AvroSchemaLoader(source, budget);
+        Root = loader.Load();
+        (referenced, declared, toleratedError) = (loader.Referenced, loader.Declared, loader.ToleratedError);
+    }
 
     public override SchemaFormat Format => SchemaFormat.Avro;
 
-    /// <summary>Read full names, logical types and defaults through <see cref="AvroSchemaLoader"/>.</summary>
-    public Avro.Schema Root { get; }
+    public AvroType Root { get; }
 
-    public static AvroSchema Parse(SchemaSource source) =>
-        WorkBudget.Run("Avro schema", budget => new AvroSchema(source, new AvroSchemaLoader(source, budget).Load()));
+    public static AvroSchema Parse(SchemaSource source) => WorkBudget.Run(SchemaSubject, budget => new AvroSchema(source, budget));
+
+    public override string Canonicalize(bool normalize) =>
+        WorkBudget.Run(SchemaSubject, budget => new AvroSchemaPrinter(referenced, normalize, budget).Print(Root));
+
+    public override string? Render(string format) => format.Equals("resolved", StringComparison.OrdinalIgnoreCase)
+        ? WorkBudget.Run(SchemaSubject, budget => new AvroSchemaPrinter([], normalize: false, budget).Print(Root))
+        : null;
+
+    public override void ValidateStrictly() => WorkBudget.Run(SchemaSubject, budget =>
+    {
+        declared.ForEach(new AvroSchemaValidator(budget).Validate);
+        return toleratedError is null ? this : throw new FormatException(toleratedError);
+    });
+
+    public override IReadOnlyList<SchemaViolation> CheckCanRead(ParsedSchema writer, bool lenient) => writer is AvroSchema other
+        ? WorkBudget.Run(SchemaSubject, budget => new AvroCompatibility(budget).Compare(Root, other.Root).Flatten("", budget))
+        : FormatChanged(writer);
 
     public override ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null) =>
         JsonSink.Complete(Subject, output => AvroDecoder.Decode(Root, payload.AsSegment(), output));

@@ -1,147 +1,264 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Avro;
+using static ActorBroker.Schemas.SchemaJson;
 
 namespace ActorBroker.Schemas;
 
-/// <summary>Parses schemas with Apache.Avro, after rewriting the parts that it treats differently from Java's parser.</summary>
+/// <summary>
+/// Parses Avro schemas by Java's rules. Apache.Avro's parser cannot be interrupted, alters defaults and properties, and
+/// rejects schemas that other registries have stored.
+/// </summary>
 internal sealed class AvroSchemaLoader(SchemaSource source, WorkBudget budget)
 {
-    /// <summary>The library rejects invalid logical types, which the specification says to ignore.</summary>
-    private const string LogicalTypeProperty = "actorbroker.logicalType";
+    private const int MaxNameLength = 1_024;
 
-    /// <summary>The library reformats default strings that look like dates.</summary>
-    private const string DefaultProperty = "actorbroker.default";
+    private static readonly string[] TypeAttributes =
+        ["type", "name", "namespace", "doc", "aliases", "fields", "symbols", "items", "values", "size"];
 
-    /// <summary>The library cannot refer to the null namespace from within another one.</summary>
-    private const string NullNamespace = "__null.";
+    private static readonly string[] EnumAttributes = [.. TypeAttributes, "default"];
+    private static readonly string[] FieldAttributes = ["name", "type", "doc", "default", "order", "aliases"];
 
-    private readonly HashSet<string> defined = [];
-    private readonly SchemaNames names = new();
+    private readonly Dictionary<string, AvroType> types = [];
+    private readonly Dictionary<AvroType, JsonNode> firstUses = [];
+    private readonly List<AvroType> redefinitions = [];
 
-    public static string FullNameOf(Schema schema) => schema.Fullname.Replace(NullNamespace, "", StringComparison.Ordinal);
+    /// <summary>The top-level type of each reference.</summary>
+    public List<AvroType> Referenced { get; } = [];
 
-    public static ReadOnlySpan<char> LogicalTypeOf(Schema schema) => schema.GetProperty(LogicalTypeProperty).AsSpan().Trim('"');
+    /// <summary>The named types that the main text defines.</summary>
+    public List<AvroType> Declared { get; } = [];
 
-    public static JsonElement? DefaultOf(Field field) =>
-        field.GetProperty(DefaultProperty) is { } quoted ? JsonElement.Parse(JsonElement.Parse(quoted).GetString()!) : null;
+    /// <summary>The first syntax error in the main text that leaves its meaning clear.</summary>
+    public string? ToleratedError { get; private set; }
 
-    public Schema Load()
+    public AvroType Load()
     {
         source.CheckSize();
-        foreach (var reference in source.References.DistinctBy(static reference => reference.Text))
+        Referenced.AddRange(source.References.Select(static reference => reference.Text).Distinct().Select(ReadDocument));
+        var root = ReadDocument(source.Text);
+        if (firstUses.FirstOrDefault(static use => use.Key.Kind == AvroKind.Undefined) is ({ } missing, var place))
         {
-            Parse(reference.Text);
+            throw Error(place, $"the type '{missing.FullName}' is not defined; define it, or add a reference");
         }
 
-        return Parse(source.Text);
+        if (!source.Lenient && redefinitions.Find(type => !SameDefinition(type, types[type.FullName])) is { } conflict)
+        {
+            throw new FormatException($"the type '{conflict.FullName}' is defined twice, differently; rename one, or refer to it by name");
+        }
+
+        return root;
     }
 
-    private static string Qualify(string name, string prefix) => name.Contains('.') ? name : prefix + name;
+    private static FormatException Error(JsonNode node, string message) => new($"{Excerpt(node.GetPath())}: {message}");
 
-    private Schema Parse(string text)
+    private static bool IsPrimitive(string name) => AvroType.KindOf(name) is >= AvroKind.Null and <= AvroKind.String;
+
+    private static string Qualify(string name, string space) =>
+        Limited(name.LastIndexOf('.') switch { 0 => name[1..], < 0 when space.Length > 0 => $"{space}.{name}", _ => name });
+
+    private static string Limited(string name) =>
+        name.Length <= MaxNameLength ? name : throw new FormatException($"the name '{Excerpt(name)}' exceeds {MaxNameLength} characters");
+
+    private static string NameOf(JsonObject node) => Limited(TextOf(node["name"]) ?? throw Expected(node, "name", "a string"));
+
+    private static JsonNode TypeAt(JsonObject node, string key) => node[key] ?? throw Expected(node, key, "a type");
+
+    /// <summary>Detaches the custom properties, so that they do not keep the whole document in memory.</summary>
+    private static KeyValuePair<string, JsonNode?>[] TakeProperties(JsonObject node, string[] attributes)
     {
-        var root = Rewrite(JsonElement.Parse(text.TrimStart('\ufeff')), NullNamespace);
-        return Schema.Parse((root is JsonValue ? new JsonObject { ["type"] = root } : root).ToJsonString(), names);
+        var properties = node.Where(member => !attributes.Contains(member.Key)).ToArray();
+        foreach (var (name, _) in properties)
+        {
+            node[name] = null;
+        }
+
+        return properties;
     }
 
-    private JsonNode Rewrite(JsonElement type, string prefix)
+    private AvroType ReadDocument(string text)
+    {
+        Declared.Clear();
+        ToleratedError = null;
+        return Read(Parse(text, JsonCommentHandling.Skip, budget) ?? throw new FormatException("write the null type as \"null\""), "");
+    }
+
+    private AvroType Read(JsonNode node, string space)
     {
         budget.Check();
-        return type.ValueKind switch
+        return node switch
         {
-            JsonValueKind.String => Resolve(type.GetString()!, prefix),
-            JsonValueKind.Array => new JsonArray([.. type.EnumerateArray().Select(branch => Rewrite(branch, prefix))]),
-            _ when Required(type, "type") is { ValueKind: not JsonValueKind.String } inner => Rewrite(inner, prefix),
-            _ => RewriteObject(type, prefix),
+            JsonArray branches => ReadUnion(branches, space),
+            JsonObject definition => ReadObject(definition, space),
+            _ => Resolve(node, space),
         };
     }
 
-    private string Resolve(string name, string prefix) =>
-        name is "null" or "boolean" or "int" or "long" or "float" or "double" or "bytes" or "string" ? name
-        : defined.TryGetValue(Qualify(name, prefix), out var known) || defined.TryGetValue(NullNamespace + name, out known) ? known
-        : throw new FormatException($"the type '{name}' is not defined; define it before it is used, or add a reference");
-
-    private JsonNode RewriteObject(JsonElement type, string prefix)
+    private AvroType Resolve(JsonNode node, string space)
     {
-        var kind = Required(type, "type").GetString()!;
-        var result = Copy(type);
-        if (result.Remove("logicalType", out var logicalType))
+        var name = TextOf(node) ?? throw Error(node, "expected a type name, an object or an array");
+        var fullName = IsPrimitive(name) ? name : Qualify(name, space);
+        if (!types.TryGetValue(fullName, out var type) && !types.TryGetValue(name, out type))
         {
-            result[LogicalTypeProperty] = logicalType;
+            type = new AvroType(fullName) { Kind = IsPrimitive(fullName) ? AvroType.KindOf(fullName) : default, Keyword = fullName };
+            types[fullName] = type;
+            firstUses[type] = node;
         }
 
-        if (kind is "array" or "map")
-        {
-            var member = kind == "array" ? "items" : "values";
-            result[member] = Rewrite(Required(type, member), prefix);
-            return result;
-        }
-
-        if (kind is not ("record" or "error" or "enum" or "fixed"))
-        {
-            result["type"] = Resolve(kind, prefix);
-            return result;
-        }
-
-        prefix = (string?)result["namespace"] switch { null => prefix, "" => NullNamespace, var space => space + "." };
-        var name = Qualify(Required(type, "name").GetString()!, prefix);
-        if (name.Length > 1_024)
-        {
-            throw new FormatException("a full name exceeds 1024 characters");
-        }
-
-        if (!defined.Add(name))
-        {
-            return source.Lenient ? name : throw new FormatException($"the type '{result["name"]}' is defined twice");
-        }
-
-        result["name"] = name;
-        result.Remove("namespace");
-        if (kind is "record" or "error")
-        {
-            var inner = name[..(name.LastIndexOf('.') + 1)];
-            result["fields"] = new JsonArray([.. Required(type, "fields").EnumerateArray().Select(field => RewriteField(field, inner))]);
-        }
-
-        return result;
+        return type;
     }
 
-    private JsonObject RewriteField(JsonElement field, string prefix)
+    private AvroType ReadUnion(JsonArray node, string space)
     {
-        var type = Rewrite(Required(field, "type"), prefix);
-        var result = Copy(field);
-        result["type"] = type;
-        if (field.TryGetProperty("default", out var value))
+        var branches = new OrderedDictionary<string, AvroType>();
+        foreach (var item in node)
         {
-            result[DefaultProperty] = value.GetRawText();
-        }
-
-        return result;
-    }
-
-    private JsonObject Copy(JsonElement element)
-    {
-        var copy = new JsonObject();
-        foreach (var property in element.EnumerateObject())
-        {
-            budget.Check();
-            if (!(source.Lenient && property.Name is "aliases" or "order" or "doc" or "default"))
+            var branch = Read(item ?? throw Error(node, "write the null type as \"null\""), space);
+            if (branch.Kind == AvroKind.Union)
             {
-                copy[property.Name] = property.Value.ValueKind switch
-                {
-                    JsonValueKind.Object => JsonObject.Create(property.Value),
-                    JsonValueKind.Array => JsonArray.Create(property.Value),
-                    _ => JsonValue.Create(property.Value),
-                };
+                throw Error(item, "a union cannot directly contain another union; merge their branches");
+            }
+
+            if (!branches.TryAdd(branch.FullName, branch))
+            {
+                throw Error(item, $"the union contains {branch} twice");
             }
         }
 
-        return copy;
+        return new AvroType("union") { Kind = AvroKind.Union, Children = [.. branches.Values] };
     }
 
-    private static JsonElement Required(JsonElement element, string name) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null
-            ? value
-            : throw new FormatException($"expected an object with '{name}', found {element.GetRawText()}");
+    private AvroType ReadObject(JsonObject node, string space)
+    {
+        var keyword = TextOf(node["type"]);
+        if (keyword is null)
+        {
+            ToleratedError ??= Expected(node, "type", "a string; remove the object around this type").Message;
+        }
+
+        var kind = keyword == "error" ? AvroKind.Record : AvroType.KindOf(keyword ?? "");
+        if (kind is AvroKind.Undefined or AvroKind.Union)
+        {
+            return Read(TypeAt(node, "type"), space);
+        }
+
+        var type = kind is AvroKind.Record or AvroKind.Enum or AvroKind.Fixed ? Declare(node, space) : new AvroType(keyword!);
+        (type.Kind, type.Keyword, type.LogicalType) = (kind, keyword!, TextOf(node["logicalType"]));
+        type.DecimalScale = int.TryParse(NumberOf(node["scale"]), CultureInfo.InvariantCulture, out var scale) ? scale : 0;
+        type.Properties = TakeProperties(node, kind == AvroKind.Enum ? EnumAttributes : TypeAttributes);
+        switch (kind)
+        {
+            case AvroKind.Array or AvroKind.Map:
+                type.Children = [Read(TypeAt(node, type.ElementKeyword), space)];
+                break;
+            case AvroKind.Record:
+                ReadFields(node, type);
+                break;
+            case AvroKind.Enum:
+                ReadSymbols(node, type);
+                break;
+            case AvroKind.Fixed:
+                type.Size = int.TryParse(NumberOf(node["size"]), CultureInfo.InvariantCulture, out var size) && size >= 0
+                    ? size
+                    : throw Expected(node, "size", "a non-negative integer");
+                break;
+        }
+
+        return type.IsNamed ? types[type.FullName] : type;
+    }
+
+    private AvroType Declare(JsonObject node, string space)
+    {
+        var name = Qualify(NameOf(node), TextOf(node["namespace"]) ?? space);
+        if (IsPrimitive(name))
+        {
+            throw Error(node, $"'{name}' is a primitive type; choose another name");
+        }
+
+        if (!types.TryGetValue(name, out var type))
+        {
+            types[name] = type = new AvroType(name);
+        }
+        else if (type.Kind != AvroKind.Undefined)
+        {
+            redefinitions.Add(type = new AvroType(name));
+        }
+
+        type.Doc = TextOf(node["doc"]);
+        type.Aliases = ReadAliases(node, alias => Qualify(alias, type.Namespace));
+        Declared.Add(type);
+        return type;
+    }
+
+    private string[] ReadAliases(JsonObject node, Func<string, string> resolve) =>
+        source.Lenient || !node.ContainsKey("aliases") ? [] : [.. budget.Each(Strings(node, "aliases")).Select(resolve).Distinct()];
+
+    private void ReadSymbols(JsonObject node, AvroType type)
+    {
+        type.Symbols = [];
+        foreach (var symbol in budget.Each(Strings(node, "symbols")))
+        {
+            if (!type.Symbols.TryAdd(Limited(symbol), type.Symbols.Count))
+            {
+                throw Error(node, $"the symbol '{symbol}' is listed twice");
+            }
+        }
+
+        type.DefaultSymbol = source.Lenient ? null : TextOf(node["default"]);
+        if (type.DefaultSymbol is { } fallback && !type.Symbols.ContainsKey(fallback))
+        {
+            throw Expected(node, "default", "one of the enum's symbols");
+        }
+    }
+
+    private void ReadFields(JsonObject node, AvroType record)
+    {
+        record.Fields = [];
+        var space = record.Namespace;
+        foreach (var item in node["fields"] as JsonArray ?? throw Expected(node, "fields", "an array of objects"))
+        {
+            var definition = item as JsonObject ?? throw Expected(node, "fields", "an array of objects");
+            var type = Read(TypeAt(definition, "type"), space);
+            var field = new AvroField(NameOf(definition), type)
+            {
+                Doc = TextOf(definition["doc"]),
+                Default = definition.TryGetPropertyValue("default", out var value) ? ReadDefault(value, type) : null,
+                Order = source.Lenient || !definition.ContainsKey("order") ? null : TextOf(definition["order"])?.ToLowerInvariant() switch
+                {
+                    "ascending" => null,
+                    ("descending" or "ignore") and var order => order,
+                    _ => throw Expected(definition, "order", "ascending, descending or ignore"),
+                },
+                Aliases = ReadAliases(definition, Limited),
+                Properties = TakeProperties(definition, FieldAttributes),
+            };
+            if (!record.Fields.TryAdd(field.Name, field))
+            {
+                throw Error(definition, $"the field '{field.Name}' is defined twice");
+            }
+        }
+    }
+
+    private JsonElement ReadDefault(JsonNode? value, AvroType type) => JsonElement.Parse(
+        type.Kind is AvroKind.Float or AvroKind.Double
+        && double.TryParse(TextOf(value), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            ? ExactNumber.FormatAsJava(number)
+            : new CanonicalJsonWriter(CanonicalJsonWriter.AsDouble, sortKeys: false, budget).Value(value).ToString());
+
+    /// <summary>A definition may be repeated with other docs and aliases, as when two references each contain a common type.</summary>
+    private bool SameDefinition(AvroType left, AvroType right) =>
+        (left.Kind, left.Size, left.Fields.Count, left.Children.Length) == (right.Kind, right.Size, right.Fields.Count, right.Children.Length)
+        && left.Symbols.Keys.SequenceEqual(right.Symbols.Keys)
+        && Print(left.Properties) == Print(right.Properties)
+        && left.Children.Zip(right.Children, SameType).All(static same => same)
+        && left.Fields.Values.Zip(right.Fields.Values, SameField).All(static same => same);
+
+    private bool SameType(AvroType left, AvroType right) => left == right || (!left.IsNamed && SameDefinition(left, right));
+
+    private bool SameField(AvroField left, AvroField right) => SameType(left.Type, right.Type)
+        && (left.Name, left.Order, left.Default?.GetRawText(), Print(left.Properties))
+        == (right.Name, right.Order, right.Default?.GetRawText(), Print(right.Properties));
+
+    private string Print(KeyValuePair<string, JsonNode?>[] properties) =>
+        new CanonicalJsonWriter(CanonicalJsonWriter.AsDouble, sortKeys: true, budget).Members(properties).ToString();
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Json.Schema;
@@ -8,14 +7,12 @@ namespace ActorBroker.Schemas;
 /// <summary>
 /// Bundles schemas of any draft into one 2020-12 schema for JsonSchema.Net, which lacks draft 4. In the result, every
 /// reference is local, every pattern has a timeout, and every subschema has a <see cref="BudgetKeyword"/>.
+/// The documents must have passed <see cref="JsonShapeLoader"/>, which rejects invalid keywords and cycles.
 /// </summary>
 internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudget budget)
 {
     private readonly OrderedDictionary<JsonNode, string> definitions = [];
     private readonly Dictionary<string, JsonSchema> compiled = [];
-
-    /// <summary>For each schema, the subschemas that apply to the same value. A cycle among these never terminates.</summary>
-    private readonly Dictionary<JsonNode, List<JsonNode>> inPlace = [];
 
     static JsonSchemaCompiler()
     {
@@ -32,25 +29,7 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
             compiled[name] = Build(node);
         }
 
-        foreach (var node in definitions.Keys)
-        {
-            RejectCycles(node, []);
-        }
-
         return root.Defs(compiled);
-    }
-
-    private void RejectCycles(JsonNode node, HashSet<JsonNode> path)
-    {
-        budget.Check(path.Count);
-        if (!path.Add(node))
-        {
-            throw new FormatException($"the references at {node.GetPath()} form a cycle that never enters a property or item");
-        }
-
-        inPlace.Remove(node, out var children);
-        children?.ForEach(child => RejectCycles(child, path));
-        path.Remove(node);
     }
 
     private JsonSchemaBuilder Reference(JsonNode target)
@@ -67,12 +46,9 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         if (node is not JsonObject schema)
         {
             // The library's boolean schemas are shared instances with mutable caches, and would skip the budget.
-            return node?.GetValueKind() is JsonValueKind.True or JsonValueKind.False
-                ? (bool)node ? Start() : Start().Not(Start())
-                : throw Expected(node, "a schema");
+            return (bool)node! ? Start() : Start().Not(Start());
         }
 
-        inPlace[schema] = [];
         var draft = documents.DraftOf(schema);
         if (draft <= 7 && schema.ContainsKey("$ref"))
         {
@@ -108,28 +84,20 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         return builder;
     }
 
-    private JsonNode InPlace(JsonObject parent, JsonNode? child)
-    {
-        inPlace[parent].Add(child ?? throw Expected(parent, "a schema instead of null"));
-        return child;
-    }
-
-    private JsonSchema[] Branches(JsonObject schema, JsonNode? list) => list is JsonArray { Count: > 0 } branches
-        ? [.. branches.Select(branch => Build(InPlace(schema, branch)))]
-        : throw Expected(list, "an array of schemas");
+    private JsonSchema[] Branches(JsonNode? list) => [.. list!.AsArray().Select(Build)];
 
     private JsonSchema[] Conjuncts(JsonObject schema, string name, JsonNode? value, int draft) => (name, draft) switch
     {
-        ("allOf", _) => Branches(schema, value),
-        ("$ref", _) => [Reference(InPlace(schema, documents.Resolve(schema, Text(value))))],
-        ("$recursiveRef", 2019) or ("$dynamicRef", 2020) => [Reference(InPlace(schema, documents.ResolveDynamic(schema, Text(value))))],
+        ("allOf", _) => Branches(value),
+        ("$ref", _) => [Reference(documents.Resolve(schema, Text(value)))],
+        ("$recursiveRef", 2019) or ("$dynamicRef", 2020) => [Reference(documents.ResolveDynamic(schema, Text(value)))],
         ("dependencies", <= 7) or ("dependentSchemas" or "dependentRequired", >= 2019) =>
         [
             .. Members(value).Select(dependency => Start().DependentSchemas((
                 dependency.Key,
                 dependency.Value is JsonArray names
                     ? Start().Required(names.Select(Text)).Build()
-                    : Build(InPlace(schema, dependency.Value))))
+                    : Build(dependency.Value)))
                 .Build()),
         ],
         _ => [],
@@ -137,18 +105,17 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
 
     private IJsonSchemaKeyword? Applicator(JsonObject schema, string name, JsonNode? value, int draft) => (name, draft) switch
     {
-        ("anyOf", _) => new AnyOfKeyword(Branches(schema, value)),
-        ("oneOf", _) => new OneOfKeyword(Branches(schema, value)),
-        ("not", _) => new NotKeyword(Build(InPlace(schema, value))),
-        ("if", >= 7) => new IfKeyword(Build(InPlace(schema, value))),
-        ("then", >= 7) => new ThenKeyword(Build(InPlace(schema, value))),
-        ("else", >= 7) => new ElseKeyword(Build(InPlace(schema, value))),
+        ("anyOf", _) => new AnyOfKeyword(Branches(value)),
+        ("oneOf", _) => new OneOfKeyword(Branches(value)),
+        ("not", _) => new NotKeyword(Build(value)),
+        ("if", >= 7) => new IfKeyword(Build(value)),
+        ("then", >= 7) when schema.ContainsKey("if") => new ThenKeyword(Build(value)),
+        ("else", >= 7) when schema.ContainsKey("if") => new ElseKeyword(Build(value)),
         ("properties", _) => new PropertiesKeyword(Members(value).ToDictionary(static one => one.Key, one => Build(one.Value))),
         ("additionalProperties", _) => new AdditionalPropertiesKeyword(Build(value)),
         ("propertyNames", >= 6) => new PropertyNamesKeyword(Build(value)),
         ("items", < 2020) or ("prefixItems", 2020) when value is JsonArray tuple =>
             tuple.Count == 0 ? null : new PrefixItemsKeyword(tuple.Select(Build)),
-        ("prefixItems", 2020) => throw Expected(value, "an array of schemas"),
         ("items", _) => new ItemsKeyword(Build(value)),
         ("additionalItems", < 2020) when schema["items"] is JsonArray => new ItemsKeyword(Build(value)),
         ("contains", >= 6) => new ContainsKeyword(Build(value)),
@@ -166,42 +133,34 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         ("maximum", _) => new MaximumKeyword(Bound(value)),
         ("exclusiveMinimum", >= 6) => new ExclusiveMinimumKeyword(Bound(value)),
         ("exclusiveMaximum", >= 6) => new ExclusiveMaximumKeyword(Bound(value)),
-        ("multipleOf", _) => Bound(value) > 0 ? new MultipleOfKeyword(Bound(value)) : throw Expected(value, "a positive number"),
-        ("type" or "enum" or "required" or "minLength" or "maxLength" or "minItems" or "maxItems" or "minProperties" or "maxProperties", _)
-            or ("const", >= 6) or ("minContains" or "maxContains", >= 2019) => ParseKeyword(schema, name, value),
+        ("multipleOf", _) => new MultipleOfKeyword(Bound(value)),
+        ("minLength", _) => new MinLengthKeyword(Count(value)),
+        ("maxLength", _) => new MaxLengthKeyword(Count(value)),
+        ("minItems", _) => new MinItemsKeyword(Count(value)),
+        ("maxItems", _) => new MaxItemsKeyword(Count(value)),
+        ("minProperties", _) => new MinPropertiesKeyword(Count(value)),
+        ("maxProperties", _) => new MaxPropertiesKeyword(Count(value)),
+        ("minContains", >= 2019) => new MinContainsKeyword(Count(value)),
+        ("maxContains", >= 2019) => new MaxContainsKeyword(Count(value)),
+        ("enum", _) => new EnumKeyword(value!.AsArray().DistinctBy(item => CanonicalJsonWriter.IdentityOf(item, budget))),
+        ("type" or "required", _) or ("const", >= 6) =>
+            JsonSchema.FromText($"{{\"{name}\":{value?.ToJsonString() ?? "null"}}}").Keywords!.Single(),
         _ => null,
     };
-
-    private static IJsonSchemaKeyword ParseKeyword(JsonObject schema, string name, JsonNode? value)
-    {
-        try
-        {
-            return JsonSchema.FromText($"{{\"{name}\":{value?.ToJsonString() ?? "null"}}}").Keywords!.Single();
-        }
-        catch (JsonException problem)
-        {
-            throw new FormatException($"{schema.GetPath()}.{name}: {problem.Message}", problem);
-        }
-    }
 
     private Regex Pattern(string pattern)
     {
         budget.Check();
-        return pattern.Length <= 4_096
-            ? new Regex(pattern, RegexOptions.ECMAScript, TimeSpan.FromSeconds(1))
-            : throw new FormatException("a pattern exceeds 4096 characters");
+        return new Regex(pattern, RegexOptions.ECMAScript, TimeSpan.FromSeconds(1));
     }
 
     /// <summary>The library compares decimals, but generated schemas often state the range of a double.</summary>
-    private static decimal Bound(JsonNode? value) => value?.GetValueKind() != JsonValueKind.Number ? throw Expected(value, "a number")
-        : value.AsValue().TryGetValue(out decimal exact) ? exact
-        : decimal.CreateSaturating((double)value);
+    private static decimal Bound(JsonNode? value) =>
+        value!.AsValue().TryGetValue(out decimal exact) ? exact : decimal.CreateSaturating((double)value);
 
-    private static string Text(JsonNode? value) =>
-        value?.GetValueKind() == JsonValueKind.String ? (string)value! : throw Expected(value, "a string");
+    private static uint Count(JsonNode? value) => uint.CreateSaturating(Bound(value));
 
-    private static JsonObject Members(JsonNode? value) => value as JsonObject ?? throw Expected(value, "an object");
+    private static string Text(JsonNode? value) => (string)value!;
 
-    private static FormatException Expected(JsonNode? node, string what) =>
-        new(node is null ? $"expected {what}, found null" : $"{node.GetPath()}: expected {what}");
+    private static JsonObject Members(JsonNode? value) => value!.AsObject();
 }

@@ -1,12 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Json.Pointer;
+using static ActorBroker.Schemas.SchemaJson;
 
 namespace ActorBroker.Schemas;
 
 /// <summary>A JSON Schema and its references, indexed so that <c>$ref</c> resolves among them and nowhere else.</summary>
 internal sealed class JsonSchemaDocuments
 {
+    private const int MaxUriLength = 4_096;
+
     private static readonly Uri DefaultBase = new("schema://local/");
 
     private readonly Dictionary<string, JsonNode> targets = [];
@@ -31,7 +34,7 @@ internal sealed class JsonSchemaDocuments
     /// <exception cref="FormatException">The target is not in any of the documents.</exception>
     public JsonNode Resolve(JsonNode from, string reference)
     {
-        var parts = reference.Split('#', 2);
+        var parts = Limited(reference).Split('#', 2);
         var fragment = parts.Length == 2 ? Uri.UnescapeDataString(parts[1]) : "";
         var address = parts[0].Length == 0 ? ScopeOf(from).Base : new Uri(ScopeOf(from).Base, parts[0]);
         var document = targets.GetValueOrDefault(Key(address)) ?? references.GetValueOrDefault(parts[0])
@@ -56,15 +59,16 @@ internal sealed class JsonSchemaDocuments
             : throw new FormatException($"the dynamic reference '{reference}' has several targets; declare its anchor in the root schema");
     }
 
-    private static string Key(Uri address, string anchor = "") => $"{address.AbsoluteUri.Split('#')[0]}#{anchor}";
+    private static string Limited(string uri) =>
+        uri.Length <= MaxUriLength ? uri : throw new FormatException($"the URI '{Excerpt(uri)}' exceeds {MaxUriLength} characters");
 
-    private static string? TextOf(JsonNode? node) => node?.GetValueKind() == JsonValueKind.String ? (string?)node : null;
+    private static string Key(Uri address, string anchor = "") => $"{address.AbsoluteUri.Split('#')[0]}#{anchor}";
 
     private (Uri Base, int Draft) ScopeOf(JsonNode node) => scopes.TryGetValue(node, out var scope) ? scope : ScopeOf(node.Parent!);
 
     private JsonNode Load(string text, Uri address, int draft, WorkBudget budget)
     {
-        var document = JsonNode.Parse(text.TrimStart('\ufeff'), documentOptions: new() { AllowDuplicateProperties = false })
+        var document = Parse(text, JsonCommentHandling.Disallow, budget)
             ?? throw new FormatException("expected an object or a boolean");
         targets.TryAdd(Key(address), document);
         scopes[document] = (address, draft);
@@ -106,7 +110,7 @@ internal sealed class JsonSchemaDocuments
         var ignoresId = draft <= 7 && schema.ContainsKey("$ref") && schema.Parent is not null;
         if (!ignoresId && TextOf(schema[draft == 4 ? "id" : "$id"]) is { } id)
         {
-            address = id.StartsWith('#') ? address : new Uri(address, id);
+            address = id.StartsWith('#') ? address : new Uri(address, Limited(id));
             targets.TryAdd(Key(address), schema);
             targets.TryAdd(Key(address, id.Split('#').ElementAtOrDefault(1) ?? ""), schema);
         }

@@ -9,31 +9,44 @@ namespace ActorBroker.Schemas;
 internal sealed class JsonValueSchema : ParsedSchema
 {
     private const string Subject = "JSON value";
+    private const string SchemaSubject = "JSON Schema";
 
     /// <summary>An array or object is expanded into nodes in one step, during which the budget cannot be checked.</summary>
     private const int MaxTokens = 250_000;
 
-    private readonly JsonSchema compiled;
+    private readonly JsonSchemaDocuments documents;
+    private readonly JsonShape root;
+
+    /// <summary>Costs far more than parsing, and most schemas in a registry never validate a value.</summary>
+    private readonly Lazy<JsonSchema> compiled;
 
     private JsonValueSchema(SchemaSource source, WorkBudget budget)
         : base(source)
     {
-        Documents = new JsonSchemaDocuments(source, budget);
-        compiled = new JsonSchemaCompiler(Documents, budget).Compile();
-
-        // The library builds its constraints on first use. Do that before the schema is shared between threads.
-        BudgetKeyword.Evaluate(compiled, null, budget);
+        documents = new JsonSchemaDocuments(source, budget);
+        root = new JsonShapeLoader(documents, strict: false, budget).Load();
+        compiled = new(() => WorkBudget.Run(SchemaSubject, Compile));
     }
 
     public override SchemaFormat Format => SchemaFormat.Json;
 
-    public JsonSchemaDocuments Documents { get; }
-
     public static JsonValueSchema Parse(SchemaSource source) =>
-        WorkBudget.Run("JSON Schema", budget => new JsonValueSchema(source, budget));
+        WorkBudget.Run(SchemaSubject, budget => new JsonValueSchema(source, budget));
 
-    public override ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null) =>
-        WorkBudget.Run(Subject, budget =>
+    public override string Canonicalize(bool normalize) => WorkBudget.Run(
+        SchemaSubject, budget => new CanonicalJsonWriter(CanonicalJsonWriter.AsDecimal, normalize, budget).Value(documents.Root).ToString());
+
+    public override void ValidateStrictly() =>
+        WorkBudget.Run(SchemaSubject, budget => new JsonShapeLoader(documents, strict: true, budget).Load());
+
+    public override IReadOnlyList<SchemaViolation> CheckCanRead(ParsedSchema writer, bool lenient) => writer is JsonValueSchema other
+        ? WorkBudget.Run(SchemaSubject, budget => new JsonCompatibility(lenient, budget).Compare(root, other.root).Flatten("#", budget))
+        : FormatChanged(writer);
+
+    public override ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null)
+    {
+        var schema = compiled.Value;
+        return WorkBudget.Run(Subject, budget =>
         {
             if (!Utf8.IsValid(payload.Span))
             {
@@ -43,12 +56,22 @@ internal sealed class JsonValueSchema : ParsedSchema
             budget.Check(outputBytes: payload.Length);
             CheckTokenCount(payload.Span);
             var value = JsonNode.Parse(payload.Span, documentOptions: new() { AllowDuplicateProperties = false });
-            var results = BudgetKeyword.Evaluate(compiled, value, budget);
+            var results = BudgetKeyword.Evaluate(schema, value, budget);
             return results.IsValid ? payload : throw new FormatException(string.Join("; ", Violations(results).Take(5)));
         });
+    }
 
     public override byte[] Encode(JsonElement value, int[]? messageIndexes = null) =>
         Decode(JsonSink.Complete(Subject, output => value.WriteTo(output.Json))).ToArray();
+
+    private JsonSchema Compile(WorkBudget budget)
+    {
+        var schema = new JsonSchemaCompiler(documents, budget).Compile();
+
+        // The library builds its constraints on first use. Do that before the schema is shared between threads.
+        BudgetKeyword.Evaluate(schema, null, budget);
+        return schema;
+    }
 
     private static void CheckTokenCount(ReadOnlySpan<byte> json)
     {

@@ -27,7 +27,17 @@ internal sealed class WorkBudget
         }
         catch (Exception problem) when (problem is not OutOfMemoryException)
         {
-            throw new FormatException($"invalid {subject}: {problem.Message[..Math.Min(problem.Message.Length, 1_000)]}", problem);
+            throw new FormatException($"invalid {subject}: {SchemaJson.Excerpt(problem.Message, 1_000)}", problem);
+        }
+    }
+
+    /// <summary>Checks the budget before each item.</summary>
+    public IEnumerable<T> Each<T>(IEnumerable<T> items)
+    {
+        foreach (var item in items)
+        {
+            Check();
+            yield return item;
         }
     }
 
