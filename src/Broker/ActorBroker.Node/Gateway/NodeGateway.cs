@@ -1,6 +1,7 @@
 using System.Net;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Server.Access;
@@ -61,6 +62,34 @@ internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> cu
     public bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name, bool audit) =>
         caller.IsNode || current()?.Host.AccessOf(WithListener(caller).Listener!)
             .Allows(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name), audit) == true;
+
+    public StatePartition? FindStatePartition(string topic)
+    {
+        if (Image?.FindTopic(topic) is not { Partitions: [var first, ..] } found)
+        {
+            return null;
+        }
+
+        var replica = current()?.Broker.Partitions.Find(new TopicIdPartition(found.Id, 0));
+        var inSync = first.Isr.Select(static node => node.Value).ToArray();
+        return new StatePartition(found.Id.Value, found.Partitions.Count, first.Leader.Value, first.LeaderEpoch.Value, inSync)
+        {
+            LocalEndOffset = first.Isr.Contains(options.Node.Id) ? replica?.LogEndOffset.Value : null,
+            HasRetention = replica?.Config.CleanupPolicy.HasFlag(CleanupPolicy.Delete) == true,
+        };
+    }
+
+    public Task<(ConditionalAppendStatus Status, string? Reason)> AppendAtAsync(Guid topicId, int leaderEpoch, long offset, byte[] batch)
+    {
+        if (current()?.Broker.Partitions.Find(new TopicIdPartition(new TopicId(topicId), 0)) is not { } replica)
+        {
+            return Task.FromResult<(ConditionalAppendStatus, string?)>((ConditionalAppendStatus.Rejected, "this node has no replica"));
+        }
+
+        var append = new ConditionalAppend(batch, new LeaderEpoch(leaderEpoch), new Offset(offset));
+        replica.Append(append);
+        return append.Completion;
+    }
 
     private CallerIdentity WithListener(CallerIdentity caller) =>
         caller.Listener is null ? caller with { Listener = options.Listeners[0].Name } : caller;

@@ -30,6 +30,12 @@ internal interface INodeGateway
     /// <summary>Opens an authenticated stream to another node's services.</summary>
     /// <exception cref="IOException">The node is unreachable or too old.</exception>
     ValueTask<Stream> OpenChannelAsync(int nodeId, CancellationToken cancellation);
+
+    /// <summary>Describes a topic's first partition without I/O; null if this node does not know the topic, or is not serving.</summary>
+    StatePartition? FindStatePartition(string topic);
+
+    /// <summary>Appends a batch to a topic's first partition if this node leads it in the epoch, and its log ends at the offset.</summary>
+    Task<(ConditionalAppendStatus Status, string? Reason)> AppendAtAsync(Guid topicId, int leaderEpoch, long offset, byte[] batch);
 }
 
 /// <summary>The principal and address for which a service acts.</summary>

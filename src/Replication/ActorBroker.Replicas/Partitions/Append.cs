@@ -44,6 +44,9 @@ public abstract class Append
     /// <summary>The leader epoch in which alone it may be appended: a coordinator's, whose state belongs to it. Unknown: in any.</summary>
     public LeaderEpoch ExpectedEpoch { get; protected set; } = LeaderEpoch.Unknown;
 
+    /// <summary>Gets or sets the offset that the first record must get; unknown for any offset.</summary>
+    internal Offset ExpectedOffset { get; set; } = Offset.Unknown;
+
     /// <summary>Whether clients wrote it (and producer sequences are checked), or a coordinator of this node.</summary>
     public bool FromClient { get; protected set; } = true;
 

@@ -97,6 +97,11 @@ internal sealed class Replica
         {
             append.Complete(refused);
         }
+        else if (append.ExpectedOffset != Offset.Unknown
+            && (appends.Gathered > 0 || context.Log.View.LogEndOffset != append.ExpectedOffset))
+        {
+            append.Complete(AppendOutcome.Failed(ReplicaError.OffsetOutOfRange, "Other records were appended first."));
+        }
         else if (append.MayOvertakeRefused && append.OvertakesRefused(context.Log.IsNextOfItsProducer(append.Batches.Span)))
         {
             // Not "out of order": librdkafka gives up at that, if the batch was also under way on a connection that broke.
