@@ -17,6 +17,13 @@ internal interface ISchemaRegistry
     /// <inheritdoc cref="FindLoaded(string, int)"/>
     RegistrySchema? FindLoaded(string subject, Guid guid);
 
+    /// <summary>Returns the schema if this node already knows it under any subject of a context. It takes no lock.</summary>
+    /// <param name="prefix">A context's prefix, such as <c>:.a:</c>; empty for the default context.</param>
+    RegistrySchema? FindLoadedInContext(string prefix, int id);
+
+    /// <inheritdoc cref="FindLoadedInContext(string, int)"/>
+    RegistrySchema? FindLoadedInContext(string prefix, Guid guid);
+
     /// <summary>Returns whether this node already knows the id, in any context.</summary>
     bool HasLoaded(int id);
 

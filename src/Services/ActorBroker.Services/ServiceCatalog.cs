@@ -1,5 +1,6 @@
 using ActorBroker.Model.Options;
 using ActorBroker.Rest;
+using ActorBroker.SchemaRegistry;
 using ActorBroker.WebConsole.Hosting;
 
 namespace ActorBroker.Services;
@@ -12,5 +13,6 @@ internal static class ServiceCatalog
         new(ConsoleService.Name, ConsoleService.Prefix, options.Console.Enabled,
             node => new ConsoleService(new ConsoleNode(options, node), ConsoleListener.AsksForCertificates(options))),
         new("rest", "/rest", options.Rest.Enabled, static _ => new RestService()) { Listener = options.Rest.Listener },
+        new("registry", "/registry", options.Registry.Enabled, static _ => new RegistryService()) { Listener = options.Registry.Listener },
     ];
 }

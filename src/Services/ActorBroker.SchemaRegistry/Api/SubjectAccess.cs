@@ -1,0 +1,99 @@
+using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.SchemaRegistry.State;
+
+namespace ActorBroker.SchemaRegistry.Api;
+
+/// <summary>Maps subjects to Kafka's ACLs. A null caller has every permission.</summary>
+internal readonly struct SubjectAccess(Caller? caller)
+{
+    public bool CanRead(StoredVersion version) => CanRead(version.Name);
+
+    public bool CanRead(SubjectName subject) => caller?.Allows(AclOperation.Describe, AclResourceType.Topic, TopicOf(subject)) != false;
+
+    /// <summary>Requires a permission on a subject's topic, or on the cluster for a whole context.</summary>
+    public void Demand(AclOperation operation, SubjectName scope) =>
+        caller?.Demand(operation, scope.Name == "" ? AclResourceType.Cluster : AclResourceType.Topic, TopicOf(scope));
+
+    /// <summary>Follows a subject's alias, and requires the permission on both names.</summary>
+    public SubjectName Resolve(RegistryState state, SubjectName subject, AclOperation operation)
+    {
+        var target = state.Unalias(subject);
+        Demand(operation, subject);
+        if (target != subject)
+        {
+            Demand(operation, target);
+        }
+
+        return target;
+    }
+
+    /// <summary>Returns whether the caller can read a schema that depends on the version, and so needs it to decode records.</summary>
+    public bool CanReadReferrer(RegistryState state, StoredVersion version)
+    {
+        HashSet<StoredVersion> seen = new(ReferenceEqualityComparer.Instance);
+        for (List<StoredVersion> level = [version]; level.Count > 0; level = [.. state.ReferrersOf(level).Where(seen.Add)])
+        {
+            if (level.Exists(CanRead))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the first readable version, preferably a live one; null if there is none.</summary>
+    public StoredVersion? Choose(IEnumerable<StoredVersion> versions)
+    {
+        StoredVersion? deleted = null;
+        foreach (var version in versions)
+        {
+            if ((!version.Deleted || deleted is null) && CanRead(version))
+            {
+                if (!version.Deleted)
+                {
+                    return version;
+                }
+
+                deleted = version;
+            }
+        }
+
+        return deleted;
+    }
+
+    /// <summary>Like <see cref="Choose"/>, but denies the request if all of the versions are hidden.</summary>
+    public StoredVersion? ChooseOrDeny(IEnumerable<StoredVersion> versions)
+    {
+        var chosen = Choose(versions);
+        if (chosen is null && versions.FirstOrDefault() is { } hidden)
+        {
+            try
+            {
+                Demand(AclOperation.Describe, hidden.Name);
+            }
+            catch (HttpProblem denied)
+            {
+                // The audit log names the topic; the response must not.
+                throw new HttpProblem(403, denied.Error, $"{caller!.Principal} is not authorized to describe any topic of this schema.");
+            }
+        }
+
+        return chosen;
+    }
+
+    /// <summary>Rejects a caller that cannot describe anything: the cluster, a subject or a topic.</summary>
+    public async ValueTask DemandAnyAsync(RegistryState state, CancellationToken cancellation)
+    {
+        if (caller?.Allows(AclOperation.Describe, AclResourceType.Cluster) == false && !state.BySubject.Any(CanRead)
+            && !caller.Allows(AclOperation.DescribeConfigs, AclResourceType.Cluster)
+            && await caller.Admin.ListTopicsAsync(cancellation: cancellation).ConfigureAwait(false) is [])
+        {
+            caller.Demand(AclOperation.Describe, AclResourceType.Cluster);
+        }
+    }
+
+    private static string TopicOf(SubjectName subject) =>
+        subject.Name.LastIndexOf('-') is > 0 and var dash && subject.Name.AsSpan(dash) is "-key" or "-value" ? subject.Name[..dash] : subject.Name;
+}

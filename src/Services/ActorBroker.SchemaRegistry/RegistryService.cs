@@ -1,0 +1,148 @@
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.SchemaRegistry.Api;
+using ActorBroker.SchemaRegistry.Decisions;
+using ActorBroker.SchemaRegistry.State;
+using ActorBroker.SchemaRegistry.Store;
+using ActorBroker.Schemas;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.SchemaRegistry;
+
+/// <summary>Confluent's Schema Registry API, with its state in a topic. See docs/reference/schema-registry.md.</summary>
+internal sealed class RegistryService : INodeService, ISchemaRegistry
+{
+    private RegistryStore store = null!;
+
+    public IEnumerable<ServiceRoute> Routes
+    {
+        get
+        {
+            var table = new RegistryRouteTable(() => store);
+            SubjectRoutes.AddTo(table);
+            SchemaIdRoutes.AddTo(table);
+            ScopeRoutes.AddTo(table);
+            RegistryInfoRoutes.AddTo(table);
+            return table.Routes;
+        }
+    }
+
+    public string? Problem => store.Reader.Problem;
+
+    public Task StartAsync(ServiceContext context, CancellationToken stopping)
+    {
+        store = new RegistryStore(context, stopping);
+        return Task.CompletedTask;
+    }
+
+    public Task RunAsync(CancellationToken stopping) => store.Reader.RunAsync();
+
+    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) => RegistryResponses.WriteErrorAsync(http, problem);
+
+    public RegistrySchema? FindLoaded(string subject, int id)
+    {
+        var state = store.Reader.State;
+        var name = state.Unalias(SubjectName.Parse(subject));
+        return Expose((state, state.WithId(id, name.Context, name.Full).FirstOrDefault()));
+    }
+
+    public RegistrySchema? FindLoaded(string subject, Guid guid)
+    {
+        var state = store.Reader.State;
+        return Expose((state, state.WithGuid(guid, state.Unalias(SubjectName.Parse(subject)).Full).FirstOrDefault()));
+    }
+
+    public RegistrySchema? FindLoadedInContext(string prefix, int id)
+    {
+        var state = store.Reader.State;
+        return Expose((state, state.WithId(id, SubjectName.Parse(prefix).Context).FirstOrDefault()));
+    }
+
+    public RegistrySchema? FindLoadedInContext(string prefix, Guid guid)
+    {
+        var (state, context) = (store.Reader.State, SubjectName.Parse(prefix).Context);
+        return Expose((state, state.WithGuid(guid).FirstOrDefault(version => version.Name.Context == context)));
+    }
+
+    public bool HasLoaded(int id) => store.Reader.State.WithId(id).Any();
+
+    public Task CatchUpAsync(CancellationToken cancellation) => ReadAsync(cancellation).AsTask();
+
+    public async ValueTask<RegistrySchema?> FindByIdAsync(Caller? caller, int id, string? subject, CancellationToken cancellation) =>
+        Expose(await TranslateAsync(As(caller, cancellation).FindByIdAsync(id, SubjectName.Parse(subject ?? ""))).ConfigureAwait(false));
+
+    public async ValueTask<RegistrySchema?> FindByGuidAsync(Caller? caller, Guid guid, CancellationToken cancellation) =>
+        Expose(await TranslateAsync(As(caller, cancellation).FindByGuidAsync(guid)).ConfigureAwait(false));
+
+    public async ValueTask<RegistrySchema?> FindVersionAsync(Caller? caller, string subject, int version, CancellationToken cancellation)
+    {
+        var state = await ReadAsync(cancellation).ConfigureAwait(false);
+        return Expose((state, As(caller, cancellation).FindVersion(state, SubjectName.Parse(subject), version, deleted: false)));
+    }
+
+    public async ValueTask<IReadOnlyList<ListedVersion>> ListVersionsAsync(Caller caller, string? subject, CancellationToken cancellation)
+    {
+        var (state, access) = (await ReadAsync(cancellation).ConfigureAwait(false), new SubjectAccess(caller));
+        var versions = subject is null
+            ? state.BySubject.Where(access.CanRead)
+            : state.VersionsOf(access.Resolve(state, SubjectName.Parse(subject), AclOperation.Describe).Full, deleted: true);
+        return [.. versions.Select(static one => new ListedVersion(one.Subject, one.Version, one.Id, one.Guid, one.Content.Format, one.Deleted))];
+    }
+
+    public async Task<RegistrySchema> RegisterAsync(
+        Caller caller, string subject, SchemaFormat format, string text, CancellationToken cancellation)
+    {
+        var (name, request) = (SubjectName.Parse(subject), new SchemaSubmission(text, format.ToString().ToUpperInvariant()));
+        var call = new ServiceCall(caller, "POST", $"/subjects/{Uri.EscapeDataString(subject)}/versions", RegistryApiJson.Serialize(request));
+        var write = new RegistryWrite(call, IsForwarded: false, state =>
+        {
+            var (added, records) = As(caller, cancellation).Register(state, name, request, normalize: false, force: false);
+            return new(_ => RegistryApiJson.Serialize(RegistryEntry.Of(added)), records);
+        });
+        var (status, body) = await TranslateAsync<(int, byte[])>(new(store.Writer.ExecuteAsync(write, cancellation))).ConfigureAwait(false);
+        if (status != 200)
+        {
+            var error = JsonSerializer.Deserialize(body, RegistryApiJson.Compact.RegistryErrorBody)!;
+            throw Enum.IsDefined((RegistryCode)error.ErrorCode)
+                ? RegistryResponses.ProblemOf(new((RegistryCode)error.ErrorCode, error.Message))
+                : new HttpProblem(status, status == 403 ? "TOPIC_AUTHORIZATION_FAILED" : "REGISTRATION_FAILED", error.Message);
+        }
+
+        var entry = JsonSerializer.Deserialize(body, RegistryApiJson.Compact.RegistryEntry)!;
+        if (FindLoaded(subject, entry.Id!.Value) is null)
+        {
+            await CatchUpAsync(cancellation).ConfigureAwait(false);
+        }
+
+        return (FindLoaded(subject, entry.Id.Value) ?? throw RegistryResponses.ProblemOf(RegistryRejection.NoVersion(entry.Version)))
+            with { Version = entry.Version };
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        store?.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private static async ValueTask<T> TranslateAsync<T>(ValueTask<T> operation)
+    {
+        try
+        {
+            return await operation.ConfigureAwait(false);
+        }
+        catch (RegistryRejection rejection)
+        {
+            throw RegistryResponses.ProblemOf(rejection);
+        }
+    }
+
+    private ValueTask<RegistryState> ReadAsync(CancellationToken cancellation) =>
+        TranslateAsync<RegistryState>(new(store.Reader.CatchUpAsync(cancellation)));
+
+    private RegistryOperations As(Caller? caller, CancellationToken cancellation) => new(store, new SubjectAccess(caller), cancellation);
+
+    private RegistrySchema? Expose((RegistryState State, StoredVersion? Version) found) => found is (var state, { } version)
+        ? new(version.Id, version.Subject, version.Version, version.Content.Format, () => store.Parser.Parse(state, version))
+        : null;
+}

@@ -1,0 +1,238 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Schemas;
+
+namespace ActorBroker.SchemaRegistry.State;
+
+/// <summary>Applies records to a state. An invalid record is skipped and counted.</summary>
+internal sealed class RegistryStateBuilder(RegistryState start)
+{
+    private const int MaxReported = 100;
+
+    private readonly ImmutableSortedSet<StoredVersion>.Builder bySubject = start.BySubject.ToBuilder();
+    private readonly ImmutableSortedSet<StoredVersion>.Builder byId = start.ById.ToBuilder();
+    private readonly ImmutableSortedSet<StoredVersion>.Builder byGuid = start.ByGuid.ToBuilder();
+    private readonly ImmutableSortedSet<StoredVersion>.Builder bySketch = start.BySketch.ToBuilder();
+    private readonly ImmutableSortedSet<StoredVersion>.Builder referrers = start.Referrers.ToBuilder();
+    private readonly ImmutableDictionary<(string, string), StoredSetting>.Builder settings = start.Settings.ToBuilder();
+    private readonly ImmutableDictionary<string, int>.Builder maxIds = start.MaxIds.ToBuilder();
+    private readonly ImmutableDictionary<RawKey, ShadowedRecord>.Builder shadowed = start.Shadowed.ToBuilder();
+    private ImmutableList<(long, string)> skipped = start.Skipped;
+    private int skippedCount = start.SkippedCount;
+    private RedpandaSequence sequence = start.Sequence;
+
+    private static RegistryRecordJson Json => RegistryRecordJson.Compact;
+
+    public void Apply(RegistryRecord record)
+    {
+        try
+        {
+            shadowed.Remove(record.Key);
+            var key = Read(record.Key.Bytes, Json.RegistryRecordKey, "key");
+            var isLost = false;
+            if (key.Seq is { } seq && record.Value is not null)
+            {
+                isLost = sequence.IsLost(seq, record.Offset);
+                sequence = isLost ? sequence : new(seq, record.Offset, seq == record.Offset);
+            }
+
+            if (key.Keytype == RegistryRecord.SchemaKey && record.Value is not null)
+            {
+                ApplyVersion(ReadVersion(key, record), record, isLost);
+            }
+            else if (!isLost)
+            {
+                ApplyOther(key, record);
+            }
+        }
+        catch (FormatException problem)
+        {
+            skipped = skippedCount++ < MaxReported ? skipped.Add((record.Offset, problem.Message)) : skipped;
+        }
+
+        sequence = sequence with { LastOffset = record.Offset };
+    }
+
+    public RegistryState Build(long position) => start with
+    {
+        Position = position,
+        BySubject = bySubject.ToImmutable(),
+        ById = byId.ToImmutable(),
+        ByGuid = byGuid.ToImmutable(),
+        BySketch = bySketch.ToImmutable(),
+        Referrers = referrers.ToImmutable(),
+        Settings = settings.ToImmutable(),
+        MaxIds = maxIds.ToImmutable(),
+        Shadowed = shadowed.ToImmutable(),
+        Sequence = sequence,
+        Skipped = skipped,
+        SkippedCount = skippedCount,
+    };
+
+    private static T Read<T>(byte[]? json, JsonTypeInfo<T> type, string part = "value")
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, type) ?? throw new FormatException($"its {part} is null");
+        }
+        catch (JsonException problem)
+        {
+            throw new FormatException($"its {part} has invalid JSON at byte {problem.BytePositionInLine}", problem);
+        }
+    }
+
+    private static T Required<T>(T? value, string field)
+        where T : struct => value ?? throw new FormatException($"it has no valid {field}");
+
+    private static bool HaveSameText(SchemaContent one, SchemaContent other)
+    {
+        try
+        {
+            return one.Text == other.Text || Canonicalize(one) == Canonicalize(other);
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
+
+        static string Canonicalize(SchemaContent content) => ParsedSchema.Parse(content.Format, new(content.Text)).Canonicalize(true);
+    }
+
+    private StoredVersion ReadVersion(RegistryRecordKey key, RegistryRecord record)
+    {
+        var value = Read(record.Value, Json.SchemaRecordValue);
+        var subject = SubjectName.Parse(key.Subject ?? throw new FormatException("it has no subject"));
+        var id = Required(value.Id >= 0 ? value.Id : null, "id");
+
+        // Producers may have used the id even if the rest of the record is invalid.
+        RaiseMaxId(subject.Context, id);
+        if (value.Schema is null || value.References?.Any(static one => one is not { Name: not null, Subject: not null }) == true)
+        {
+            throw new FormatException("it has no schema, or an incomplete reference");
+        }
+
+        var content = new SchemaContent(
+            Required(SchemaContent.FormatOf(value.SchemaType), "schemaType"), value.Schema, value.References ?? [],
+            SchemaMetadata.Merge(value.Metadata), SchemaRuleSet.Merge(value.RuleSet));
+        var guid = value.Md5 is { Length: 16 } md5 ? new Guid(md5, bigEndian: true) : content.ComputeGuid();
+        return new StoredVersion(subject, Required(key.Version > 0 ? key.Version : null, "version"), id, content, guid)
+        {
+            Deleted = value.Deleted == true, TimestampMs = record.TimestampMs, Origin = RecordOrigin.None.With(record),
+        };
+    }
+
+    private void ApplyVersion(StoredVersion version, RegistryRecord record, bool isLost)
+    {
+        var holder = version.Id > byId.Max?.Id
+            ? null
+            : byId.Range(other => VersionIndex.Compare(other, version.Id, version.Name.Context, null)).FirstOrDefault();
+        if (isLost)
+        {
+            Shadow(version);
+        }
+        else if (holder is not null && !HaveSameText(holder.Content, version.Content))
+        {
+            Shadow(version);
+            throw new FormatException($"id {version.Id} already belongs to a different schema");
+        }
+        else if (bySubject.TryGetValue(version, out var old))
+        {
+            Remove(old);
+            Add(version with { Origin = old.Origin.With(record) });
+        }
+        else
+        {
+            Add(version);
+        }
+    }
+
+    private void ApplyOther(RegistryRecordKey key, RegistryRecord record)
+    {
+        var subject = SubjectName.Parse(key.Subject ?? "");
+        switch (key.Keytype)
+        {
+            case null:
+                throw new FormatException("its key has no keytype");
+            case RegistryRecord.SchemaKey:
+                VersionsOf(subject.Full, Required(key.Version, "version")).ForEach(Remove);
+                break;
+            case RegistryRecord.DeleteSubjectKey when record.Value is not null:
+                var last = Required(Read(record.Value, Json.SchemaRecordValue).Version, "version");
+                foreach (var version in VersionsOf(subject.Full, null).Where(version => version.Version <= last && !version.Deleted))
+                {
+                    Remove(version);
+                    Add(version with { Deleted = true });
+                }
+
+                break;
+            case RegistryRecord.ClearSubjectKey when record.Value is not null:
+                IEnumerable<StoredVersion> scope = subject.Name == "" ? bySubject : VersionsOf(subject.Full, null);
+                foreach (var version in scope.Where(version => version.Deleted && subject.Covers(version.Name)).ToList())
+                {
+                    Remove(version);
+                    Shadow(version);
+                }
+
+                break;
+            case RegistryRecord.ConfigKey:
+                Set(subject.Full, () => Read(record.Value, Json.SubjectConfig) is var config
+                    && SubjectConfig.Levels.Contains(config.CompatibilityLevel ?? "NONE") ? config : null);
+                break;
+            case RegistryRecord.ModeKey:
+                Set(subject.Full, () => Read(record.Value, Json.SubjectMode).Mode is var mode
+                    && SubjectMode.Names.Contains(mode) ? mode : null);
+                break;
+            case RegistryRecord.ContextKey:
+                Set(key.Context ?? "", () => key.Context);
+                break;
+            case RegistryRecord.NoopKey when subject.Name == RegistryRecord.MaxIdSubject && record.Value is not null:
+                var id = Required(Read(record.Value, Json.SchemaRecordValue).Id, "id");
+                RaiseMaxId(subject.Context, id);
+                Set(subject.Context, () => id);
+                break;
+        }
+
+        void Set(string name, Func<object?> read)
+        {
+            var slot = (key.Keytype, name);
+            if (record.Value is null)
+            {
+                settings.Remove(slot);
+                return;
+            }
+
+            var origin = (settings.GetValueOrDefault(slot)?.Origin ?? RecordOrigin.None).With(record);
+            settings[slot] = new(read() ?? throw new FormatException($"it is not a valid {key.Keytype} record"), origin);
+        }
+    }
+
+    private List<StoredVersion> VersionsOf(string subject, int? number) =>
+        [.. bySubject.Range(version => VersionIndex.Compare(version, subject, number))];
+
+    private void RaiseMaxId(string context, int id) => maxIds[context] = Math.Max(id, maxIds.GetValueOrDefault(context));
+
+    private void Shadow(StoredVersion version) =>
+        version.Origin.Keys.ForEach(key => shadowed[key] = new(version.Subject, version.Version, version.Id));
+
+    private void Add(StoredVersion version)
+    {
+        bySubject.Add(version);
+        byId.Add(version);
+        byGuid.Add(version);
+        bySketch.Add(version);
+        if (version.Content.References.Length > 0)
+        {
+            referrers.Add(version);
+        }
+    }
+
+    private void Remove(StoredVersion version)
+    {
+        bySubject.Remove(version);
+        byId.Remove(version);
+        byGuid.Remove(version);
+        bySketch.Remove(version);
+        referrers.Remove(version);
+    }
+}

@@ -1,0 +1,64 @@
+using System.Text;
+using ActorBroker.Schemas;
+
+namespace ActorBroker.SchemaRegistry.State;
+
+/// <summary>Hashes the names that a schema declares, regardless of their order and of formatting, without parsing the schema.</summary>
+/// <remarks>Other registries store other spellings. The sketch selects the few stored schemas that are worth parsing.</remarks>
+internal static class SchemaSketch
+{
+    public static int Of(SchemaFormat format, ReadOnlySpan<char> text)
+    {
+        var sum = (int)format;
+        ReadOnlySpan<char> previous = [], beforePrevious = [];
+        while (NextToken(ref text) is { IsEmpty: false } token)
+        {
+            sum += Hash(format switch
+            {
+                SchemaFormat.Avro when beforePrevious is "\"name\"" && previous is ":" => token[(token.LastIndexOf('.') + 1)..].Trim('"'),
+                SchemaFormat.Json when token is ":" && !previous.Contains('\\') && Ascii.IsValid(previous) => previous,
+                SchemaFormat.Protobuf when token is "{" && beforePrevious is "message" => previous,
+                SchemaFormat.Protobuf when previous is "=" && char.IsAsciiDigit(token[0]) => beforePrevious,
+                _ => [],
+            });
+            beforePrevious = previous;
+            previous = token;
+        }
+
+        return sum;
+    }
+
+    /// <summary>Returns the next word, quoted string or symbol of JSON or Protobuf text, skipping comments; empty at the end.</summary>
+    public static ReadOnlySpan<char> NextToken(scoped ref ReadOnlySpan<char> text)
+    {
+        while ((text = text.TrimStart()) is ['/', '/' or '*', .. var comment])
+        {
+            var terminator = text[1] == '/' ? "\n" : "*/";
+            text = comment.IndexOf(terminator) is >= 0 and var end ? comment[(end + terminator.Length)..] : [];
+        }
+
+        var length = 0;
+        if (text is ['"' or '\'', ..])
+        {
+            for (length = 1; length < text.Length && text[length] != text[0];)
+            {
+                length += text[length] == '\\' ? 2 : 1;
+            }
+
+            length++;
+        }
+        else
+        {
+            while (length < text.Length && (char.IsAsciiLetterOrDigit(text[length]) || text[length] == '_'))
+            {
+                length++;
+            }
+        }
+
+        var token = text[..Math.Min(Math.Max(length, 1), text.Length)];
+        text = text[token.Length..];
+        return token;
+    }
+
+    private static int Hash(ReadOnlySpan<char> name) => name.IsEmpty ? 0 : string.GetHashCode(name);
+}

@@ -1,0 +1,33 @@
+namespace ActorBroker.SchemaRegistry.State;
+
+/// <summary>The config of a subject or a context. A null field is inherited.</summary>
+/// <param name="Compatibility">The name of <paramref name="CompatibilityLevel"/> in a PUT request and its response.</param>
+internal sealed record SubjectConfig(
+    string? Alias = null, bool? Normalize = null, bool? ValidateFields = null, bool? ValidateNewSchemas = null,
+    string? Compatibility = null, string? CompatibilityLevel = null, string? CompatibilityPolicy = null, string? CompatibilityGroup = null,
+    SchemaMetadata? DefaultMetadata = null, SchemaMetadata? OverrideMetadata = null,
+    SchemaRuleSet? DefaultRuleSet = null, SchemaRuleSet? OverrideRuleSet = null)
+{
+    public static readonly string[] Levels =
+        ["NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
+
+    public static readonly SubjectConfig Default = new(CompatibilityLevel: "BACKWARD");
+
+    /// <summary>Fills the null fields from another config.</summary>
+    public SubjectConfig Over(SubjectConfig? other) => new(
+        Alias ?? other?.Alias, Normalize ?? other?.Normalize, ValidateFields ?? other?.ValidateFields,
+        ValidateNewSchemas ?? other?.ValidateNewSchemas, null, CompatibilityLevel ?? other?.CompatibilityLevel,
+        CompatibilityPolicy ?? other?.CompatibilityPolicy, CompatibilityGroup ?? other?.CompatibilityGroup,
+        DefaultMetadata ?? other?.DefaultMetadata, OverrideMetadata ?? other?.OverrideMetadata,
+        DefaultRuleSet ?? other?.DefaultRuleSet, OverrideRuleSet ?? other?.OverrideRuleSet);
+}
+
+internal sealed record SubjectMode(string? Mode = null)
+{
+    public const string ReadWrite = "READWRITE";
+    public const string ReadOnly = "READONLY";
+    public const string ReadOnlyOverride = "READONLY_OVERRIDE";
+    public const string Import = "IMPORT";
+
+    public static readonly string[] Names = [ReadWrite, ReadOnly, ReadOnlyOverride, Import];
+}

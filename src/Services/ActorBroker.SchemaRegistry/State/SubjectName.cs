@@ -1,0 +1,34 @@
+namespace ActorBroker.SchemaRegistry.State;
+
+/// <summary>A subject in a context, such as <c>:.a:orders</c>. An empty name stands for the context itself.</summary>
+/// <param name="IsQualified">Whether the context was given explicitly.</param>
+internal readonly record struct SubjectName(string Context, string Name, bool IsQualified = true)
+{
+    public const string DefaultContext = ".";
+    public const string GlobalContext = ".__GLOBAL";
+    public const string AnyContext = "*";
+
+    /// <summary>Gets the stored form, which omits the default context.</summary>
+    public string Full => Context == DefaultContext ? Name : $":{Context}:{Name}";
+
+    /// <param name="context">The context of an unqualified name.</param>
+    public static SubjectName Parse(string text, string? context = null)
+    {
+        if (text is not ([':', '.', ..] or [':', '*', ':', ..]))
+        {
+            return new(context ?? DefaultContext, text, context is not null);
+        }
+
+        var end = text.IndexOf(':', 1);
+        return end < 0 ? new(text[1..], "") : new(text[1..end], text[(end + 1)..]);
+    }
+
+    /// <summary>Returns whether a setting of this subject or context applies to the other subject.</summary>
+    public bool Covers(SubjectName other) =>
+        Context == GlobalContext || (Context == other.Context && (Name == "" || Name == other.Name));
+
+    public bool IsPrefixOf(SubjectName other) =>
+        (Context == AnyContext || Context == other.Context) && other.Name.StartsWith(Name, StringComparison.Ordinal);
+
+    public override string ToString() => Full;
+}
