@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 
 namespace ActorBroker.Schemas;
 
@@ -9,10 +8,9 @@ internal static class SerializerConventions
     /// <summary>Returns the name that the record name strategies use, or null if the schema has none.</summary>
     public static string? RecordName(this ParsedSchema schema, int[]? messageIndexes = null) => schema switch
     {
-        AvroSchema { Root: Avro.RecordSchema record } => AvroSchemaLoader.FullNameOf(record),
+        AvroSchema { Root: { Kind: AvroKind.Record } record } => record.FullName,
         ProtobufSchema protobuf => protobuf.Find(messageIndexes)?.FullName.TrimStart('.'),
-        JsonValueSchema { Documents.Root: JsonObject root } when root["title"] is JsonValue title =>
-            title.GetValueKind() == JsonValueKind.String ? title.GetValue<string>() : null,
+        JsonValueSchema => TitleOf(JsonElement.Parse(schema.Canonicalize(normalize: false))),
         _ => null,
     };
 
@@ -38,6 +36,11 @@ internal static class SerializerConventions
         return stream.ToArray();
     }
 
+    private static string? TitleOf(JsonElement root) =>
+        root.ValueKind == JsonValueKind.Object && root.TryGetProperty("title", out var title) && title.ValueKind == JsonValueKind.String
+            ? title.GetString()
+            : null;
+
     /// <summary>A top-level Avro <c>bytes</c> value is written without its length.</summary>
-    private static bool IsRawBytes(ParsedSchema schema) => schema is AvroSchema { Root.Tag: Avro.Schema.Type.Bytes };
+    private static bool IsRawBytes(ParsedSchema schema) => schema is AvroSchema { Root.Kind: AvroKind.Bytes };
 }
