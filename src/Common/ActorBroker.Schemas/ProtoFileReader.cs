@@ -1,8 +1,9 @@
 extern alias ProtobufNet;
 
-using System.Buffers.Text;
-using System.Text.RegularExpressions;
+using System.Globalization;
 using Google.Protobuf.Reflection;
+using ProtoBuf.Meta;
+using FieldKind = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 using ProtoParser = ProtobufNet::Google.Protobuf.Reflection.FileDescriptorSet;
 
 namespace ActorBroker.Schemas;
@@ -11,43 +12,33 @@ namespace ActorBroker.Schemas;
 /// Parses one .proto file with protobuf-net. That parser has no limits of its own, so this reader hands it one token
 /// per line and checks the budget each time.
 /// </summary>
-internal sealed partial class ProtoFileReader(string text, bool lenient, WorkBudget budget) : TextReader
+internal sealed class ProtoFileReader(ProtoTokenizer tokens, bool lenient, WorkBudget budget) : TextReader
 {
-    /// <summary>Where each line given to the parser starts in the text.</summary>
+    private const int LinesPerErrorCheck = 256;
+
+    private static readonly RuntimeTypeModel Serializer = CreateSerializer();
+
+    private readonly ProtoParser parser = new();
+    private readonly ProtoStatements statements = new(tokens, budget);
+
+    /// <summary>Where each line given to the parser is in the text.</summary>
     private readonly List<int> offsets = [];
-    private readonly List<(string Path, bool IsPublic)> imports = [];
-    private Match next = Token().Match(text);
+
+    /// <summary>Collects the package and the imports.</summary>
+    private readonly FileDescriptorProto header = new();
     private string previous = ";";
     private int depth;
 
-    public static FileDescriptorProto Parse(string name, string text, bool lenient, WorkBudget budget)
+    public static ProtoFile Parse(string name, string text, bool lenient, WorkBudget budget)
     {
-        if (Base64.IsValid(text) && !text.Trim().Contains(' '))
+        text = text.TrimStart('\ufeff');
+        if (ProtoDescriptorReader.IsDescriptor(text))
         {
-            return FileDescriptorProto.Parser.ParseFrom(Convert.FromBase64String(text));
+            return ProtoDescriptorReader.Parse(name, text, budget);
         }
 
-        using var reader = new ProtoFileReader(text.TrimStart('\ufeff'), lenient, budget);
+        using var reader = new ProtoFileReader(new(name, text, budget), lenient, budget);
         return reader.ReadFile(name);
-    }
-
-    /// <summary>The text of a file that can be imported without a reference, or null.</summary>
-    public static string? BuiltIn(string path)
-    {
-        using var resource = typeof(ProtoParser).Assembly.GetManifestResourceStream("ProtoBuf." + path.Replace('/', '.'));
-        using var reader = resource is null ? null : new StreamReader(resource);
-        return reader?.ReadToEnd() ?? path switch
-        {
-            "confluent/meta.proto" => """
-                syntax = "proto3"; package confluent;
-                message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
-                """,
-            "confluent/type/decimal.proto" => """
-                syntax = "proto3"; package confluent.type;
-                message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }
-                """,
-            _ => null,
-        };
     }
 
     public override string? ReadLine()
@@ -59,107 +50,159 @@ internal sealed partial class ProtoFileReader(string text, bool lenient, WorkBud
             return "syntax = \"proto3\";";
         }
 
-        while (Take() is { } token)
+        if (!lenient && offsets.Count % LinesPerErrorCheck == 0)
         {
-            var startsStatement = previous is ";" or "{" or "}";
-            if (startsStatement && depth == 0 && token.Value == "import")
-            {
+            // The parser continues after an error, at the cost of an exception for each statement.
+            ThrowFirstError();
+        }
+
+        if (tokens.Next.Length == 0)
+        {
+            return depth <= 0 ? null : throw tokens.Unexpected("a closing '}'");
+        }
+
+        var token = tokens.Take();
+        offsets.Add(tokens.Offset);
+        if (previous is ";" or "{" or "}" && ReadStatement(token) is { } replacement)
+        {
+            return replacement;
+        }
+
+        return token == "[" ? ReadBracketed() : Emit(token);
+    }
+
+    private static RuntimeTypeModel CreateSerializer()
+    {
+        // Concurrent first uses wait for one lock, and by default fail after five seconds on a busy machine.
+        var model = RuntimeTypeModel.Create();
+        model.MetadataTimeoutMilliseconds = int.MaxValue;
+        return model;
+    }
+
+    /// <summary>Returns what the parser sees in place of a statement, or null if the parser reads the statement itself.</summary>
+    private string? ReadStatement(string keyword)
+    {
+        switch (keyword)
+        {
+            case "import" when depth == 0:
                 ReadImport();
-            }
-            else if (lenient && startsStatement && token.Value is "syntax" or "edition" or "option" or "reserved" or "extensions")
-            {
-                SkipPast(";");
-            }
-            else if (lenient && token.Value == "[")
-            {
-                SkipPast("]");
-            }
-            else
-            {
-                offsets.Add(token.Index);
-                return Emit(token);
-            }
+                return "";
+            case "package" when depth == 0:
+                header.Package = header.HasPackage ? throw tokens.Error("the package is declared twice") : tokens.Take();
+                tokens.Expect(";");
+                return "";
+            case "syntax" or "edition" when depth == 0 && lenient:
+                return SkipPast(";");
+            case "edition" when depth == 0:
+                throw tokens.Error("editions are not supported; use proto2 or proto3");
+            case "option" or "reserved" or "extensions" when tokens.Next != "=":
+                return lenient ? SkipPast(";") : statements.ReadStatement(keyword);
+            default:
+                return null;
         }
-
-        return depth <= 0 ? null : throw new FormatException("a closing '}' is missing");
     }
 
-    private string Emit(Match token)
+    private string ReadBracketed()
     {
-        if (previous == "=" && token.Value == "{")
+        if (lenient)
         {
-            // The parser rejects lists in message-valued options, so such a value is passed on as base64 text.
-            var value = text[token.Index..(SkipPast("}") + 1)];
-            return previous = $"\"{{{Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(value))}}}\"";
+            return SkipPast("]");
         }
 
-        depth += token.Value switch { "{" => 1, "}" => -1, _ => 0 };
-        return previous = token.Value;
+        var placeholder = statements.ReadBracketed();
+        return tokens.TryTake("{") ? $"{Emit("{")} option {placeholder};" : $"[{placeholder}]";
     }
 
-    private FileDescriptorProto ReadFile(string name)
+    private string Emit(string token)
     {
-        var parser = new ProtoParser();
+        if (!lenient && !ProtoTokenizer.IsWord(token) && !ProtoTokenizer.IsString(token) && !"{}()<>,;=".Contains(token[0]))
+        {
+            throw tokens.Error($"unexpected character '{token[0]}' (U+{(int)token[0]:X4})");
+        }
+
+        if (previous == "=" && depth > 0)
+        {
+            // The parser would read an octal number as decimal.
+            token = ProtoLiterals.ParseInteger(token, FieldKind.Int32)?.ToString(CultureInfo.InvariantCulture)
+                ?? (lenient ? token : throw tokens.Error($"expected a 32-bit integer but found '{token}'"));
+        }
+
+        depth += token switch { "{" => 1, "}" => -1, _ => 0 };
+        budget.Check(depth);
+        return previous = token;
+    }
+
+    private ProtoFile ReadFile(string name)
+    {
         parser.Add("schema.proto", includeInOutput: true, this);
-        var tolerated = lenient && parser.Files[0].MessageTypes.Count > 0;
-        if (!tolerated && Array.Find(parser.GetErrors(), static error => error.IsError) is { } first)
+        if (!lenient || parser.Files[0].MessageTypes.Count == 0)
         {
-            var line = text.AsSpan(0, offsets.ElementAtOrDefault(first.LineNumber - 1)).Count('\n') + 1;
-            throw new FormatException($"{name}, line {line}: {first.Message}");
+            ThrowFirstError();
         }
 
         using var buffer = new MemoryStream();
-        parser.Serialize(ProtoBuf.Meta.RuntimeTypeModel.Default, buffer, includeImports: true);
-        var file = FileDescriptorSet.Parser.ParseFrom(buffer.ToArray()).File[0];
-        file.Name = name;
-        file.Dependency.AddRange(imports.Select(static import => import.Path));
-        file.PublicDependency.AddRange(Enumerable.Range(0, imports.Count).Where(index => imports[index].IsPublic));
+        parser.Serialize(Serializer, buffer, includeImports: true);
+        using var input = new ProtoDescriptorReader(buffer.ToArray(), budget);
+        var descriptor = FileDescriptorSet.Parser.ParseFrom(input).File[0];
+        descriptor.Name = name;
+        descriptor.MergeFrom(header);
+        var file = new ProtoFile(name, descriptor) { WrittenOptions = new(ReferenceEqualityComparer.Instance) };
+        statements.Restore(file);
+        foreach (var message in file.Elements(budget).Select(static element => element.Node).OfType<DescriptorProto>())
+        {
+            // With map entries last, a message has the same index in the text and in the descriptor.
+            var nested = message.NestedType.OrderBy(file.IsImplicitMapEntry).ToList();
+            message.NestedType.Clear();
+            message.NestedType.AddRange(nested);
+            NameSyntheticOneofs(message);
+        }
+
         return file;
+    }
+
+    /// <summary>Gives the oneofs of proto3 <c>optional</c> fields the names that protoc does, which avoid the declared names.</summary>
+    private void NameSyntheticOneofs(DescriptorProto message)
+    {
+        var optional = message.Field.Where(static field => field.Proto3Optional).ToList();
+        var names = message.OneofDecl.SkipLast(optional.Count).Select(static oneof => oneof.Name)
+            .Concat(message.Field.Select(static field => field.Name)).ToHashSet();
+        foreach (var field in optional)
+        {
+            var name = field.Name.StartsWith('_') ? field.Name : "_" + field.Name;
+            while (!names.Add(name))
+            {
+                budget.Check();
+                name = "X" + name;
+            }
+
+            message.OneofDecl[field.OneofIndex].Name = name;
+        }
+    }
+
+    private void ThrowFirstError()
+    {
+        if (Array.Find(parser.GetErrors(), static error => error.IsError) is { } first)
+        {
+            throw tokens.Error(first.Message, offsets.ElementAtOrDefault(first.LineNumber - 1));
+        }
     }
 
     private void ReadImport()
     {
-        var first = Take()?.Value;
-        var path = first is "public" or "weak" ? Take()?.Value : first;
-        imports.Add(path is ['"' or '\'', _, .., '"' or '\''] && Take()?.Value == ";"
-            ? (path[1..^1], first == "public")
-            : throw new FormatException("expected a quoted path and ';' after 'import'"));
+        var indexes = tokens.TryTake("public") ? header.PublicDependency : tokens.TryTake("weak") ? header.WeakDependency : null;
+        indexes?.Add(header.Dependency.Count);
+        header.Dependency.Add(new ProtoOptionParser(tokens, budget).ReadString().ToStringUtf8());
+        tokens.Expect(";");
     }
 
-    private int SkipPast(string end)
+    /// <summary>Returns the empty line that replaces the skipped tokens.</summary>
+    private string SkipPast(string end)
     {
-        var open = 0;
-        while (Take() is { } token)
+        for (var open = 0; open != 0 || !tokens.TryTake(end);)
         {
-            if (open == 0 && token.Value == end)
-            {
-                return token.Index;
-            }
-
-            open += token.Value switch { "{" or "[" => 1, "}" or "]" => -1, _ => 0 };
+            open += tokens.Take() switch { "{" or "[" => 1, "}" or "]" => -1, "" => throw tokens.Unexpected($"a closing '{end}'"), _ => 0 };
         }
 
-        throw new FormatException($"a closing '{end}' is missing");
+        return "";
     }
-
-    private Match? Take()
-    {
-        while (next is { Success: true } token)
-        {
-            budget.Check(depth);
-            next = token.NextMatch();
-            if (token.ValueSpan is not ['/', '/' or '*', ..])
-            {
-                // The parser derives JSON names in quadratic time.
-                return token.Length <= 1_024 || token.ValueSpan[0] is '"' or '\''
-                    ? token
-                    : throw new FormatException("a name exceeds 1024 characters");
-            }
-        }
-
-        return null;
-    }
-
-    [GeneratedRegex("""//[^\r\n]*|/\*(?s:.*?)(?:\*/|\z)|"(?>(?:[^"\\\n]+|\\.)*)"?|'(?>(?:[^'\\\n]+|\\.)*)'?|[\w.+-]+|\S""")]
-    private static partial Regex Token();
 }

@@ -9,55 +9,47 @@ namespace ActorBroker.Schemas;
 /// </summary>
 internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
 {
-    private const int MaxFieldNumber = (1 << 29) - 1;
-
-    private readonly Dictionary<string, ProtobufType> types = [];
-    private readonly List<(ProtobufType Type, DescriptorProto Descriptor, bool IsProto3)> messages = [];
-    private readonly HashSet<string> imported = [];
+    private readonly ProtobufSymbols symbols = new();
+    private readonly List<ProtobufType> unlinked = [];
+    private readonly Dictionary<string, ProtoFile?> imported = [];
     private readonly Stack<string> importing = [];
 
-    public (FileDescriptorProto File, IReadOnlyList<ProtobufType> Messages) Link()
+    public (ProtoFile File, IReadOnlyList<ProtobufType> Messages, ProtobufSymbols Symbols) Link()
     {
         source.CheckSize();
         var root = Load("default", source.Text);
+        var messages = Declare(root, root.Scope, root.Descriptor.MessageType, root.Descriptor.EnumType);
         foreach (var reference in source.Lenient ? source.References : [])
         {
             Import(reference.Name);
         }
 
-        foreach (var (type, descriptor, isProto3) in messages)
-        {
-            foreach (var field in descriptor.Field)
-            {
-                AddField(type, field, isProto3);
-            }
-
-            if (type.IsMapEntry && !(type.Fields.ContainsKey(1) && type.Fields.ContainsKey(2)))
-            {
-                throw new FormatException($"the map entry {type.FullName} needs a key and a value");
-            }
-        }
-
-        return root;
+        MarkVisible(root, root.Descriptor.Dependency);
+        LinkFields(root);
+        return (root, messages, symbols);
     }
 
-    private (FileDescriptorProto, List<ProtobufType>) Load(string name, string text)
+    private ProtoFile Load(string name, string text)
     {
         var file = ProtoFileReader.Parse(name, text, source.Lenient, budget);
-        if (file.Syntax is not ("" or "proto2" or "proto3"))
+        if (file.Descriptor.Syntax is not ("" or "proto2" or "proto3"))
         {
             Reject($"{name}: only proto2 and proto3 are supported");
         }
 
+        if (!source.Lenient)
+        {
+            ProtoStructure.Check(file, budget);
+        }
+
         importing.Push(name);
-        foreach (var path in file.Dependency)
+        foreach (var path in file.Descriptor.Dependency)
         {
             Import(path);
         }
 
         importing.Pop();
-        var scope = file.Package.Length == 0 ? "" : "." + file.Package;
-        return (file, Declare(scope, file.MessageType, file.EnumType, file.Syntax == "proto3"));
+        return file;
     }
 
     private void Import(string path)
@@ -67,11 +59,14 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
         {
             Reject($"the imports of '{path}' form a cycle");
         }
-        else if (imported.Add(path))
+        else if (imported.TryAdd(path, null))
         {
-            if ((source.References.FirstOrDefault(reference => reference.Name == path)?.Text ?? ProtoFileReader.BuiltIn(path)) is { } text)
+            if ((source.References.FirstOrDefault(reference => reference.Name == path)?.Text ?? ProtoBuiltIns.Find(path)) is { } text)
             {
-                Load(path, text);
+                var file = Load(path, text);
+                imported[path] = file;
+                Declare(file, file.Scope, file.Descriptor.MessageType, file.Descriptor.EnumType);
+                LinkFields(file);
             }
             else
             {
@@ -80,43 +75,92 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
         }
     }
 
-    private List<ProtobufType> Declare(string scope, IList<DescriptorProto> nested, IList<EnumDescriptorProto> enums, bool isProto3)
+    private void MarkVisible(ProtoFile file, IEnumerable<string?> imports)
+    {
+        foreach (var path in symbols.VisibleFiles.Add(file) ? imports : [])
+        {
+            budget.Check();
+            if (path is not null && imported.GetValueOrDefault(path) is { Descriptor: var descriptor } import)
+            {
+                MarkVisible(import, descriptor.PublicDependency.Select(index => descriptor.Dependency.ElementAtOrDefault(index)));
+            }
+        }
+    }
+
+    private List<ProtobufType> Declare(ProtoFile file, string scope, IList<DescriptorProto> nested, IList<EnumDescriptorProto> enums)
     {
         foreach (var descriptor in enums)
         {
-            Add(new ProtobufType($"{scope}.{descriptor.Name}") { Enum = descriptor });
+            Add(new ProtobufType($"{scope}.{descriptor.Name}", file) { Enum = descriptor });
         }
 
         var declared = new List<ProtobufType>();
         foreach (var descriptor in nested)
         {
-            var type = new ProtobufType($"{scope}.{descriptor.Name}") { IsMapEntry = descriptor.Options?.MapEntry == true };
+            var type = new ProtobufType($"{scope}.{descriptor.Name}", file) { Message = descriptor };
             Add(type);
-            messages.Add((type, descriptor, isProto3));
-            type.Messages.AddRange(Declare(type.FullName, descriptor.NestedType, descriptor.EnumType, isProto3));
+            type.Messages.AddRange(Declare(file, type.FullName, descriptor.NestedType, descriptor.EnumType));
             declared.Add(type);
         }
 
-        return declared.FindAll(static type => !type.IsMapEntry);
+        return declared.FindAll(type => !file.IsImplicitMapEntry(type.Message!));
     }
 
     private void Add(ProtobufType type)
     {
         budget.Check();
-        if (!types.TryAdd(type.FullName, type))
+        if (symbols.Types.TryGetValue(type.FullName, out var earlier))
         {
-            Reject($"the type {type.FullName} is defined twice");
+            Reject($"the type {type.FullName} is defined twice, in '{earlier.File.Path}' and in '{type.File.Path}'");
+        }
+
+        symbols.Types[type.FullName] = type;
+        unlinked.Add(type);
+    }
+
+    private void LinkFields(ProtoFile file)
+    {
+        AddExtensions(file, file.Scope, file.Descriptor.Extension);
+        foreach (var type in unlinked.Where(type => type.File == file && type.Message is not null))
+        {
+            AddExtensions(file, type.FullName, type.Message!.Extension);
+            foreach (var field in type.Message.Field)
+            {
+                AddField(type, LinkField(file, type.FullName, field));
+            }
+
+            if (type.IsMapEntry && !(type.Fields.ContainsKey(1) && type.Fields.ContainsKey(2)))
+            {
+                throw new FormatException($"the map entry {type.FullName} needs a key and a value");
+            }
+        }
+
+        unlinked.RemoveAll(type => type.File == file);
+    }
+
+    private void AddExtensions(ProtoFile file, string scope, IList<FieldDescriptorProto> fields)
+    {
+        foreach (var field in fields)
+        {
+            var extendee = symbols.Qualify(field.Extendee, scope, budget);
+            var extension = new ProtobufExtension($"{scope}.{field.Name}", extendee, LinkField(file, scope, field));
+            symbols.Extensions[extension.FullName] = extension;
+            symbols.ExtensionsByNumber[(extendee, field.Number)] = extension;
         }
     }
 
-    private void AddField(ProtobufType owner, FieldDescriptorProto descriptor, bool isProto3)
+    private ProtobufField LinkField(ProtoFile file, string scope, FieldDescriptorProto descriptor)
     {
         budget.Check();
         ProtobufType? type = null;
         if (descriptor.TypeName.Length > 0 || descriptor.Type is FieldKind.Message or FieldKind.Group or FieldKind.Enum)
         {
-            type = Resolve(descriptor.TypeName, owner.FullName);
-            descriptor.TypeName = type?.FullName ?? descriptor.TypeName;
+            type = symbols.FindType(descriptor.TypeName, scope, budget);
+            if (type is null)
+            {
+                Reject($"the type '{descriptor.TypeName}' of {scope}.{descriptor.Name} is not defined; define or import it");
+            }
+
             descriptor.Type = type?.Enum is not null ? FieldKind.Enum
                 : descriptor.Type == FieldKind.Group ? FieldKind.Group
                 : FieldKind.Message;
@@ -124,38 +168,25 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
 
         if (!descriptor.HasJsonName)
         {
-            descriptor.JsonName = string.Concat(descriptor.Name.Split('_')
-                .Select(static (word, index) => index == 0 || word.Length == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));
+            descriptor.JsonName = ProtoLiterals.JsonName(descriptor.Name);
         }
 
-        var field = new ProtobufField(descriptor, type, isProto3);
-        if (field.Number is < 1 or > MaxFieldNumber || !Enum.IsDefined(field.Kind) || !owner.Fields.TryAdd(field.Number, field))
+        return new(descriptor, type, file.IsProto3);
+    }
+
+    private void AddField(ProtobufType owner, ProtobufField field)
+    {
+        if (field.Number is < 1 or > ProtobufField.MaxNumber || !Enum.IsDefined(field.Kind) || !owner.Fields.TryAdd(field.Number, field))
         {
-            Reject($"the field {owner.FullName}.{field.Name} needs a type and a unique number from 1 to {MaxFieldNumber}");
+            Reject($"the field {owner.FullName}.{field.Name} needs a type and a unique number from 1 to {ProtobufField.MaxNumber}");
         }
 
         owner.FieldsByName.TryAdd(field.Name, field);
-        owner.FieldsByName[descriptor.JsonName] = field;
-        if (descriptor.Label == FieldDescriptorProto.Types.Label.Required)
+        owner.FieldsByName[field.Descriptor.JsonName] = field;
+        if (field.Descriptor.Label == FieldDescriptorProto.Types.Label.Required)
         {
             owner.RequiredFields.Add(field);
         }
-    }
-
-    /// <summary>Searches from the innermost scope outwards.</summary>
-    private ProtobufType? Resolve(string name, string scope)
-    {
-        for (var end = scope.Length; end >= 0; end = scope.AsSpan(0, end).LastIndexOf('.'))
-        {
-            budget.Check();
-            if (types.TryGetValue(name.StartsWith('.') ? name : $"{scope.AsSpan(0, end)}.{name}", out var type))
-            {
-                return type;
-            }
-        }
-
-        Reject($"the type '{name}' used in {scope} is not defined; define or import it");
-        return null;
     }
 
     private void Reject(string message)

@@ -102,6 +102,6 @@ public sealed class ProtobufSchemaTests
         Rejects("nesting", () => Schema.ToJson(Repeat("0b", 100_000)));
         Rejects("wire type", () => Schema.ToJson("7f"));
         Rejects("nested", () => ProtobufSchema.Parse(new(Repeat("message A {", 100_000))));
-        Rejects("missing", () => ProtobufSchema.Parse(new("option (a) = " + Repeat("{a", 10_000))));
+        Rejects("nested", () => ProtobufSchema.Parse(new("option (a) = " + Repeat("{a", 10_000))));
     }
 }
