@@ -14,12 +14,18 @@ internal static class SerializerConventions
         _ => null,
     };
 
-    /// <summary>Returns the bytes that a serializer writes for the schema's first type, with the id prefix.</summary>
-    public static byte[] Serialize(this ParsedSchema schema, int id, JsonElement value)
+    /// <summary>Returns the bytes that a serializer writes, with the id prefix. Protobuf defaults to the first message.</summary>
+    public static byte[] Serialize(this ParsedSchema schema, int id, JsonElement value, int[]? messageIndexes = null)
     {
-        var payload = schema.Encode(value).AsSpan();
+        var indexes = schema.Format == SchemaFormat.Protobuf ? messageIndexes ?? [0] : null;
+        return schema.Frame(id, schema.Encode(value, indexes), indexes);
+    }
+
+    /// <summary>Converts the output of <see cref="ParsedSchema.Encode"/> to the bytes that a serializer writes.</summary>
+    public static byte[] Frame(this ParsedSchema schema, int id, ReadOnlySpan<byte> payload, int[]? messageIndexes = null)
+    {
         var start = IsRawBytes(schema) ? payload.IndexOfAnyInRange<byte>(0, 127) + 1 : 0;
-        return ConfluentFraming.Frame(id, payload[start..], schema.Format == SchemaFormat.Protobuf ? [0] : null);
+        return ConfluentFraming.Frame(id, payload[start..], messageIndexes);
     }
 
     /// <summary>Converts what a serializer wrote after the framing to the input of <see cref="ParsedSchema.Decode"/>.</summary>

@@ -29,6 +29,7 @@ public sealed class RoomReferencesTests
         ["Server"] = ["Network", "Sasl", "Model", "Records", "Protocol", "Metadata", "Coordination", "Engine", "Replicas", "Coordinators", "Akka"],
         ["Client"] = ["Model", "Network", "Sasl", "Records", "Protocol"],
         ["Client.Hosting"] = ["Client", "Model"],
+        ["Client.Serdes"] = ["Client", "Model", "Records", "Schemas"],
         ["Http"] = ["Schemas", "Client", "Model", "Protocol"],
         ["Rest"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["SchemaRegistry"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
@@ -43,7 +44,7 @@ public sealed class RoomReferencesTests
         ["Testing"] = ["Model", "Network", "Protocol", "Metadata", "Membership", "Engine", "Storage", "Server", "Configuration", "Node", "Client", "Services", "Akka"],
         ["Testing.Xunit"] = ["Testing"],
         ["Testing.Xunit3"] = ["Testing"],
-        [""] = ["Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
+        [""] = ["Client.Serdes", "Schemas", "Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
     };
 
     public static TheoryData<string> Rooms => new(Allowed.Keys);

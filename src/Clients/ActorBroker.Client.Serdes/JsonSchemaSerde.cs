@@ -1,0 +1,84 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Schema;
+using ActorBroker.Schemas;
+
+namespace ActorBroker.Client.Serdes;
+
+/// <summary>A serde for JSON Schema, on System.Text.Json.</summary>
+/// <typeparam name="T">Any type that <see cref="JsonSerializer"/> supports.</typeparam>
+public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
+{
+    private static readonly JsonSerializerOptions Defaults = new(JsonSerializerOptions.Default)
+    {
+        PropertyNameCaseInsensitive = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
+
+    private LocalSchema? local;
+
+    /// <summary>Creates a serde. It does not dispose the registry client.</summary>
+    public JsonSchemaSerde(SchemaRegistryClient registry, SerdeOptions? options = null)
+        : base(registry, options, SchemaType.Json)
+    {
+    }
+
+    /// <summary>
+    /// Gets the schema to register or look up. The default, null, derives it from <typeparamref name="T"/> and forbids
+    /// unknown properties, which makes adding an optional property backward compatible.
+    /// </summary>
+    /// <exception cref="ArgumentException">The schema is not a JSON Schema.</exception>
+    public SchemaDefinition? Schema
+    {
+        get;
+        init => field = value is null or { Type: SchemaType.Json } ? value : throw new ArgumentException("Expected a JSON Schema.");
+    }
+
+    /// <summary>Gets the serializer options. By default, property names are written as declared and read in any case.</summary>
+    public JsonSerializerOptions JsonOptions { get; init; } = Defaults;
+
+    /// <summary>Gets whether each serialized value is validated against the registered schema. The default is true.</summary>
+    public bool ValidateOnSerialize { get; init; } = true;
+
+    private protected override LocalSchema SchemaOf(T value) => local ??= Schema is null
+        ? new LocalSchema(typeof(T).Name, DeriveSchema())
+        : new LocalSchema((JsonNode.Parse(Schema.Text) as JsonObject)?["title"]?.ToString(), Schema.Text);
+
+    private protected override Task<IReadOnlyList<SchemaReference>> GetReferencesAsync() => Task.FromResult(Schema?.References ?? []);
+
+    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, int id, LinkedSchema registered, bool isLatest) => value =>
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, JsonOptions);
+        return ValidateOnSerialize && registered.Parsed.Validate(json) is { } violation
+            ? throw new FormatException(violation)
+            : ConfluentFraming.Frame(id, json);
+    };
+
+    private protected override T? Read(FramedPayload payload) => JsonSerializer.Deserialize<T>(payload.Bytes.Span, JsonOptions);
+
+    private static JsonNode CloseObject(JsonSchemaExporterContext context, JsonNode node)
+    {
+        if (node is JsonObject schema && schema.ContainsKey("properties")
+            && !context.TypeInfo.Properties.Any(static property => property.IsExtensionData))
+        {
+            schema.TryAdd("additionalProperties", false);
+        }
+
+        return node;
+    }
+
+    private string DeriveSchema()
+    {
+        JsonOptions.MakeReadOnly(populateMissingResolver: true);
+        var derived = JsonOptions.GetJsonSchemaAsNode(typeof(T), new JsonSchemaExporterOptions { TransformSchemaNode = CloseObject });
+        var schema = derived as JsonObject ?? [];
+        if (schema["type"] is JsonArray and [var type, var other] && $"{other}" == "null")
+        {
+            schema["type"] = $"{type}"; // A null value is a tombstone, and never JSON.
+        }
+
+        schema.Insert(0, "title", typeof(T).Name);
+        return schema.ToJsonString();
+    }
+}

@@ -1,0 +1,63 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+
+namespace ActorBroker.Client.Serdes;
+
+/// <summary>A schema as it appears in the registry's requests and responses.</summary>
+internal sealed record SchemaDto
+{
+    public static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseUpper) },
+    };
+
+    public string? Subject { get; init; }
+
+    public int? Version { get; init; }
+
+    public int? Id { get; init; }
+
+    public string? Guid { get; init; }
+
+    public int? MaxId { get; init; }
+
+    public SchemaType SchemaType { get; init; }
+
+    public string Schema { get; init; } = "";
+
+    public IReadOnlyList<SchemaReference>? References { get; init; }
+
+    public JsonObject? Metadata { get; init; }
+
+    public JsonObject? RuleSet { get; init; }
+
+    public static SchemaDto From(SchemaDefinition schema) =>
+        new() { SchemaType = schema.Type, Schema = schema.Text, References = schema.References };
+
+    /// <summary>Returns the prefix of a subject in a named context, such as <c>:.eu:</c>, and otherwise an empty string.</summary>
+    public static string ContextOf(string? subject) =>
+        subject is [':', '.', ..] && subject.IndexOf(':', 1) is > 2 and var end ? subject[..(end + 1)] : "";
+
+    /// <summary>Returns the subject of a reference, which is in its referrer's context unless it names another.</summary>
+    public static string Qualify(SchemaReference reference, string? referrer) => reference.Subject switch
+    {
+        [':', '.', ':', .. var name] => name,
+        [':', '.', ..] => reference.Subject,
+        _ => ContextOf(referrer) + reference.Subject,
+    };
+
+    public SchemaDefinition ToDefinition() => new(SchemaType, Schema)
+    {
+        References = References ?? [],
+        HasWriteRules = RuleSet?.SelectMany(static list => list.Value as JsonArray ?? [])
+            .Any(static rule => $"{rule?["mode"]}" is "WRITE" or "WRITEREAD" && $"{rule?["disabled"]}" != "true") ?? false,
+    };
+
+    public RegisteredSchema ToRegistered(string subject) => this is { Version: { } version, Id: { } id }
+        ? new RegisteredSchema(Subject ?? subject, version, id, ToDefinition())
+        : throw new SchemaRegistryException($"The registry's response for subject '{subject}' has no id or version. Check the URL.");
+}

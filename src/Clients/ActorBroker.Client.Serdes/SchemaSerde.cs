@@ -1,0 +1,134 @@
+using System.Runtime.Serialization;
+
+namespace ActorBroker.Client.Serdes;
+
+/// <summary>
+/// Serializes and deserializes keys or values in Confluent's wire format. A serde is thread-safe and caches schemas, so
+/// create it once and share it.
+/// </summary>
+/// <remarks>
+/// Invalid data throws <see cref="SerializationException"/>. A failed request to the registry throws
+/// <see cref="SchemaRegistryException"/>, and is repeated by the next call.
+/// </remarks>
+/// <typeparam name="T">The type of the keys or values.</typeparam>
+public abstract class SchemaSerde<T>
+{
+    private readonly SchemaRegistryClient registry;
+    private readonly SerdeOptions options;
+    private readonly SchemaType type;
+    private readonly FramedPayloadReader reader;
+    private readonly LookupCache<(string Topic, LocalSchema Schema), Func<T, byte[]>> writers;
+
+    private protected SchemaSerde(SchemaRegistryClient registry, SerdeOptions? options, SchemaType type)
+    {
+        ArgumentNullException.ThrowIfNull(registry);
+        options ??= new SerdeOptions();
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.LatestVersionRefreshMs);
+        (this.registry, this.options, this.type) = (registry, options, type);
+        reader = new FramedPayloadReader(registry, options.IsKey);
+        writers = new(key => LoadWriterAsync(key.Topic, key.Schema), options.UseLatestVersion ? options.LatestVersionRefreshMs : null);
+    }
+
+    private string Part => options.IsKey ? "key" : "value";
+
+    /// <summary>Returns the bytes for a <see cref="ProducerRecord"/>. Null stays null, so that it can be a tombstone.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>?> SerializeAsync(string topic, T? value, CancellationToken cancellation = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        if (value is null)
+        {
+            return null;
+        }
+
+        try
+        {
+            return (await writers.GetAsync((topic, SchemaOf(value)), cancellation).ConfigureAwait(false))(value);
+        }
+        catch (Exception error) when (IsDataError(error))
+        {
+            throw new SerializationException($"Failed to serialize a {Part} for topic {topic}: {error.Message}", error);
+        }
+    }
+
+    /// <summary>
+    /// Returns a record's value, or its key with <see cref="SerdeOptions.IsKey"/>. Null bytes give the default of
+    /// <typeparamref name="T"/>. The schema id may be before the payload or in a header.
+    /// </summary>
+    public ValueTask<T?> DeserializeAsync(ConsumeResult record, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        return ReadAsync(record.Partition.Topic, options.IsKey ? record.Key : record.Value, record, cancellation);
+    }
+
+    /// <summary>Returns the object in bytes that start with a schema id, or the default of <typeparamref name="T"/> for null.</summary>
+    public ValueTask<T?> DeserializeAsync(string topic, ReadOnlyMemory<byte>? data, CancellationToken cancellation = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        return ReadAsync(topic, data, null, cancellation);
+    }
+
+    private protected abstract LocalSchema SchemaOf(T value);
+
+    /// <summary>Returns a function that encodes and frames values of the local schema.</summary>
+    /// <param name="isLatest">Whether the registered schema may differ from the local one.</param>
+    private protected abstract Func<T, byte[]> CreateWriter(LocalSchema local, int id, LinkedSchema registered, bool isLatest);
+
+    private protected abstract T? Read(FramedPayload payload);
+
+    /// <summary>Returns the references of the local schema, registering them if the format calls for it.</summary>
+    private protected virtual Task<IReadOnlyList<SchemaReference>> GetReferencesAsync() =>
+        Task.FromResult<IReadOnlyList<SchemaReference>>([]);
+
+    private protected Task<RegisteredSchema> RegisterOrLookupAsync(string subject, SchemaDefinition schema) => options.AutoRegisterSchemas
+        ? registry.RegisterAsync(subject, schema, options.NormalizeSchemas)
+        : registry.LookupAsync(subject, schema, options.NormalizeSchemas);
+
+    /// <summary>The format libraries and generated classes report bad data with many exception types.</summary>
+    private static bool IsDataError(Exception error) =>
+        error is not (SchemaRegistryException or OperationCanceledException or ObjectDisposedException or OutOfMemoryException);
+
+    private async ValueTask<T?> ReadAsync(string topic, ReadOnlyMemory<byte>? data, ConsumeResult? record, CancellationToken cancellation)
+    {
+        if (data is not { } bytes)
+        {
+            return default;
+        }
+
+        try
+        {
+            var payload = await reader.ReadAsync(topic, bytes, record?.Headers ?? [], cancellation).ConfigureAwait(false);
+            payload.Schema.Require(type);
+            return Read(payload);
+        }
+        catch (Exception error) when (IsDataError(error))
+        {
+            var place = record is null ? $"in topic {topic}" : $"at offset {record.Offset} of {record.Partition}";
+            throw new SerializationException($"Failed to deserialize the {Part} {place}: {error.Message}", error);
+        }
+    }
+
+    private async Task<Func<T, byte[]>> LoadWriterAsync(string topic, LocalSchema local)
+    {
+        var subject = options.SubjectNameStrategy switch
+        {
+            SubjectNameStrategy.Topic => $"{topic}-{Part}",
+            _ when local.Name is null => throw new FormatException("the subject name strategy needs a schema with a name or title"),
+            SubjectNameStrategy.Record => local.Name,
+            _ => $"{topic}-{local.Name}",
+        };
+        var found = await (options.UseLatestVersion
+            ? registry.GetLatestVersionAsync(subject)
+            : RegisterOrLookupAsync(subject, new(type, local.Text) { References = await GetReferencesAsync().ConfigureAwait(false) }))
+            .ConfigureAwait(false);
+        var linked = await LinkedSchema.LoadForWritingAsync(registry, found.Schema, found.Subject, default).ConfigureAwait(false);
+        return CreateWriter(local, found.Id, linked.Require(type), options.UseLatestVersion);
+    }
+}
+
+/// <summary>The schema of an application's object. It is a cache key for every record, so its text is hashed only once.</summary>
+internal sealed record LocalSchema(string? Name, string Text)
+{
+    private readonly int hash = Text.GetHashCode(StringComparison.Ordinal);
+
+    public override int GetHashCode() => hash;
+}
