@@ -8,6 +8,7 @@ using ActorBroker.Cli.Groups;
 using ActorBroker.Cli.Performance;
 using ActorBroker.Cli.Reassignments;
 using ActorBroker.Cli.Records;
+using ActorBroker.Cli.Registry;
 using ActorBroker.Cli.Security;
 using ActorBroker.Cli.Settings;
 using ActorBroker.Cli.Support;
@@ -28,7 +29,7 @@ internal static class CommandLine
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
         "verify-share-consumer",
-        "backup", "restore", "completion",
+        "schemas", "backup", "restore", "completion",
     ];
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
@@ -125,6 +126,7 @@ internal static class CommandLine
         "verify-producer" => VerifyProducerCommand.Build(context),
         "verify-consumer" => VerifyConsumerCommand.Build(context),
         "verify-share-consumer" => VerifyShareConsumerCommand.Build(context),
+        "schemas" => SchemasCommand.Build(context),
         "backup" => BackupCommand.Build(context),
         "restore" => RestoreCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),

@@ -21,18 +21,24 @@ internal sealed class ClientPropertiesFile
 
     private readonly string? path;
     private readonly Dictionary<string, Property> properties = [];
+    private readonly List<Property> registryProperties = [];
+    private readonly ConfigProviders providers;
 
     private ClientPropertiesFile(string? path, IEnumerable<Property> given, IReadOnlySet<string> others)
     {
         this.path = path;
         List<Property> all = [.. path is null ? [] : PropertiesFile.Read(path), .. given];
-        var providers = new ConfigProviders(all, Environment.GetEnvironmentVariables());
+        providers = new ConfigProviders(all, Environment.GetEnvironmentVariables());
         foreach (var property in all.GroupBy(static one => one.Name).Select(static group => group.Last()))
         {
             var name = property.Name;
-            if (ClientPropertyNames.Connecting.Contains(name) || others.Contains(name) || UnusedProperties.IsSecurity(name))
+            if (name.Split('.') is ["schema", "registry", _, ..] or ["basic" or "bearer", "auth", _, ..])
             {
-                Add(property, providers);
+                registryProperties.Add(property);
+            }
+            else if (ClientPropertyNames.Connecting.Contains(name) || others.Contains(name) || UnusedProperties.IsSecurity(name))
+            {
+                Add(property);
             }
             else if (!ClientPropertyNames.Records.Contains(name) && !ClientPropertyNames.WithoutEffect.Contains(name)
                 && !ConfigProviders.IsDeclaration(name))
@@ -65,6 +71,10 @@ internal sealed class ClientPropertiesFile
         }
     }
 
+    /// <summary>Returns the schema registry's settings. Their placeholders are resolved only for commands that use them.</summary>
+    public IEnumerable<KeyValuePair<string, string>> RegistrySettings() =>
+        registryProperties.Select(property => KeyValuePair.Create(property.Name, Resolve(property)));
+
     /// <summary>The value; null when it is missing or empty.</summary>
     public string? Text(string name) => properties.TryGetValue(name, out var property) && property.Value.Length > 0 ? property.Value : null;
 
@@ -78,16 +88,21 @@ internal sealed class ClientPropertiesFile
     private string Label(Property property) =>
         $"{(property.Line == NoLine ? PropertyOption : $"{path}, line {property.Line}")}: {TextInput.Excerpt(property.Name)}";
 
-    private void Add(Property property, ConfigProviders providers)
+    private void Add(Property property)
     {
         if (property.Pitfall is { } pitfall)
         {
             Warnings.Add($"{Label(property)}: {pitfall}");
         }
 
+        properties[property.Name] = property with { Value = Resolve(property) };
+    }
+
+    private string Resolve(Property property)
+    {
         try
         {
-            properties[property.Name] = property with { Value = providers.Resolve(property.Value) };
+            return providers.Resolve(property.Value);
         }
         catch (FormatException error)
         {

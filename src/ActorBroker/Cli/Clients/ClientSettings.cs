@@ -46,6 +46,8 @@ internal sealed class ClientSettings(ClientPropertiesFile file, string servers)
     /// <param name="mode">Who says that a record is done.</param>
     public ShareConsumerOptions ShareConsumer(ShareAcknowledgementMode mode) => With("share.acknowledgement.mode", mode).Bind(static values => ShareConsumerOptions.FromProperties(values));
 
+    public IEnumerable<KeyValuePair<string, string>> RegistrySettings() => file.RegistrySettings();
+
     private string? Text(string name) => told.GetValueOrDefault(name) ?? file.Text(name);
 
     private T Bind<T>(Func<IEnumerable<KeyValuePair<string, string>>, T> read)

@@ -15,16 +15,22 @@ internal sealed class JsonInput(JsonElement element, string file, string path)
     public static JsonInput Read(string file, Func<string, string>? extract = null)
     {
         var text = TextInput.ReadText(file, TextInput.MaxDataBytes).Replace('\u00A0', ' ');
-        text = extract?.Invoke(text) ?? text;
+        return new JsonInput(Parse(extract?.Invoke(text) ?? text, file), file, "");
+    }
+
+    /// <summary>Parses a file's text, which may have comments and trailing commas.</summary>
+    public static JsonElement Parse(string text, string file)
+    {
         try
         {
             using var document = JsonDocument.Parse(text, Options);
-            return new JsonInput(document.RootElement.Clone(), file, "");
+            return document.RootElement.Clone();
         }
         catch (JsonException error)
         {
             var reason = string.IsNullOrWhiteSpace(text) ? "The file is empty." : TextInput.Excerpt(error.Message.Split(" LineNumber:")[0]);
             var hint = text.AsSpan().ContainsAny("'“”„‘’") || !text.Contains('"') ? " JSON needs straight double quotes (\")." : "";
+            hint += text.Contains('\u00A0') ? " Replace the non-breaking spaces with plain ones." : "";
             throw CommandException.Usage(
                 $"{file}, line {error.LineNumber + 1}, column {error.BytePositionInLine + 1}: invalid JSON. {reason}{hint}");
         }

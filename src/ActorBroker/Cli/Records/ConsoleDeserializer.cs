@@ -55,5 +55,5 @@ internal sealed class ConsoleDeserializer
 
     private ReadOnlySpan<byte> Sized(ReadOnlyMemory<byte> bytes, int length) => bytes.Length == length
         ? bytes.Span
-        : throw new CommandException($"{property} expects {length} bytes, but a record has {bytes.Length}. Choose another deserializer.");
+        : throw new FormatException($"{property} expects {length} bytes, but a record has {bytes.Length}. Choose another deserializer.");
 }

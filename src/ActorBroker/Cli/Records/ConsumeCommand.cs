@@ -35,6 +35,9 @@ internal sealed class ConsumeCommand(CommandContext context)
         "--formatter-config", "file", "A file of formatter properties. --formatter-property takes precedence.");
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
+    private readonly SchemaOptions schemas = new(isProducer: false);
+    private readonly Option<bool> skipOnError = CommonOptions.Flag(
+        "--skip-message-on-error", "Report and skip a record that cannot be decoded, instead of exiting.");
 
     public static Command Build(CommandContext context)
     {
@@ -42,8 +45,9 @@ internal sealed class ConsumeCommand(CommandContext context)
         var command = new Command("consume", "Consume records from topics and print them.")
         {
             self.topic, self.include, self.group, self.fromBeginning, self.partition, self.offset, self.maxMessages, self.timeout, self.isolation, self.properties, self.formatterConfig,
-            self.keyDeserializer, self.valueDeserializer, self.access, self.json,
+            self.keyDeserializer, self.valueDeserializer, self.skipOnError, self.access, self.json,
         };
+        self.schemas.AddTo(command);
         command.SetAction(self.RunAsync);
         return command;
     }
@@ -70,12 +74,28 @@ internal sealed class ConsumeCommand(CommandContext context)
             throw CommandException.Usage("--partition and --group cannot be used together: a group assigns partitions automatically.");
         }
 
-        var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
+        var printing = ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
             .WithDefault("key.deserializer", arguments.GetValue(keyDeserializer))
-            .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer)));
+            .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer));
+        var format = new RecordFormat(printing);
+        using var decoder = schemas.Apply(arguments, printing)
+            ? await SchemaRecordDecoder.CreateAsync(context, access.Settings(arguments), printing, cancellation)
+            : null;
         await using var consumer = new KafkaConsumer(Options(arguments));
         await StartAsync(consumer, arguments, cancellation);
-        await new RecordPrinter(context, arguments.GetValue(json) ? null : format) { MaxRecords = arguments.GetValue(maxMessages), PatienceMs = arguments.GetValue(timeout) }.RunAsync(consumer, cancellation);
+        var printer = new RecordPrinter(context, arguments.GetValue(json) ? null : format)
+        {
+            MaxRecords = arguments.GetValue(maxMessages),
+            PatienceMs = arguments.GetValue(timeout),
+            Decoder = decoder,
+            Skip = arguments.GetValue(skipOnError) ? static _ => Task.CompletedTask : null,
+            Unread = record =>
+            {
+                consumer.Seek(record.Partition, record.Offset);
+                return Task.CompletedTask;
+            },
+        };
+        await printer.RunAsync(consumer, cancellation);
         return ExitCode.Ok;
     }
 

@@ -13,7 +13,11 @@ internal sealed class ProduceCommand(CommandContext context)
     private const int MinLineLimitBytes = 16 << 20;
 
     private static readonly string[] Properties =
-        ["parse.key", "key.separator", "parse.headers", "headers.delimiter", "headers.separator", "headers.key.separator", "ignore.error", "null.marker"];
+    [
+        "parse.key", "key.separator", "parse.headers", "headers.delimiter", "headers.separator", "headers.key.separator", "ignore.error",
+        "null.marker", "key.schema", "key.schema.file", "key.schema.id", "value.schema", "value.schema.file", "value.schema.id",
+        .. SchemaOptions.ConnectionProperties,
+    ];
 
     private readonly ClusterAccess access = ClusterAccess.ForRecords(["--producer.config"], "--producer-property");
     private readonly Option<bool> json = CommonOptions.Flag("--json", "Print the partition and offset of each record as a line of JSON.");
@@ -50,6 +54,7 @@ internal sealed class ProduceCommand(CommandContext context)
     private readonly Option<string?> readerConfig = CommonOptions.Text(
         "--reader-config", "file", "A file of reader properties. --reader-property takes precedence.");
     private readonly Option<bool> sync = CommonOptions.Flag("--sync", "Wait for each record to be delivered before reading the next line.");
+    private readonly SchemaOptions schemas = new(isProducer: true);
 
     public static Command Build(CommandContext context)
     {
@@ -58,6 +63,7 @@ internal sealed class ProduceCommand(CommandContext context)
         {
             self.topic, self.partition, self.properties, self.readerConfig, self.compression, self.acks, self.batchSize, self.linger, self.maxBlock, self.requestTimeout, self.maxMemory, self.retryPause, self.metadataAge, self.socketBuffer, self.sync, self.access, self.json,
         };
+        self.schemas.AddTo(command);
         command.SetAction(self.RunAsync);
         return command;
     }
@@ -65,7 +71,11 @@ internal sealed class ProduceCommand(CommandContext context)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var name = CommonOptions.Required(arguments, topic);
-        var lines = new LineParser(ConsoleProperties.Read(arguments, readerConfig, properties, Properties));
+        var reading = ConsoleProperties.Read(arguments, readerConfig, properties, Properties);
+        var encoder = schemas.Apply(arguments, reading)
+            ? await SchemaLineEncoder.CreateAsync(context, access.Settings(arguments), reading, name, cancellation)
+            : null;
+        var lines = new LineParser(reading.WithDefault("parse.key", SchemaOptions.IsSet(reading, "key") ? "true" : null), encoder);
         var failures = 0;
         var options = Options(arguments);
         await using var producer = new KafkaProducer(options);
@@ -85,7 +95,11 @@ internal sealed class ProduceCommand(CommandContext context)
                 break;
             }
 
-            var record = lines.Parse(line, name, arguments.GetValue(partition));
+            if (lines.Parse(line, name, arguments.GetValue(partition)) is not { } record)
+            {
+                continue;
+            }
+
             if (arguments.GetValue(sync))
             {
                 Report(new DeliveryReport(await producer.ProduceAsync(record, cancellation), null));
@@ -133,7 +147,7 @@ internal sealed class ProduceCommand(CommandContext context)
 
     /// <summary>Reads <c>[headers TAB][key TAB]value</c>.</summary>
     /// <remarks>Its strings hold one byte in each character (Latin-1), so that bytes of any encoding are stored unchanged.</remarks>
-    internal sealed class LineParser(ConsoleProperties properties)
+    internal sealed class LineParser(ConsoleProperties properties, SchemaLineEncoder? encoder)
     {
         private readonly bool parsesKey = properties.Flag("parse.key");
         private readonly bool parsesHeaders = properties.Flag("parse.headers");
@@ -145,10 +159,16 @@ internal sealed class ProduceCommand(CommandContext context)
         private readonly string? nullMarker = properties.Optional("null.marker") is { } marker ? AsBytes(marker) : null;
         private int number;
 
-        public ProducerRecord Parse(byte[] bytes, string topic, int? partition)
+        /// <summary>Returns null for a blank line between JSON records.</summary>
+        public ProducerRecord? Parse(byte[] bytes, string topic, int? partition)
         {
             number++;
             var line = Encoding.Latin1.GetString(bytes);
+            if (encoder is not null && string.IsNullOrWhiteSpace(line) && line != nullMarker)
+            {
+                return null;
+            }
+
             RecordHeader[]? headers = null;
             if (parsesHeaders && Cut(ref line, headersDelimiter, "headers.delimiter") is { } headerText && headerText != nullMarker)
             {
@@ -156,7 +176,8 @@ internal sealed class ProduceCommand(CommandContext context)
             }
 
             var key = parsesKey ? Cut(ref line, keySeparator, "key.separator") : null;
-            return new ProducerRecord(topic, Bytes(key), Bytes(line), partition, Headers: headers);
+            var record = new ProducerRecord(topic, Bytes(key), Bytes(line), partition, Headers: headers);
+            return encoder?.Encode(record, number) ?? record;
         }
 
         private string? Cut(ref string line, string separator, string property)

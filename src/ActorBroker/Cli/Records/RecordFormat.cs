@@ -11,7 +11,7 @@ internal sealed class RecordFormat(ConsoleProperties properties)
     [
         "print.timestamp", "print.partition", "print.offset", "print.delivery", "print.epoch", "print.headers", "print.key", "print.value",
         "key.separator", "line.separator", "headers.separator", "null.literal",
-        "key.deserializer", "value.deserializer", "headers.deserializer",
+        "key.deserializer", "value.deserializer", "headers.deserializer", .. SchemaOptions.ConnectionProperties,
     ];
 
     private readonly bool printsTimestamp = properties.Flag("print.timestamp");
@@ -29,6 +29,8 @@ internal sealed class RecordFormat(ConsoleProperties properties)
     private readonly ConsoleDeserializer keys = new(properties, "key.deserializer");
     private readonly ConsoleDeserializer values = new(properties, "value.deserializer");
     private readonly ConsoleDeserializer headers = new(properties, "headers.deserializer");
+
+    public bool HasDeserializer => !(keys.IsRaw && values.IsRaw && headers.IsRaw);
 
     /// <summary>A record for JSON.</summary>
     public static object Describe(ConsumeResult record) => new

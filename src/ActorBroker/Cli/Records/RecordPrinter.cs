@@ -15,6 +15,15 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
     /// <summary>What is done with a record once it is printed.</summary>
     public Func<ConsumeResult, Task>? AfterEach { get; init; }
 
+    /// <summary>Gets the decoder for keys and values with a schema; null for none.</summary>
+    public SchemaRecordDecoder? Decoder { get; init; }
+
+    /// <summary>Gets the action that skips a record that cannot be decoded; null to fail the command instead.</summary>
+    public Func<ConsumeResult, Task>? Skip { get; init; }
+
+    /// <summary>Gets the action that keeps the group from committing the record at which the command stops.</summary>
+    public Func<ConsumeResult, Task>? Unread { get; init; }
+
     public async Task RunAsync(RecordConsumer consumer, CancellationToken cancellation)
     {
         var count = 0L;
@@ -23,8 +32,8 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
             while (count < (MaxRecords ?? long.MaxValue) && await NextAsync(consumer, cancellation) is { } record)
             {
                 count++;
-                Print(record);
-                await (AfterEach?.Invoke(record) ?? Task.CompletedTask);
+                var finish = await TryPrintAsync(record, cancellation) ? AfterEach : Skip;
+                await (finish?.Invoke(record) ?? Task.CompletedTask);
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -46,6 +55,28 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
 
         await context.Out.FlushAsync(cancellation);
         return PatienceMs is { } ms and >= 0 ? await consumer.ConsumeAsync(TimeSpan.FromMilliseconds(ms), cancellation) : await consumer.ConsumeAsync(cancellation);
+    }
+
+    private async ValueTask<bool> TryPrintAsync(ConsumeResult record, CancellationToken cancellation)
+    {
+        try
+        {
+            Print(Decoder is null ? record : await Decoder.DecodeAsync(record, cancellation));
+            return true;
+        }
+        catch (FormatException error) when (Skip is not null)
+        {
+            context.Warn(error.Message);
+            return false;
+        }
+        catch (Exception error) when (error is FormatException or CommandException or OperationCanceledException)
+        {
+            await (Unread?.Invoke(record) ?? Task.CompletedTask);
+            cancellation.ThrowIfCancellationRequested();
+            var option = record.DeliveryCount is null ? "--skip-message-on-error" : "--reject-message-on-error";
+            throw new CommandException(
+                error is FormatException ? $"{error.Message.TrimEnd('.')}. To continue, use {option}." : error.Message);
+        }
     }
 
     private void Print(ConsumeResult record)

@@ -23,6 +23,9 @@ internal sealed class ShareConsumeCommand(CommandContext context)
         "--formatter-config", "file", "A file of formatter properties. --formatter-property takes precedence.");
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
+    private readonly SchemaOptions schemas = new(isProducer: false);
+    private readonly Option<bool> rejectOnError = CommonOptions.Flag(
+        "--reject-message-on-error", "Report and reject a record that cannot be decoded, instead of exiting.");
 
     public static Command Build(CommandContext context)
     {
@@ -30,8 +33,9 @@ internal sealed class ShareConsumeCommand(CommandContext context)
         var command = new Command("share-consume", "Consume records as a member of a share group and print them.")
         {
             self.topic, self.group, self.maxMessages, self.timeout, self.release, self.reject, self.properties, self.formatterConfig,
-            self.keyDeserializer, self.valueDeserializer, self.access, self.json,
+            self.keyDeserializer, self.valueDeserializer, self.rejectOnError, self.access, self.json,
         };
+        self.schemas.AddTo(command);
         command.SetAction(self.RunAsync);
         return command;
     }
@@ -45,9 +49,16 @@ internal sealed class ShareConsumeCommand(CommandContext context)
             throw CommandException.Usage("--release and --reject cannot be used together.");
         }
 
-        var format = new RecordFormat(ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
+        var printing = ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
             .WithDefault("key.deserializer", arguments.GetValue(keyDeserializer))
-            .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer)));
+            .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer));
+        var format = new RecordFormat(printing);
+        using var decoder = schemas.Apply(arguments, printing)
+            ? await SchemaRecordDecoder.CreateAsync(context, access.Settings(arguments), printing, cancellation)
+            : null;
+
+        // Implicit acknowledgement would also accept a record that could not be printed.
+        said ??= decoder is not null || format.HasDeserializer ? AcknowledgeType.Accept : null;
         var options = access.Settings(arguments).With("group.id", arguments.GetValue(group)).Otherwise("group.id", "console-share-consumer")
             .ShareConsumer(said is null ? ShareAcknowledgementMode.Implicit : ShareAcknowledgementMode.Explicit);
         await using var consumer = new KafkaShareConsumer(options);
@@ -56,9 +67,15 @@ internal sealed class ShareConsumeCommand(CommandContext context)
         {
             MaxRecords = arguments.GetValue(maxMessages),
             PatienceMs = arguments.GetValue(timeout),
-            AfterEach = said is { } type ? record => consumer.AcknowledgeAsync(record, type, CancellationToken.None) : null,
+            Decoder = decoder,
+            AfterEach = said is { } type ? Acknowledge(type) : null,
+            Skip = arguments.GetValue(rejectOnError) ? Acknowledge(AcknowledgeType.Reject) : null,
+            Unread = said is null ? null : Acknowledge(AcknowledgeType.Release),
         };
         await printer.RunAsync(consumer, cancellation);
         return ExitCode.Ok;
+
+        Func<ConsumeResult, Task> Acknowledge(AcknowledgeType how) =>
+            record => consumer.AcknowledgeAsync(record, how, CancellationToken.None);
     }
 }

@@ -13,7 +13,7 @@ public sealed class LoadedAssembliesTests
     [
         "Akka.Remote.", "Akka.Cluster.", "Akka.Cluster.Tools.", "Akka.Cluster.Sharding.", "Akka.DistributedData.", "DotNetty.", "Google.Protobuf.", "System.Net.Security.",
         "ActorBroker.Sasl.", "Microsoft.IdentityModel.", "ActorBroker.Monitoring.", "OpenTelemetry.",
-        "ActorBroker.Schemas.", "Avro.", "protobuf-net.", "JsonSchema.Net.", "JsonPath.Net.", "MessagePack.",
+        "ActorBroker.Schemas.", "Avro.", "protobuf-net.", "JsonSchema.Net.", "JsonPath.Net.", "MessagePack.", "ActorBroker.Client.Serdes.",
     ];
 
     [Fact]
