@@ -18,6 +18,9 @@ internal sealed class ActorBrokerCluster(string name)
     /// <summary>Kafka's settings of all nodes, and ours, by their names.</summary>
     public Dictionary<string, string> Settings { get; } = [];
 
+    /// <summary>Gets the settings of the first node alone. <see cref="Settings"/> take precedence.</summary>
+    public Dictionary<string, string> FirstNodeSettings { get; } = [];
+
     /// <summary>All nodes, <c>host:port</c> separated by commas.</summary>
     public ReferenceExpression ConnectionString
     {
@@ -68,7 +71,7 @@ internal sealed class ActorBrokerCluster(string name)
             settings["default.replication.factor"] = $"{replicas}";
         }
 
-        foreach (var (setting, value) in Settings)
+        foreach (var (setting, value) in node.Id == 1 ? FirstNodeSettings.Concat(Settings) : Settings)
         {
             settings[setting] = value;
         }

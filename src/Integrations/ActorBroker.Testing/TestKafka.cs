@@ -44,6 +44,10 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <summary>Gets the value for the clients' <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', nodes.Select(static node => $"127.0.0.1:{node.Port}"));
 
+    /// <summary>Gets the value for the clients' <c>schema.registry.url</c>: one URL for each node, separated by commas.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Http"/> is not set.</exception>
+    public string SchemaRegistryUrl => string.Join(',', nodes.Select(static node => new Uri(node.HttpAddress, "registry")));
+
     /// <summary>Gets the nodes, ordered by id. Ids start at 1.</summary>
     public IReadOnlyList<TestNode> Nodes => nodes;
 
