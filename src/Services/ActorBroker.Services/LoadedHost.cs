@@ -4,6 +4,7 @@ using ActorBroker.Http;
 using ActorBroker.Http.Connections;
 using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Node;
 using ActorBroker.WebConsole.Hosting;
 using Microsoft.Extensions.Logging;
@@ -13,6 +14,8 @@ namespace ActorBroker.Services;
 /// <summary>Keeps the HTTP host's types out of <see cref="NodeServices"/>, so that an idle node does not load them.</summary>
 internal sealed class LoadedHost(HttpHost host) : IAsyncDisposable
 {
+    public ISchemaValidator SchemaValidator { get; } = new RegistryValidator(host);
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static async Task<LoadedHost> StartAsync(
         BrokerOptions options, ServiceEntry[] services, Func<BrokerNode?> node, ILoggerFactory loggers)

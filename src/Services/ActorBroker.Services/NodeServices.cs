@@ -53,6 +53,7 @@ internal sealed class NodeServices : IAsyncDisposable
     {
         HasConsole = options.Console.Enabled,
         AcceptServiceChannel = channel => _ = UseHostAsync(loaded => loaded.Serve(channel), channel),
+        SchemaValidator = options.Registry.Enabled ? new LazySchemaValidator(use => UseHostAsync(use, null)) : null,
         ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded
             ? [.. portProblems, .. loaded.Result.GetProblems()]
             : portProblems,
