@@ -14,6 +14,7 @@ internal sealed class PageSchemas(RestNode node, ServiceRequest request)
 
     private readonly Dictionary<(string Topic, bool IsKey, SchemaPointer Pointer), (ParsedSchema? Schema, string? Error)> schemas = [];
     private long growthBytes;
+    private bool hasCaughtUp;
 
     public async Task LoadAsync(IEnumerable<ConsumeResult> records, bool isKey)
     {
@@ -82,9 +83,12 @@ internal sealed class PageSchemas(RestNode node, ServiceRequest request)
     {
         try
         {
+            // The first miss makes the registry catch up. Binary data can look like thousands of ids.
             var found = pointer.Guid is { } guid
                 ? await registry.FindByGuidAsync(request.Caller, guid, request.Cancellation).ConfigureAwait(false)
+                : hasCaughtUp && !registry.HasLoaded(pointer.Id) ? null
                 : await registry.FindByIdAsync(request.Caller, pointer.Id, subject, request.Cancellation).ConfigureAwait(false);
+            hasCaughtUp |= found is null;
             return found is null ? (null, $"The registry has no schema with {pointer}.") : (found.Parse(), null);
         }
         catch (HttpProblem problem) when (problem.Status >= 500)
