@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
+using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
 
 namespace ActorBroker.Cli.Backups;
 
@@ -119,7 +120,10 @@ internal sealed class TopicRestore(BatchClient client, TransferProgress progress
     {
         // Compression can enlarge a batch, and the topic's limit may have been lowered after a record was written.
         var batchBytes = Math.Min(int.MaxValue, 2L * Math.Max(MaxBatchBytes, Partitions.Max(static one => one.Log.MaxRecordBytes)));
-        return new()
+
+        // Records may be older than the topic's schema validation, and their schemas may be restored after them.
+        var unvalidated = SchemaValidation.Settings.Where(key => SchemaValidation.IsEnabledBy(key, Setting(key)));
+        return new(unvalidated.Select(static key => new KeyValuePair<string, string?>(key, "false")))
         {
             ["cleanup.policy"] = "delete",
             ["retention.ms"] = "-1",

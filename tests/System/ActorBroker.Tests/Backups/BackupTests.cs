@@ -301,6 +301,19 @@ public sealed class BackupTests(BackupClusters clusters) : IClassFixture<BackupC
         Assert.Equal("a", await Values());
     }
 
+    [Fact]
+    public async Task Schema_validation_applies_only_after_the_records_are_restored()
+    {
+        await Create();
+        await Produce("plain");
+        Succeeded(await BackUp());
+
+        Succeeded(await Restore("--config", "confluent.value.schema.validation=true"));
+
+        Assert.Equal("plain", await Values());
+        await Eventually.Holds(async () => (await Overrides()).Contains("confluent.value.schema.validation=true"));
+    }
+
     private static JsonElement Row(CommandRun run) => Succeeded(run).GetProperty("topics")[0];
 
     private static string Warnings(CommandRun run) => Succeeded(run).GetProperty("warnings").ToString();
