@@ -46,7 +46,7 @@ internal sealed class AvroCompatibility(WorkBudget budget) : SchemaPairComparer<
         if (!unions.TryGetValue(union, out var branches))
         {
             unions[union] = branches = Budget.Each(union.Children)
-                .SelectMany(static branch => branch.Aliases.Append(branch.IsNamed ? branch.Name : ""), static (branch, key) => (branch, key))
+                .SelectMany(static branch => branch.Aliases.Append(branch.IsNamed ? branch.Name : "").Select(key => (branch, key)))
                 .ToLookup(static entry => entry.key, static entry => entry.branch);
         }
 
@@ -108,7 +108,9 @@ internal sealed class AvroCompatibility(WorkBudget budget) : SchemaPairComparer<
 
         if (!isWritten && field.Default is null)
         {
-            found.Add("READER_FIELD_MISSING_DEFAULT_VALUE", $"/fields/{index}",
+            // An enum's default does not replace the field's. Java reports that case as a type mismatch.
+            var (type, suffix) = field.Type.DefaultSymbol is null ? ("READER_FIELD_MISSING_DEFAULT_VALUE", "") : ("TYPE_MISMATCH", "/type");
+            found.Add(type, $"/fields/{index}{suffix}",
                 $"The field '{field.Name}' has no default in the reader schema and is missing from the writer schema.",
                 $"Give '{field.Name}' a default in the reader schema (or an alias, if it was renamed), or keep it in both schemas.");
         }

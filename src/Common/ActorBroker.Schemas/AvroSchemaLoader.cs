@@ -247,7 +247,8 @@ internal sealed class AvroSchemaLoader(SchemaSource source, WorkBudget budget)
 
     /// <summary>A definition may be repeated with other docs and aliases, as when two references each contain a common type.</summary>
     private bool SameDefinition(AvroType left, AvroType right) =>
-        (left.Kind, left.Size, left.Fields.Count, left.Children.Length) == (right.Kind, right.Size, right.Fields.Count, right.Children.Length)
+        (left.Kind, left.Size, left.Fields.Count) == (right.Kind, right.Size, right.Fields.Count)
+        && left.Children.Length == right.Children.Length
         && left.Symbols.Keys.SequenceEqual(right.Symbols.Keys)
         && Print(left.Properties) == Print(right.Properties)
         && left.Children.Zip(right.Children, SameType).All(static same => same)

@@ -85,7 +85,8 @@ internal sealed class AvroSchemaPrinter(IEnumerable<AvroType> referenced, bool n
     {
         if (aliases.Length > 0)
         {
-            json.Key("aliases").Items<string>(normalize ? aliases.Order(StringComparer.Ordinal) : aliases, alias => json.Text(shorten(alias)));
+            var ordered = normalize ? [.. aliases.Order(StringComparer.Ordinal)] : aliases;
+            json.Key("aliases").Items(ordered, alias => json.Text(shorten(alias)));
         }
     }
 }

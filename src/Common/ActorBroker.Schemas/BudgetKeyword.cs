@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Json.More;
 using Json.Pointer;
 using Json.Schema;
@@ -11,9 +10,10 @@ namespace ActorBroker.Schemas;
 /// <param name="namePatterns">
 /// The <c>patternProperties</c>. They are tried here first, because the library matches all names without a pause.
 /// </param>
+/// <param name="textPattern">The <c>pattern</c>, which the library would match without a memory limit.</param>
 [SchemaKeyword(Name)]
 [SchemaSpecVersion(SpecVersion.Draft202012)]
-internal sealed class BudgetKeyword(bool uniqueItems, Regex[] namePatterns) : IJsonSchemaKeyword
+internal sealed class BudgetKeyword(bool uniqueItems, JsonSchemaPattern[] namePatterns, JsonSchemaPattern? textPattern) : IJsonSchemaKeyword
 {
     private const string Name = "actorbroker.budget";
 
@@ -69,6 +69,11 @@ internal sealed class BudgetKeyword(bool uniqueItems, Regex[] namePatterns) : IJ
         if (uniqueItems && evaluation.LocalInstance is JsonArray items && HasDuplicates(items))
         {
             evaluation.Results.Fail(UniqueItemsKeyword.Name, "Items should be unique");
+        }
+
+        if (textPattern is not null && SchemaJson.TextOf(evaluation.LocalInstance) is { } text && !textPattern.IsMatch(text))
+        {
+            evaluation.Results.Fail(PatternKeyword.Name, $"Value should match the pattern {textPattern.Regex}");
         }
     }
 

@@ -27,7 +27,9 @@ internal sealed class CanonicalJsonWriter(Func<string, string> formatNumber, boo
     public CanonicalJsonWriter Open(char bracket)
     {
         Separate().Append(bracket);
-        return ++depth <= SchemaJson.MaxDepth ? this : throw new FormatException($"it is nested more than {SchemaJson.MaxDepth} levels deep");
+        return ++depth <= SchemaJson.MaxDepth
+            ? this
+            : throw new FormatException($"it is nested more than {SchemaJson.MaxDepth} levels deep");
     }
 
     public CanonicalJsonWriter Close(char bracket)

@@ -53,7 +53,8 @@ internal readonly record struct ExactNumber(BigInteger Significand, int Exponent
     public bool IsMultipleOf(ExactNumber other) => (AlignedWith(other) % other.AlignedWith(this)).IsZero;
 
     /// <summary>Gives equal numbers one representation, in which integers of ordinary size have no exponent.</summary>
-    public ExactNumber Normalize() => Trim() switch { { Exponent: > 0 and < 20 } whole => new(whole.AlignedWith(One), 0), var rest => rest };
+    public ExactNumber Normalize() =>
+        Trim() switch { { Exponent: > 0 and < 20 } whole => new(whole.AlignedWith(One), 0), var rest => rest };
 
     /// <summary>Formats like Java's <c>BigDecimal.toString</c>.</summary>
     public override string ToString()

@@ -35,7 +35,8 @@ internal sealed class JsonBranchRules(JsonCompatibility comparer, JsonShape read
         : writer.Kind == JsonShapeKind.AllOf && writer.Branches.Any(branch => MayMatchWhole(branch) && comparer.CanRead(reader, branch));
 
     /// <summary>Between two explicit combinations, a plain branch pairs with a branch and never with the whole other side.</summary>
-    private bool MayMatchWhole(JsonShape branch) => !reader.IsCombined || !writer.IsCombined || writer.IsImplicit || branch.Target.IsCombined;
+    private bool MayMatchWhole(JsonShape branch) =>
+        !reader.IsCombined || !writer.IsCombined || writer.IsImplicit || branch.Target.IsCombined;
 
     private void CompareBranches(ViolationTree violations)
     {
@@ -60,13 +61,15 @@ internal sealed class JsonBranchRules(JsonCompatibility comparer, JsonShape read
                 "Keep every branch in the reader schema, or leave the extra branches out of the writer schema.");
         }
 
-        var unpaired = PairIdenticalBranches().FindAll(branch => partners.Count == read || !TryPair(branch, []));
-        if (partners.Count < Math.Min(read, written))
+        var surplus = Math.Max(0, written - read);
+        var unpaired = PairIdenticalBranches().Where(branch => partners.Count < read && !TryPair(branch, [])).Take(surplus + 1).ToList();
+        if (unpaired.Count > surplus)
         {
+            var free = reader.Branches.Where(branch => !partners.ContainsKey(branch));
             violations.Add("COMBINED_TYPE_SUBSCHEMAS_CHANGED", "",
                 $"The writer schema's {unpaired[0].Target} has no compatible counterpart in the reader schema's {reader}.",
                 "Keep each branch, or only loosen it in the reader schema.",
-                Closest(reader.Branches.Where(branch => !partners.ContainsKey(branch)), unpaired));
+                Closest(free.OrderBy(branch => branch.Fingerprint != unpaired[0].Fingerprint), unpaired));
         }
     }
 
@@ -99,7 +102,8 @@ internal sealed class JsonBranchRules(JsonCompatibility comparer, JsonShape read
     /// <summary>Returns the violations of the first two branches of the same kind, which most likely show the author's edit.</summary>
     private ViolationTree? Closest(IEnumerable<JsonShape> readers, IEnumerable<JsonShape> writers)
     {
-        static JsonShapeKind KindOf(JsonShape shape) => shape.Target.Kind is var kind and not JsonShapeKind.Integer ? kind : JsonShapeKind.Number;
+        static JsonShapeKind KindOf(JsonShape shape) =>
+            shape.Target.Kind == JsonShapeKind.Integer ? JsonShapeKind.Number : shape.Target.Kind;
 
         return writers.Join(readers, KindOf, KindOf, (written, read) => comparer.Compare(read, written)
             .Under(reader is { IsCombined: true, IsImplicit: false } ? $"/{reader.Name}/{Array.IndexOf(reader.Branches, read)}" : ""))

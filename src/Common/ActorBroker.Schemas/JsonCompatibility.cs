@@ -25,6 +25,8 @@ internal sealed class JsonCompatibility(bool lenient, WorkBudget budget) : Schem
         }
     }
 
+    protected override JsonShape Resolve(JsonShape node) => node.Target;
+
     protected override void FindViolations(JsonShape reader, JsonShape writer, ViolationTree found)
     {
         if (reader.AllowsAnything || writer.AllowsNothing)
@@ -32,11 +34,7 @@ internal sealed class JsonCompatibility(bool lenient, WorkBudget budget) : Schem
             return;
         }
 
-        if (reader.Kind == JsonShapeKind.Alias || writer.Kind == JsonShapeKind.Alias)
-        {
-            found.Add("", Compare(reader.Target, writer.Target));
-        }
-        else if (reader.IsCombined || writer.IsCombined)
+        if (reader.IsCombined || writer.IsCombined)
         {
             new JsonBranchRules(this, reader, writer, found).Check();
         }

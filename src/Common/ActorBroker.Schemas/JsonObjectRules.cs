@@ -74,7 +74,8 @@ internal sealed class JsonObjectRules(JsonCompatibility comparer, JsonTypeKeywor
         {
             found.Add($"REQUIRED_PROPERTY_ADDED_TO_{(isOpen ? "OPEN" : "UNOPEN")}_CONTENT_MODEL", path,
                 $"The reader schema requires '{shown}' without a default, but the writer schema does not declare it.",
-                $"Make '{shown}' optional or give it a default in the reader schema{(isOpen && !comparer.IsLenient ? $", and {UseLenient}" : "")}.");
+                $"Make '{shown}' optional or give it a default in the reader schema"
+                + (isOpen && !comparer.IsLenient ? $", and {UseLenient}." : "."));
         }
         else if (isOpen && !comparer.IsLenient && !comparer.CanRead(read, JsonShape.Any))
         {

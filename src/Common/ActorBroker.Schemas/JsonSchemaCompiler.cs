@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Json.Schema;
 
 namespace ActorBroker.Schemas;
@@ -58,10 +57,11 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         var patterns = schema["patternProperties"] is { } given
             ? Members(given).ToDictionary(one => Pattern(one.Key), one => Build(one.Value))
             : [];
-        var builder = Start((bool?)schema["uniqueItems"] == true, [.. patterns.Keys]);
+        var pattern = schema["pattern"] is { } text ? Pattern(Text(text)) : null;
+        var builder = Start((bool?)schema["uniqueItems"] == true, [.. patterns.Keys], pattern);
         if (patterns.Count > 0)
         {
-            builder.Add(new PatternPropertiesKeyword(patterns));
+            builder.Add(new PatternPropertiesKeyword(patterns.ToDictionary(static one => one.Key.Regex, static one => one.Value)));
         }
 
         var conjuncts = new List<JsonSchema>();
@@ -77,10 +77,11 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         return conjuncts.Count == 0 ? builder : builder.AllOf(conjuncts);
     }
 
-    private static JsonSchemaBuilder Start(bool uniqueItems = false, Regex[]? namePatterns = null)
+    private static JsonSchemaBuilder Start(
+        bool uniqueItems = false, JsonSchemaPattern[]? namePatterns = null, JsonSchemaPattern? pattern = null)
     {
         var builder = new JsonSchemaBuilder();
-        builder.Add(new BudgetKeyword(uniqueItems, namePatterns ?? []));
+        builder.Add(new BudgetKeyword(uniqueItems, namePatterns ?? [], pattern));
         return builder;
     }
 
@@ -126,7 +127,6 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
 
     private IJsonSchemaKeyword? Assertion(JsonObject schema, string name, JsonNode? value, int draft) => (name, draft) switch
     {
-        ("pattern", _) => new PatternKeyword(Pattern(Text(value))),
         ("minimum", 4) when (bool?)schema["exclusiveMinimum"] == true => new ExclusiveMinimumKeyword(Bound(value)),
         ("maximum", 4) when (bool?)schema["exclusiveMaximum"] == true => new ExclusiveMaximumKeyword(Bound(value)),
         ("minimum", _) => new MinimumKeyword(Bound(value)),
@@ -148,10 +148,10 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         _ => null,
     };
 
-    private Regex Pattern(string pattern)
+    private JsonSchemaPattern Pattern(string pattern)
     {
         budget.Check();
-        return new Regex(pattern, RegexOptions.ECMAScript, TimeSpan.FromSeconds(1));
+        return new JsonSchemaPattern(pattern, timeoutMs: 1_000);
     }
 
     /// <summary>The library compares decimals, but generated schemas often state the range of a double.</summary>

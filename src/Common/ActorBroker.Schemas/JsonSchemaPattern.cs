@@ -4,31 +4,45 @@ using System.Text.RegularExpressions;
 namespace ActorBroker.Schemas;
 
 /// <summary>A regular expression from an untrusted schema.</summary>
+/// <remarks>
+/// The engine checks its timeout when it backtracks, but not while a loop advances and saves backtracking states. So the
+/// number of states is estimated before a match.
+/// </remarks>
 internal sealed partial class JsonSchemaPattern
 {
     private const int MaxLength = 4_096;
-    private const int MaxMandatorySteps = 100_000;
+    private const int MaxMandatoryStates = 100_000;
+    private const int MaxStates = 4_000_000;
+    private const int StatesPerCapture = 3;
 
-    private readonly Regex regex;
+    private readonly double statesPerCharacter;
 
     /// <exception cref="ArgumentException">The pattern is invalid or exceeds a limit.</exception>
-    public JsonSchemaPattern(string text)
+    public JsonSchemaPattern(string text, int timeoutMs)
     {
-        CheckRepetitions(text.Length <= MaxLength ? text : throw new ArgumentException($"it exceeds {MaxLength} characters"));
-        regex = new Regex(text, RegexOptions.ECMAScript, TimeSpan.FromMilliseconds(100));
+        statesPerCharacter = text.Length <= MaxLength ? Weigh(text) : throw new ArgumentException($"it exceeds {MaxLength} characters");
+        Regex = new Regex(text, RegexOptions.ECMAScript, TimeSpan.FromMilliseconds(timeoutMs));
     }
 
-    [GeneratedRegex(@"\\c?.|\[\^?\]?(?>\\c?.|[^\]])*\]|\{[0-9]+|\(\?(?:#|[-+A-Za-z]*[xX])|.", RegexOptions.Singleline)]
+    /// <summary>Safe only for text that has passed <see cref="IsMatch(string)"/>.</summary>
+    public Regex Regex { get; }
+
+    [GeneratedRegex(@"\\c?.|\[\^?\]?(?>\\c?.|[^\]])*\]|\{[0-9]+|\(\?(?:[:#]|[-+A-Za-z]*[xX])|.", RegexOptions.Singleline)]
     private static partial Regex Tokens { get; }
 
-    public bool IsMatch(string name, WorkBudget budget)
+    public bool IsMatch(string text) => statesPerCharacter * (text.Length + 1) <= MaxStates
+        ? Regex.IsMatch(text)
+        : throw new FormatException($"a string of {text.Length} characters is too long for the pattern "
+            + $"'{SchemaJson.Excerpt(Regex.ToString())}'; simplify its repeated groups");
+
+    public bool IsMatch(string text, WorkBudget budget)
     {
         while (true)
         {
             budget.Check();
             try
             {
-                return regex.IsMatch(name);
+                return IsMatch(text);
             }
             catch (RegexMatchTimeoutException)
             {
@@ -37,36 +51,44 @@ internal sealed partial class JsonSchemaPattern
         }
     }
 
-    /// <summary>The engine checks its timeout when it backtracks, but not while it repeats an empty match a mandatory number of times.</summary>
-    private static void CheckRepetitions(string pattern)
+    /// <summary>Returns the states that one iteration of every repeated group saves.</summary>
+    private static double Weigh(string pattern)
     {
         var enclosing = new Stack<double>();
-        var (total, last) = (0.0, 0.0);
+        var (total, previous, repeated) = (0.0, 0.0, 0.0);
         foreach (var match in Tokens.EnumerateMatches(pattern))
         {
-            switch (pattern.AsSpan(match.Index, match.Length))
+            var token = pattern.AsSpan(match.Index, match.Length);
+            var operand = 0.0;
+            switch (token)
             {
-                case "(":
+                case "(" or "(?:":
                     enclosing.Push(total);
-                    (total, last) = (1, 0);
+                    total = token is "(" ? StatesPerCapture : 1;
                     break;
-                case ")" when enclosing.TryPop(out var before):
-                    (total, last) = (before + total, total);
+                case ")":
+                    operand = total;
+                    total += enclosing.TryPop(out var before) ? before : 0;
                     break;
                 case ['(', ..]:
                     throw new ArgumentException("comments and the x flag are not ECMAScript syntax");
-                case ['{', .. { Length: > 0 } count]:
-                    total += last * Math.Clamp(double.Parse(count, CultureInfo.InvariantCulture) - 1, 0, MaxMandatorySteps);
+                case "*" or "+" or ['{', _, ..]:
+                    var minimum = token.Length > 1 ? double.Parse(token[1..], CultureInfo.InvariantCulture) : 1;
+                    total += 1 + (previous * Math.Clamp(minimum - 1, 0, MaxMandatoryStates));
+                    repeated += previous;
                     break;
-                default:
-                    (total, last) = (total + 1, 1);
+                case "?" or "|":
+                    total++;
+                    break;
+                case "^" or "$" or ">" or "'" or [.., >= '0' and <= '9'] or ['\\', 'b' or 'B' or 'A' or 'G' or 'z' or 'Z']:
+                    // An anchor, or possibly the end of a backreference. Both can repeat without consuming text.
+                    operand = 1;
                     break;
             }
 
-            if (total > MaxMandatorySteps)
-            {
-                throw new ArgumentException($"it requires more than {MaxMandatorySteps} repetitions");
-            }
+            previous = total <= MaxMandatoryStates ? operand : throw new ArgumentException("it requires too many repetitions of a group");
         }
+
+        return repeated;
     }
 }

@@ -1,38 +1,42 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Json.Pointer;
 
 namespace ActorBroker.Schemas;
 
 /// <summary>Loads and validates every reachable subschema. It works breadth first, so references do not use the stack.</summary>
-/// <param name="strict">Whether to also validate annotations and unused definitions.</param>
-internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, bool strict, WorkBudget budget)
+internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, WorkBudget budget)
 {
     private const int Visiting = -1;
+    private const int MaxSubschemas = 50_000;
 
     private readonly OrderedDictionary<JsonNode, (JsonShape Shape, int Depth)> subschemas = [];
     private readonly Dictionary<string, JsonSchemaPattern> patterns = [];
     private readonly Dictionary<JsonShape, int> heights = [];
+    private readonly Queue<JsonSubschemaReader> mainDocument = [];
     private int depth;
+    private int loaded;
 
-    public JsonShape Load()
+    /// <returns>The root, and the first mistake in an annotation or an unused definition of the main document.</returns>
+    public (JsonShape Root, string? ToleratedError) Load()
     {
         var root = ShapeOf(documents.Root);
-        for (var i = 0; i < subschemas.Count; i++)
+        LoadPending();
+        try
         {
-            (var node, (var shape, depth)) = subschemas.GetAt(i);
-            budget.Check();
-            if (node is JsonObject schema)
+            while (mainDocument.TryDequeue(out var reader))
             {
-                new JsonSubschemaReader(schema, this, documents, budget).ReadInto(shape, strict && schema.Root == documents.Root);
+                depth = 0;
+                reader.ValidateUnusedKeywords();
+                LoadPending();
             }
-        }
 
-        foreach (var (shape, _) in subschemas.Values)
+            return (root, null);
+        }
+        catch (Exception error) when (error is FormatException or PointerParseException)
         {
-            HeightOf(shape);
+            return (root, error.Message);
         }
-
-        return root;
     }
 
     /// <summary>Returns a shape that is complete only when <see cref="Load"/> returns.</summary>
@@ -47,7 +51,9 @@ internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, bool strict
                 JsonValueKind.False => JsonShapeKind.Never,
                 _ => throw new FormatException($"{SchemaJson.Excerpt(node.GetPath())}: expected a schema, which is an object or a boolean"),
             };
-            subschemas[node] = entry = (new JsonShape(kind), Limited(depth + 1));
+            subschemas[node] = entry = subschemas.Count < MaxSubschemas
+                ? (new JsonShape(kind), Limited(depth + 1))
+                : throw new FormatException($"it has more than {MaxSubschemas} subschemas; share repeated ones with $ref");
         }
 
         return entry.Shape;
@@ -57,7 +63,7 @@ internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, bool strict
     {
         try
         {
-            return patterns.TryGetValue(text, out var known) ? known : patterns[text] = new JsonSchemaPattern(text);
+            return patterns.TryGetValue(text, out var known) ? known : patterns[text] = new JsonSchemaPattern(text, timeoutMs: 100);
         }
         catch (ArgumentException error)
         {
@@ -68,6 +74,30 @@ internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, bool strict
     private static int Limited(int levels) => levels <= SchemaJson.MaxDepth
         ? levels
         : throw new FormatException($"it is nested more than {SchemaJson.MaxDepth} levels deep, counting references");
+
+    private void LoadPending()
+    {
+        var first = loaded;
+        for (; loaded < subschemas.Count; loaded++)
+        {
+            (var node, (var shape, depth)) = subschemas.GetAt(loaded);
+            budget.Check();
+            if (node is JsonObject schema)
+            {
+                var reader = new JsonSubschemaReader(schema, this, documents, budget);
+                reader.ReadInto(shape);
+                if (schema.Root == documents.Root)
+                {
+                    mainDocument.Enqueue(reader);
+                }
+            }
+        }
+
+        for (var i = first; i < loaded; i++)
+        {
+            HeightOf(subschemas.GetAt(i).Value.Shape);
+        }
+    }
 
     /// <summary>Measures the longest chain of shapes that apply to one value. Validating against a cycle would never end.</summary>
     private int HeightOf(JsonShape shape, int level = 0)

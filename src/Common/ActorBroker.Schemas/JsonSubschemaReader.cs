@@ -11,7 +11,7 @@ internal sealed class JsonSubschemaReader(JsonObject schema, JsonShapeLoader loa
 {
     private readonly int draft = documents.DraftOf(schema);
 
-    public void ReadInto(JsonShape shape, bool strict)
+    public void ReadInto(JsonShape shape)
     {
         shape.Branches = draft <= 7 && Has("$ref")
             ? [ReadConstraint("$ref")!]
@@ -19,13 +19,9 @@ internal sealed class JsonSubschemaReader(JsonObject schema, JsonShapeLoader loa
         shape.Kind = shape.Branches.Length switch { 0 => JsonShapeKind.Any, 1 => JsonShapeKind.Alias, _ => JsonShapeKind.AllOf };
         shape.IsImplicit = true;
         shape.HasDefault = Has("default");
-        if (strict)
-        {
-            ValidateUnusedKeywords();
-        }
     }
 
-    private void ValidateUnusedKeywords()
+    public void ValidateUnusedKeywords()
     {
         foreach (var (keyword, _) in schema)
         {
@@ -259,7 +255,8 @@ internal sealed class JsonSubschemaReader(JsonObject schema, JsonShapeLoader loa
 
     private string Text(string keyword) => TextOf(schema[keyword]) ?? throw Expected(schema, keyword, "a string");
 
-    private ExactNumber Number(string keyword) => ExactNumber.Parse(NumberOf(schema[keyword]) ?? throw Expected(schema, keyword, "a number"));
+    private ExactNumber Number(string keyword) =>
+        ExactNumber.Parse(NumberOf(schema[keyword]) ?? throw Expected(schema, keyword, "a number"));
 
     private bool Flag(string keyword) => Has(keyword) && schema[keyword]?.GetValueKind() switch
     {

@@ -21,7 +21,7 @@ internal sealed class JsonTypeKeywords
     public JsonShape? Contains { get; init; }
 
     /// <summary>The schema of the properties or items that no other keyword covers.</summary>
-    public JsonShape Rest { get; init; } = JsonShape.Any;
+    public JsonShape Rest { get => field ?? JsonShape.Any; init; }
 
     public string? RestKeyword { get; init; }
 

@@ -16,6 +16,7 @@ internal sealed class JsonValueSchema : ParsedSchema
 
     private readonly JsonSchemaDocuments documents;
     private readonly JsonShape root;
+    private readonly string? toleratedError;
 
     /// <summary>Costs far more than parsing, and most schemas in a registry never validate a value.</summary>
     private readonly Lazy<JsonSchema> compiled;
@@ -24,7 +25,7 @@ internal sealed class JsonValueSchema : ParsedSchema
         : base(source)
     {
         documents = new JsonSchemaDocuments(source, budget);
-        root = new JsonShapeLoader(documents, strict: false, budget).Load();
+        (root, toleratedError) = new JsonShapeLoader(documents, budget).Load();
         compiled = new(() => WorkBudget.Run(SchemaSubject, Compile));
     }
 
@@ -33,11 +34,11 @@ internal sealed class JsonValueSchema : ParsedSchema
     public static JsonValueSchema Parse(SchemaSource source) =>
         WorkBudget.Run(SchemaSubject, budget => new JsonValueSchema(source, budget));
 
-    public override string Canonicalize(bool normalize) => WorkBudget.Run(
-        SchemaSubject, budget => new CanonicalJsonWriter(CanonicalJsonWriter.AsDecimal, normalize, budget).Value(documents.Root).ToString());
+    public override string Canonicalize(bool normalize) => WorkBudget.Run(SchemaSubject, budget =>
+        new CanonicalJsonWriter(CanonicalJsonWriter.AsDecimal, normalize, budget).Value(documents.Root).ToString());
 
     public override void ValidateStrictly() =>
-        WorkBudget.Run(SchemaSubject, budget => new JsonShapeLoader(documents, strict: true, budget).Load());
+        WorkBudget.Run(SchemaSubject, _ => toleratedError is null ? this : throw new FormatException(toleratedError));
 
     public override IReadOnlyList<SchemaViolation> CheckCanRead(ParsedSchema writer, bool lenient) => writer is JsonValueSchema other
         ? WorkBudget.Run(SchemaSubject, budget => new JsonCompatibility(lenient, budget).Compare(root, other.root).Flatten("#", budget))

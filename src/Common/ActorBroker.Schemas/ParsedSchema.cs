@@ -23,18 +23,17 @@ internal abstract class ParsedSchema(SchemaSource source)
 
     /// <summary>Returns the text that a registry stores and hashes.</summary>
     /// <param name="normalize">Whether to also remove differences that have no meaning, such as the order of keys.</param>
-    public virtual string Canonicalize(bool normalize) => throw new NotSupportedException();
+    public abstract string Canonicalize(bool normalize);
 
     /// <summary>Returns the schema as <c>resolved</c> (Avro) or <c>serialized</c> (Protobuf), or null for any other format.</summary>
     public virtual string? Render(string format) => null;
 
     /// <summary>Rejects mistakes that are tolerated in a stored schema but not in a new one, such as an invalid default.</summary>
-    public virtual void ValidateStrictly() => throw new NotSupportedException();
+    public abstract void ValidateStrictly();
 
     /// <summary>Returns the reasons why this schema cannot read the writer's data; empty if it can.</summary>
-    /// <param name="writer">A schema of the same format.</param>
     /// <param name="lenient">Whether the <c>LENIENT</c> compatibility policy applies. It affects JSON Schema only.</param>
-    public virtual IReadOnlyList<SchemaViolation> CheckCanRead(ParsedSchema writer, bool lenient) => throw new NotSupportedException();
+    public abstract IReadOnlyList<SchemaViolation> CheckCanRead(ParsedSchema writer, bool lenient);
 
     /// <summary>Converts a payload to the format's standard JSON encoding, in UTF-8.</summary>
     public abstract ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null);

@@ -9,6 +9,7 @@ internal static class SchemaJson
 {
     public const int MaxDepth = 256;
 
+    private const int MaxValues = 200_000;
     private const int MaxNumberLength = 1_000;
     private const int MaxExcerptLength = 200;
 
@@ -17,10 +18,11 @@ internal static class SchemaJson
     {
         var options = new JsonReaderOptions { MaxDepth = MaxDepth, CommentHandling = comments };
         var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text.TrimStart('\ufeff')), options);
+        var count = 0;
         try
         {
             reader.Read();
-            var root = ReadValue(ref reader, budget);
+            var root = ReadValue(ref reader, ref count, budget);
 
             // Throws if anything follows the value.
             reader.Read();
@@ -53,9 +55,14 @@ internal static class SchemaJson
     public static string Excerpt(IEnumerable<string> items) =>
         Excerpt(string.Join(", ", items.Take(MaxExcerptLength).Select(static item => Excerpt(item))));
 
-    private static JsonNode? ReadValue(ref Utf8JsonReader reader, WorkBudget budget)
+    private static JsonNode? ReadValue(ref Utf8JsonReader reader, ref int count, WorkBudget budget)
     {
         budget.Check();
+        if (++count > MaxValues)
+        {
+            throw new FormatException($"it has more than {MaxValues} JSON values; simplify or split it");
+        }
+
         switch (reader.TokenType)
         {
             case JsonTokenType.StartObject:
@@ -64,7 +71,7 @@ internal static class SchemaJson
                 {
                     var name = reader.GetString()!;
                     reader.Read();
-                    members[name] = ReadValue(ref reader, budget);
+                    members[name] = ReadValue(ref reader, ref count, budget);
                 }
 
                 return members;
@@ -72,7 +79,7 @@ internal static class SchemaJson
                 var items = new JsonArray(new JsonNodeOptions());
                 while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
                 {
-                    items.Add(ReadValue(ref reader, budget));
+                    items.Add(ReadValue(ref reader, ref count, budget));
                 }
 
                 return items;

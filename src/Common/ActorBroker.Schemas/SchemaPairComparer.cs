@@ -8,6 +8,9 @@ namespace ActorBroker.Schemas;
 internal abstract class SchemaPairComparer<T>(WorkBudget budget)
     where T : class
 {
+    /// <summary>Keeps the live heap small, because the budget does not count garbage collection.</summary>
+    private const int MaxPairs = 100_000;
+
     private readonly ViolationTree inProgress = new();
     private readonly Dictionary<(T, T), ViolationTree> results = [];
     private readonly HashSet<(T, T)> assumed = [];
@@ -20,7 +23,7 @@ internal abstract class SchemaPairComparer<T>(WorkBudget budget)
     public ViolationTree Compare(T reader, T writer)
     {
         budget.Check();
-        var pair = (reader, writer);
+        var pair = (Reader: Resolve(reader), Writer: Resolve(writer));
         if (results.TryGetValue(pair, out var known))
         {
             if (known == inProgress)
@@ -31,9 +34,14 @@ internal abstract class SchemaPairComparer<T>(WorkBudget budget)
             return known;
         }
 
+        if (results.Count >= MaxPairs)
+        {
+            throw new FormatException($"it is too complex to compare within {MaxPairs} pairs of subschemas; simplify or split it");
+        }
+
         var (found, earlierSuccesses) = (new ViolationTree(), successes.Count);
         results[pair] = inProgress;
-        FindViolations(reader, writer, found);
+        FindViolations(pair.Reader, pair.Writer, found);
         var wasAssumed = assumed.Remove(pair);
         if (found.IsEmpty)
         {
@@ -49,6 +57,9 @@ internal abstract class SchemaPairComparer<T>(WorkBudget budget)
 
         return results[pair] = found;
     }
+
+    /// <summary>Returns the node that an alias refers to.</summary>
+    protected virtual T Resolve(T node) => node;
 
     protected abstract void FindViolations(T reader, T writer, ViolationTree found);
 }

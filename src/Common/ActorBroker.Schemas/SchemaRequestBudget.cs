@@ -11,6 +11,7 @@ internal sealed class SchemaRequestBudget
     private TimeSpan remaining = TimeSpan.FromMilliseconds(MaxMilliseconds);
     private TimeSpan started;
     private long checkedAtMs;
+    private bool isExhausted;
 
     /// <summary>The budget whose <see cref="Run"/> is executing on this thread.</summary>
     public static SchemaRequestBudget? Current => current;
@@ -42,9 +43,10 @@ internal sealed class SchemaRequestBudget
     /// <summary>Reading the CPU clock is a system call, so it is read once per tick of the coarse clock.</summary>
     public void Check(long nowMs)
     {
-        if (nowMs != checkedAtMs && Elapsed > remaining)
+        isExhausted |= nowMs != checkedAtMs && Elapsed > remaining;
+        if (isExhausted)
         {
-            throw new FormatException($"it is too complex to process within {MaxMilliseconds} ms of CPU time; simplify or split the schema");
+            throw new FormatException($"it is too complex to process within {MaxMilliseconds} ms of CPU time; simplify or split it");
         }
 
         checkedAtMs = nowMs;

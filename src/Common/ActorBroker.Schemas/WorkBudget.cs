@@ -43,7 +43,12 @@ internal sealed class WorkBudget
 
     public void Check(int depth = 0, long outputBytes = 0)
     {
-        if (depth > MaxDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        {
+            throw new FormatException("it is nested too deeply, counting references");
+        }
+
+        if (depth > MaxDepth)
         {
             throw new FormatException($"it is nested more than {MaxDepth} levels deep");
         }
