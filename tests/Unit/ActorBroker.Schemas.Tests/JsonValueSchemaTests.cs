@@ -18,6 +18,8 @@ public sealed class JsonValueSchemaTests
     [InlineData("{'$ref':'#/x/y','type':'string','x':{'y':{'minimum':1,'maximum':1e308}}}", "1", "0")]
     [InlineData("{'oneOf':[{'$ref':'id.json#/definitions/id'},{'enum':['a']}]}", "1", "'b'")]
     [InlineData("{'$id':'urn:a:b','items':{'$ref':'id.json#/definitions/id'}}", "[1]", "['b']")]
+    [InlineData("{'minLength':1.0,'maxLength':9007199254740991}", "'a'", "''")]
+    [InlineData("{'enum':[1,1.0,{'a':[true,null,'b']}],'then':{'$ref':'#'}}", "{'a':[true,null,'b']}", "2")]
     [InlineData(Draft4 + "'minimum':1,'exclusiveMinimum':true}", "2", "1")]
     [InlineData(Draft2020 + "'unevaluatedProperties':false,'$ref':'#a','$defs':{'x':{'$anchor':'a','properties':{'a':{}}}}}",
         "{'a':1}", "{'b':1}")]
