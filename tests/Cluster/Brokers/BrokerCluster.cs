@@ -10,6 +10,9 @@ internal sealed class BrokerCluster : IDisposable
     /// <summary>How long anything may take that comes for sure, faults or not.</summary>
     public static readonly TimeSpan Patient = TimeSpan.FromSeconds(90);
 
+    /// <summary>Stands for each node's own address in a setting.</summary>
+    public const string OwnAddress = "{address}";
+
     private const int ClientPort = 9092;
     private const int NodePort = 9093;
     private readonly Dictionary<int, BrokerNode> nodes = [];
@@ -169,7 +172,7 @@ internal sealed class BrokerCluster : IDisposable
         foreach (var setting in all)
         {
             command.Add("--set");
-            command.Add(setting);
+            command.Add(setting.Replace(OwnAddress, network.AddressOf(id), StringComparison.Ordinal));
         }
 
         return command;
