@@ -31,6 +31,8 @@ internal sealed class JsonValueSchema : ParsedSchema
 
     public override SchemaFormat Format => SchemaFormat.Json;
 
+    public string? Title => SchemaJson.TextOf((documents.Root as JsonObject)?["title"]);
+
     public static JsonValueSchema Parse(SchemaSource source) =>
         WorkBudget.Run(SchemaSubject, budget => new JsonValueSchema(source, budget));
 

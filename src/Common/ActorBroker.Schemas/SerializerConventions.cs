@@ -10,7 +10,7 @@ internal static class SerializerConventions
     {
         AvroSchema { Root: { Kind: AvroKind.Record } record } => record.FullName,
         ProtobufSchema protobuf => protobuf.Find(messageIndexes)?.FullName.TrimStart('.'),
-        JsonValueSchema => TitleOf(JsonElement.Parse(schema.Canonicalize(normalize: false))),
+        JsonValueSchema json => json.Title,
         _ => null,
     };
 
@@ -41,11 +41,6 @@ internal static class SerializerConventions
         stream.Write(serialized.Span);
         return stream.ToArray();
     }
-
-    private static string? TitleOf(JsonElement root) =>
-        root.ValueKind == JsonValueKind.Object && root.TryGetProperty("title", out var title) && title.ValueKind == JsonValueKind.String
-            ? title.GetString()
-            : null;
 
     /// <summary>A top-level Avro <c>bytes</c> value is written without its length.</summary>
     private static bool IsRawBytes(ParsedSchema schema) => schema is AvroSchema { Root.Kind: AvroKind.Bytes };

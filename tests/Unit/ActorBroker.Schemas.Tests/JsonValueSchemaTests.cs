@@ -34,6 +34,10 @@ public sealed class JsonValueSchemaTests
     }
 
     [Fact]
+    public void A_deep_schema_has_a_record_name() =>
+        Assert.Equal("Deep", Parse(Repeat("{'title':'Deep','items':", 100) + "true" + Repeat("}", 100)).RecordName());
+
+    [Fact]
     public void A_violation_names_its_location() =>
         Rejects("#/a/1: ", () => Parse("{'properties':{'a':{'items':{'type':'integer'}}}}").ToHex("{'a':[1,'x']}"));
 
