@@ -44,7 +44,7 @@ internal sealed class SchemaRecordDecoder(SchemaRegistryClient registry, Console
                 ? JsonSerializer.SerializeToUtf8Bytes(JsonElement.Parse(payload.Span), SchemaDto.Options)
                 : schema.Parsed.Decode(schema.Parsed.ToPayload(payload), indexes);
         }
-        catch (Exception error) when (error is FormatException or JsonException)
+        catch (Exception error) when (error is FormatException or JsonException or InvalidOperationException)
         {
             throw new FormatException($"failed to decode the {part} at offset {record.Offset} of {record.Partition}: {error.Message}");
         }

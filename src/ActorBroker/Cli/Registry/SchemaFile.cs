@@ -44,7 +44,14 @@ internal static class SchemaFile
         type ??= Has("$schema") || (Has("properties") && !Has("fields")) ? SchemaType.Json
             : Has("fields") || Has("symbols") ? SchemaType.Avro
             : throw CommandException.Usage($"{path}: specify the schema's format with {formatOption} avro, protobuf or jsonschema.");
-        return new SchemaDefinition(type.Value, JsonSerializer.Serialize(json, SchemaDto.Options));
+        try
+        {
+            return new SchemaDefinition(type.Value, JsonSerializer.Serialize(json, SchemaDto.Options));
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            throw CommandException.Usage($"{path}: invalid JSON. {error.GetBaseException().Message}");
+        }
 
         bool Has(string name) => json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out _);
     }

@@ -35,7 +35,7 @@ internal sealed class SchemasCommand(CommandContext context)
         "--reference", "name=subject[:version]", "The registered schema for a type name, import or $ref in --file.");
     private readonly Option<bool> normalize = CommonOptions.Flag("--normalize", "With --register: normalize the schema first.");
     private readonly Option<string?> compatibility = CommonOptions.Word(
-        "--compatibility", "The new compatibility level.",
+        "--compatibility", "The new level: NONE, BACKWARD, FORWARD or FULL. Append _TRANSITIVE to check all earlier versions.",
         "NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE");
     private readonly Option<string?> mode = CommonOptions.Word("--mode", "The new mode.", "READWRITE", "READONLY", "IMPORT");
     private readonly Option<bool> deleted = CommonOptions.Flag(
@@ -67,6 +67,7 @@ internal sealed class SchemasCommand(CommandContext context)
     public static Command Build(CommandContext context)
     {
         var self = new SchemasCommand(context);
+        self.compatibility.HelpName = "level";
         var command = new Command("schemas", "List, register, check and delete schemas, and import them from another registry.");
         foreach (var option in (Option[])[.. self.Actions.Keys, .. self.ActionOptions, self.url])
         {

@@ -35,6 +35,7 @@ public sealed class SchemaCommandTests(RegistryClusters clusters) : SerdeTest(cl
     [InlineData("schemas register --subject s --file FILE", "\"string\"", "--format")]
     [InlineData("schemas register --subject s --file FILE", "{\n“type”}", "line 2")]
     [InlineData("schemas register --subject s --format jsonschema --file FILE", """{"schema":"{}"}""", "request or response")]
+    [InlineData("schemas register --subject s --file FILE", """{"fields":[],"doc":"\ud800"}""", "invalid JSON")]
     [InlineData("produce --topic t", "", "--value-format")]
     public async Task Mistakes_are_explained(string command, string file, string message)
     {
