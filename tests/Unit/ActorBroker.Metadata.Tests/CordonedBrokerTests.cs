@@ -42,16 +42,22 @@ public sealed class CordonedBrokerTests
     }
 
     [Fact]
-    public void Who_names_the_broker_gets_it()
+    public void Only_a_reassignment_may_name_a_fully_cordoned_broker()
     {
         var controller = With(2);
+        controller.Create("x", [[1]]);
         Cordon(controller, 1, Disks);
         Cordon(controller, 2, Disks);
 
-        controller.Create("x", [[1]]);
+        var assigned = Clusters.New("y", -1, -1) with
+        {
+            Assignments = ImmutableSortedDictionary<int, ImmutableArray<NodeId>>.Empty.Add(0, [new NodeId(1)]),
+        };
+        var created = controller.Do<CreateTopicsReply>(new CreateTopics([assigned], false));
         var grown = controller.Do<CreatePartitionsReply>(new CreatePartitions([new MorePartitions("x", 2, [[new NodeId(2)]])], false));
 
-        Assert.True(grown.Topics[0].Verdict.IsOk, grown.Topics[0].Verdict.Message);
+        Assert.Equal(MetadataError.InvalidReplicaAssignment, created.Topics[0].Verdict.Error);
+        Assert.Equal(MetadataError.InvalidReplicaAssignment, grown.Topics[0].Verdict.Error);
         Assert.True(controller.Reassign("x", 2).IsOk);
     }
 

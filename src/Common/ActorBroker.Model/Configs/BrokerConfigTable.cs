@@ -151,7 +151,7 @@ internal static class BrokerConfigTable
         new("group.streams.assignors", ConfigType.List,
             "The task assignors available to streams groups. The only one is sticky.",
             options => Join(options.Groups.Streams.Assignors)),
-        new("group.streams.topology.description.plugin.class", ConfigType.String,
+        new("group.streams.topology.description.plugin.class", ConfigType.Class,
             "The store for topology descriptions. Null and Kafka's built-in class both select __consumer_offsets.",
             options => options.Groups.Streams.TopologyDescriptionPlugin),
         new("group.coordinator.rebalance.protocols", ConfigType.List,

@@ -29,6 +29,11 @@ public sealed class BrokerConfigsTests
         types["max.decompressed.message.bytes"] = "INT";
         types["log.remote.copy.lag.bytes"] = types["log.remote.copy.lag.ms"] = "LONG";
         types["sasl.oauthbearer.allow.unverified.issuer"] = types["sasl.oauthbearer.allow.unverified.audience"] = "BOOLEAN";
+        types["group.streams.num.warmup.replicas"] = types["group.streams.max.warmup.replicas"] = "INT";
+        types["group.streams.task.offset.interval.ms"] = types["group.streams.min.task.offset.interval.ms"] = "INT";
+        types["group.streams.acceptable.recovery.lag"] = "LONG";
+        types["group.streams.rack.aware.assignment.tags"] = types["group.streams.assignors"] = "LIST";
+        types["group.streams.topology.description.plugin.class"] = "CLASS";
         var described = BrokerConfigs.Describe(new BrokerOptions(), Nothing, Nothing).ToList();
 
         // Two came with Kafka 4.4, the others went with Kafka 4.

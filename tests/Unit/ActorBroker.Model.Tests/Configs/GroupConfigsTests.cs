@@ -18,6 +18,13 @@ public sealed class GroupConfigsTests
     {
         var kafkas = KafkaFactsAttribute.Rows("group-configs.tsv").ToDictionary(static row => row[0], static row => (row[1], row[2]));
 
+        // Added in Kafka 4.4.
+        kafkas["streams.num.warmup.replicas"] = ("INT", "2");
+        kafkas["streams.task.offset.interval.ms"] = ("INT", "60000");
+        kafkas["streams.acceptable.recovery.lag"] = ("LONG", "10000");
+        kafkas["streams.rack.aware.assignment.tags"] = ("LIST", "");
+        kafkas["streams.assignor.name"] = ("STRING", "sticky");
+
         var described = GroupConfigs.Describe(new Dictionary<string, string>(), Options).ToList();
 
         Assert.Equal(OursAndOfLaterKafkas, described.Select(static config => config.Name).Except(kafkas.Keys));
