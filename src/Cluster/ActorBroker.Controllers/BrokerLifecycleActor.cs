@@ -18,6 +18,9 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LeaveInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>How late a heartbeat response may be before this broker suspects that its leaders were replaced.</summary>
+    private static readonly TimeSpan HeartbeatGrace = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Controllers that start again may be back within this; who has left with the whole cluster is not.</summary>
     private static readonly TimeSpan ControllerAbsenceLimit = TimeSpan.FromSeconds(1);
 
@@ -33,6 +36,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
     private ImmutableArray<BrokerEndpoint> endpoints = [];
     private BrokerEpoch epoch = new(-1);
     private string? lastProblem;
+    private long requestSentAt;
     private bool isAsking;
     private bool hasNews;
     private bool isUnfenced;
@@ -149,6 +153,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         }
 
         isAsking = true;
+        requestSentAt = Environment.TickCount64;
         hasNews = false;
         var standing = directories();
         ControllerCommand command = IsRegistered
@@ -213,6 +218,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         }
 
         lastProblem = null;
+        cluster.HeartbeatValidUntil = reply.IsFenced ? 0 : requestSentAt + (long)(heartbeatInterval + HeartbeatGrace).TotalMilliseconds;
         OnStanding(!reply.IsFenced);
         if (reply.ShouldShutdown)
         {

@@ -27,6 +27,13 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
     /// <summary>Gets or sets this node's contact with other nodes, which indicates whether the image may be stale.</summary>
     internal NodeConnectivity Connectivity { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new();
 
+    /// <summary>Gets or sets the <see cref="Environment.TickCount64"/> at which the last accepted heartbeat becomes too old.</summary>
+    internal long HeartbeatValidUntil { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
+
+    /// <summary>Gets whether a controller may have replaced this node's leaders without its knowledge, as after a pause.</summary>
+    internal bool MayBeReplaced =>
+        Connectivity is { IsQuorumStopped: false } contact && (contact.IsQuorumLost || Environment.TickCount64 > HeartbeatValidUntil);
+
     public ClusterImage Image
     {
         get => image;

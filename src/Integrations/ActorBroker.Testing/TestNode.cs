@@ -73,7 +73,9 @@ public sealed class TestNode
     internal Akka.Actor.ActorSystem? Actors => Parts?.Start.System;
 
     /// <summary>What the node knows of its cluster; null before it does.</summary>
-    internal ClusterImage? Image => Parts?.Broker.Cluster.Image;
+    internal ClusterImage? Image => State?.Image;
+
+    internal ClusterState? State => Parts?.Broker.Cluster;
 
     internal IReadOnlyList<MailboxLoad> MailboxLoads => Parts is { Start: var start } ? MailboxLoad.Of(start.System, start.Node) : [];
 

@@ -69,7 +69,7 @@ internal sealed class Transformer(LoadContext context, GroupHistory group, strin
             {
                 var hops = RecordedProducer.HopsOf(record);
                 await producer.WriteAsync(context.Topics.ChooseBehind(record.Partition, hops, random), hops + 1, new Source(context.Topics.NumberOf(record.Partition), record.Offset));
-                offsets[record.Partition] = new OffsetAndMetadata(record.Offset + 1);
+                offsets[record.Partition] = new OffsetAndMetadata(record.Offset + 1, record.LeaderEpoch);
             }
 
             if (random.Next(300) == 0)

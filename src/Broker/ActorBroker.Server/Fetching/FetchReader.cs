@@ -101,6 +101,11 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         }
 
         var found = partition!.Read(new Offset(target.FetchOffset), limit, isolation, atLeastOneBatch, target.LastFetchedEpoch);
+        if ((found.Error == ReplicaError.OffsetOutOfRange || found.Diverging is not null) && MayBeBehindClient(target, partition))
+        {
+            return Failed(target, ErrorCode.NotLeaderOrFollower, namesLeader: false);
+        }
+
         if (found.Error != ReplicaError.None)
         {
             return Failed(target, found.Error.ToErrorCode());
@@ -129,6 +134,15 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         partition.Traffic.Add(TopicCount.FetchConversions);
         return DownConvert(data, target, limit);
     }
+
+    /// <summary>
+    /// Returns whether the client's position may come from a newer leader. Rejecting it would reset the consumer, which
+    /// then repeats or skips records.
+    /// </summary>
+    private bool MayBeBehindClient(FetchTarget target, Partition partition) =>
+        broker.Cluster.MayBeReplaced
+        && target.FetchOffset >= partition.HighWatermark.Value
+        && broker.PartitionOf(partition.Id.Topic, partition.Id.Partition) is { Replicas.Length: > 1 };
 
     private ErrorCode Find(FetchTarget target, out Partition? partition)
     {
@@ -175,7 +189,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
     private static FetchResponse.AbortedTransaction ToAborted(AbortedRange range) =>
         new() { ProducerId = range.ProducerId.Value, FirstOffset = range.FirstOffset.Value };
 
-    private FetchResponse.PartitionData Failed(FetchTarget target, ErrorCode error)
+    private FetchResponse.PartitionData Failed(FetchTarget target, ErrorCode error, bool namesLeader = true)
     {
         var data = new FetchResponse.PartitionData
         {
@@ -186,7 +200,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
             Records = MemoryRecords.Empty,
         };
         if (error is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch && context.ApiVersion >= FirstVersionWithLeader
-            && target.Topic is { } topic && broker.PartitionOf(topic, target.Partition) is { } known)
+            && namesLeader && target.Topic is { } topic && broker.PartitionOf(topic, target.Partition) is { } known)
         {
             data.CurrentLeader.LeaderId = known.Leader.Value;
             data.CurrentLeader.LeaderEpoch = known.LeaderEpoch.Value;
