@@ -130,7 +130,20 @@ internal sealed class PerfProduceCommand(CommandContext context)
             return lines.Length > 0 ? _ => lines[random.Next(lines.Length)] : throw CommandException.Usage($"{file} has no records.");
         }
 
-        return _ => random.GetItems("ABCDEFGHIJKLMNOPQRSTUVWXYZ"u8, bytes!.Value);
+        return _ => RandomLetters((ulong)random.NextInt64(), bytes!.Value);
+    }
+
+    /// <summary>Uses Knuth's MMIX generator: one call to a seeded <see cref="Random"/> per byte would limit the throughput.</summary>
+    private static byte[] RandomLetters(ulong state, int count)
+    {
+        var letters = new byte[count];
+        foreach (ref var letter in letters.AsSpan())
+        {
+            state = unchecked((state * 6364136223846793005) + 1442695040888963407);
+            letter = (byte)('A' + (((state >> 32) * 26) >> 32));
+        }
+
+        return letters;
     }
 
     /// <summary>One measurement.</summary>
