@@ -76,7 +76,7 @@ internal sealed class CertificatesCommand(CommandContext context)
             rows.AddRange(files.Write(subject, certificate, authority));
         }
 
-        context.Table(["file", "contents", "valid until"], rows);
+        context.Table(["file", "what it is", "valid until"], rows);
         return ExitCode.Ok;
     }
 

@@ -136,7 +136,7 @@ internal sealed class QuorumCommand(CommandContext context)
         }
 
         context.Table(
-            ["#NODE", "ROLE", "DIRECTORY", "#JOURNAL"],
+            ["#NODE", "STANDING", "DIRECTORY", "#JOURNAL"],
             quorum.Voters.Select(one => Row(one, one.NodeId == quorum.LeaderId ? "controller" : "voter")).Concat(quorum.Observers.Select(one => Row(one, "observer"))));
     }
 

@@ -58,7 +58,7 @@ internal sealed class GroupWhy(CommandContext context, NodeDirectories node)
         if (report.Members.Count > 0)
         {
             context.Table(
-                ["CONSUMER-ID", "HOST", "CLIENT-ID", "#LAST-SEEN", "PENDING-ACTION", "#WITHIN", "WAITS-FOR"],
+                ["CONSUMER-ID", "HOST", "CLIENT-ID", "#HEARD-OF", "HAS-TO", "#WITHIN", "WAITS-FOR"],
                 report.Members.Select(static member => (string[])
                 [
                     member.MemberId, member.ClientHost, member.ClientId, Seconds(DateTimeOffset.UtcNow - member.HeardOfAt),
@@ -71,11 +71,11 @@ internal sealed class GroupWhy(CommandContext context, NodeDirectories node)
         {
             context.Line();
             context.Table(
-                ["REBALANCE", "#DURATION", "STATUS", "#MEMBERS", "CAUSE"],
+                ["REBALANCE", "#TOOK", "END", "#MEMBERS", "CAUSE"],
                 report.Rebalances.Select(static rebalance => (string[])
                 [
                     Time(rebalance.BeganAt), Seconds(TimeSpan.FromSeconds(rebalance.Seconds)),
-                    rebalance.IsUnderWay ? "in progress" : rebalance.IsInterrupted ? "interrupted" : "settled",
+                    rebalance.IsUnderWay ? "under way" : rebalance.IsInterrupted ? "another began" : "settled",
                     Text(rebalance.Members), Cause(rebalance.Cause, rebalance.MemberIds),
                 ]));
         }
@@ -84,7 +84,7 @@ internal sealed class GroupWhy(CommandContext context, NodeDirectories node)
         {
             context.Line();
             context.Table(
-                ["LEFT-AT", "CONSUMER-ID", "CAUSE"],
+                ["GONE", "CONSUMER-ID", "CAUSE"],
                 report.Departures.Select(static gone => (string[])[Time(gone.At), gone.MemberId, gone.Cause]));
         }
     }

@@ -36,7 +36,7 @@ internal sealed class AccessWhy(CommandContext context, NodeDirectories node)
         context.Line($"{question.Principal} {(report.IsAllowed ? "may" : "may not")} {question.Operation} on {resource}{(question.Host is { } host ? $" from {host}" : "")}: {report.Reason}.");
         if (report.Command is { } command)
         {
-            context.Line($"To allow it, run: {command}");
+            context.Line($"This would allow it: {command}");
         }
 
         return report.IsAllowed ? ExitCode.Ok : ExitCode.Failed;

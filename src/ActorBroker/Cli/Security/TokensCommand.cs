@@ -98,7 +98,7 @@ internal sealed class TokensCommand(CommandContext context)
         context.Table(
             [
                 "TOKEN-ID", .. withSecret ? ["HMAC"] : Array.Empty<string>(),
-                "OWNER", "REQUESTER", "RENEWERS", "ISSUED", "EXPIRES", "MAX-DATE",
+                "OWNER", "REQUESTER", "RENEWERS", "ISSUED", "EXPIRES", "LASTS-UNTIL",
             ],
             tokens.OrderBy(static token => token.IssuedAt).Select(token => (string[])
             [

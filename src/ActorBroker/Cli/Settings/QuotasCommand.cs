@@ -11,11 +11,11 @@ internal sealed class QuotasCommand(CommandContext context)
     /// <summary>Kafka's names, and what their values count.</summary>
     private static readonly Dictionary<string, string> Units = new()
     {
-        ["producer_byte_rate"] = "bytes/s per node",
-        ["consumer_byte_rate"] = "bytes/s per node",
-        ["request_percentage"] = "% of a thread per node",
+        ["producer_byte_rate"] = "bytes/s for each node",
+        ["consumer_byte_rate"] = "bytes/s for each node",
+        ["request_percentage"] = "% of a thread for each node",
         ["controller_mutation_rate"] = "partitions/s",
-        ["connection_creation_rate"] = "connections/s per node",
+        ["connection_creation_rate"] = "connections/s for each node",
     };
 
     private readonly ClusterAccess access = new();
@@ -130,7 +130,7 @@ internal sealed class QuotasCommand(CommandContext context)
         }
 
         context.Table(
-            ["ENTITY", "QUOTA", "#VALUE", "UNIT"],
+            ["WHO", "QUOTA", "#VALUE", "UNIT"],
             rows.SelectMany(static quota => quota.Values.OrderBy(static value => value.Key, StringComparer.Ordinal).Select(value => (string[])
             [
                 quota.Names, value.Key, value.Value.ToString("0.####", CultureInfo.InvariantCulture), Units.GetValueOrDefault(value.Key, ""),

@@ -75,13 +75,13 @@ internal sealed class SettingsDiff(CommandContext context)
         if (changes.Count > 0)
         {
             context.Table(
-                ["  NAME", "CURRENT", "NEW", "SOURCE"],
+                ["  NAME", "NOW", "THEN", "WRITTEN-IN"],
                 changes.Select(change => (string[])["  " + change.Name, change.Now, Then(change, present), change.Place ?? "-"]));
         }
 
         foreach (var problem in report.Problems)
         {
-            context.Line($"The node would fail to restart: {problem}");
+            context.Line($"It would not start again: {problem}");
         }
     }
 

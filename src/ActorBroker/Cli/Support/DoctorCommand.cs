@@ -149,7 +149,7 @@ internal sealed class DoctorCommand(CommandContext context)
 
         if (found.Length == 0)
         {
-            context.Line("No problems found.");
+            context.Line("Nothing is wrong.");
         }
     }
 }

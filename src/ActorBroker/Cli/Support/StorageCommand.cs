@@ -100,7 +100,7 @@ internal sealed class StorageCommand
         context.Table(["WHAT", "#NUMBER"],
         [
             ["replicas on this node", Text(report.Partitions)],
-            ["bytes hard-linked", Text(report.LinkedBytes)],
+            ["bytes in shared files", Text(report.LinkedBytes)],
             ["bytes copied", Text(report.CopiedBytes)],
             ["users with passwords", Text(report.Users)], ["ACLs", Text(report.Acls)], ["users, clients and addresses with quotas", Text(report.Quotas)], ["delegation tokens", Text(report.Tokens)],
         ]);

@@ -170,7 +170,7 @@ public sealed class SecurityCommandsTests : IDisposable
             Assert.Equal(
                 new CommandRun(
                     1,
-                    "User:alice may not Write on Topic orders from 10.0.0.1: no ACL allows it.\nTo allow it, run: actorbroker acls --add\n",
+                    "User:alice may not Write on Topic orders from 10.0.0.1: no ACL allows it.\nThis would allow it: actorbroker acls --add\n",
                     ""),
                 run);
             Assert.Equal("""{"principal":"User:alice","host":"10.0.0.1","operation":"Write","resourceType":"Topic","resourceName":"orders"}""", asked[1..]);
@@ -184,8 +184,8 @@ public sealed class SecurityCommandsTests : IDisposable
     {
         Assert.Equal(
             """
-            ENTITY                             QUOTA                      VALUE  UNIT
-            any other user, client reports     producer_byte_rate       1048576  bytes/s per node
+            WHO                                QUOTA                      VALUE  UNIT
+            any other user, client reports     producer_byte_rate       1048576  bytes/s for each node
             user alice                         controller_mutation_rate     2.5  partitions/s
 
             """.ReplaceLineEndings("\n").Replace(" ", ""),
