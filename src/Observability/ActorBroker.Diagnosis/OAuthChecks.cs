@@ -51,6 +51,7 @@ internal static class OAuthChecks
     }
 
     private static Finding Unverified(string subject, string claim) => Finding.Warning(
-        $"{subject} has no expected {claim} for OAuth tokens, so it may accept tokens that were meant for another service",
+        $"{subject} has no expected {claim} for OAuth tokens, so it "
+        + (claim == "issuer" ? "accepts any issuer whose key is in the JWKS" : "accepts only tokens without an audience"),
         $"Set {Prefix}expected.{claim}, or set {Prefix}allow.unverified.{claim}=true to accept any {claim}");
 }

@@ -22,5 +22,6 @@ public sealed class OAuthChecksTests
 
         Assert.Equal(FindingLevel.Warning, finding.Level);
         Assert.Contains($"no expected {reported}", finding.What);
+        Assert.Equal(reported == "audience", finding.What.Contains("only tokens without an audience"));
     }
 }
