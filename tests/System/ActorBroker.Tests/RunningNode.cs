@@ -71,6 +71,20 @@ public sealed class RunningNode : IAsyncLifetime
         await InitializeAsync();
     }
 
+    /// <summary>Restarts the node, and lets a test work on its directories in between.</summary>
+    public async Task Restart(Func<Task> whileStopped)
+    {
+        await Stop();
+        try
+        {
+            await whileStopped();
+        }
+        finally
+        {
+            await InitializeAsync();
+        }
+    }
+
     /// <summary>Runs a command against the node.</summary>
     internal Task<Cli.CommandRun> Run(string input, params string[] args) => Cli.CommandRun.Of(input, [.. args, "--bootstrap-server", Address]);
 

@@ -48,6 +48,7 @@ public sealed class Kafka44RequestTests(MonitoredNode monitored) : IClassFixture
     [InlineData("quorum remove-controller --controller-id 7 --unregister", 1, "is not a voter")]
     [InlineData("quorum --unregister", 2, "require --remove")]
     [InlineData("cluster api-versions", 0, "UnregisterController(94)")]
+    [InlineData("quorum", 0, "STANDING")]
     [InlineData("features", 0, "4.4-IV2")]
     public async Task The_commands_accept_Kafkas_arguments(string command, int exitCode, string text)
     {
@@ -99,6 +100,26 @@ public sealed class Kafka44RequestTests(MonitoredNode monitored) : IClassFixture
 
         var (_, output, _) = await monitored.Node.Run("", "configs", "--describe", "--topic", "dlq.jobs");
         Assert.Contains("CreateTime", output);
+    }
+
+    [Fact]
+    public async Task DeleteGroups_v3_removes_the_description_and_has_no_message_for_ordinary_errors()
+    {
+        var broker = monitored.Node.EndPoint;
+        BrokerCalls.CreateTopic(broker, "in", 1, new Dictionary<string, string>());
+        await StreamsCalls.StoreDescriptionAsync(broker, "app", "in");
+
+        Assert.Equal((ErrorCode.None, null), Delete());
+        Assert.Equal((ErrorCode.GroupIdNotFound, null), Delete());
+        Assert.True(StreamsCalls.Join(connection, "app", "in").TopologyDescriptionRequired);
+        Assert.Equal((ErrorCode.NonEmptyGroup, null), Delete());
+        Assert.Empty(await StreamsCalls.DescribedNodesAsync(broker, "app"));
+
+        (ErrorCode, string?) Delete()
+        {
+            var result = Assert.Single(connection.Call<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["app"] }, 3).Results);
+            return (result.ErrorCode, result.ErrorMessage);
+        }
     }
 
     private async Task SetAsync(ConfigResource resource, string name, string value)
