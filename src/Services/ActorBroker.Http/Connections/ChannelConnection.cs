@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -14,6 +15,7 @@ internal sealed class ChannelConnection : ConnectionContext
     private const int SmallReadBytes = 2048;
     private const int LargeReadBytes = 128 * 1024;
     private const int DrainTimeoutMs = 10_000;
+    private const int LingerMs = 5000;
 
     private static readonly PipeOptions InputOptions = new(
         pauseWriterThreshold: 1024 * 1024, resumeWriterThreshold: 512 * 1024, useSynchronizationContext: false);
@@ -44,12 +46,19 @@ internal sealed class ChannelConnection : ConnectionContext
 
     public override async ValueTask DisposeAsync()
     {
+        await input.Reader.CompleteAsync().ConfigureAwait(false); // The pipe discards further input.
         await output.Writer.CompleteAsync().ConfigureAwait(false);
         await copying.WaitAsync(TimeSpan.FromMilliseconds(DrainTimeoutMs)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await closed.CancelAsync().ConfigureAwait(false); // The peer may never read the rest.
         await copying.ConfigureAwait(false);
-        await input.Reader.CompleteAsync().ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Closes in stages (RFC 9112, 9.6). A client that is still sending would otherwise get a reset, not the response.</summary>
+    private static async Task LingerAsync(Socket socket, Task receiving)
+    {
+        socket.Shutdown(SocketShutdown.Send);
+        await receiving.WaitAsync(TimeSpan.FromMilliseconds(LingerMs)).ConfigureAwait(false);
     }
 
     /// <summary>Switches to a large buffer only after a read has filled the previous one.</summary>
@@ -68,6 +77,11 @@ internal sealed class ChannelConnection : ConnectionContext
     {
         Task[] directions = [ReceiveAsync(channel), output.Reader.CopyToAsync(channel, closed.Token)];
         await Task.WhenAny(directions).ConfigureAwait(false);
+        if (directions[1].IsCompletedSuccessfully && channel is NetworkStream network && Features.Get<HttpPeer>() is { IsCutOff: true })
+        {
+            await LingerAsync(network.Socket, directions[0]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         await closed.CancelAsync().ConfigureAwait(false);
         await channel.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAll(directions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

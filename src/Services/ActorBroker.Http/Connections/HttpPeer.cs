@@ -19,6 +19,9 @@ internal sealed class HttpPeer(HttpPort? port, IPAddress address)
     /// <summary>Gets or sets whether Kestrel has passed a request to the host.</summary>
     public bool IsInRequest { get; set; }
 
+    /// <summary>Gets or sets whether a request was rejected without reading it to its end.</summary>
+    public bool IsCutOff { get; set; }
+
     /// <summary>Gets or sets the last verified Authorization header, and the tick count at which to verify it again.</summary>
     public (string Header, VerifiedCredential Credential, long UntilMs)? LastLogin { get; set; }
 }

@@ -5,7 +5,7 @@ using ActorBroker.Model.Options;
 
 namespace ActorBroker.Http.Connections;
 
-/// <summary>Replaces Kestrel's empty responses to oversized or slow request headers with responses that name the setting.</summary>
+/// <summary>Replaces Kestrel's empty responses to oversized, slow or malformed headers with responses that name the cause.</summary>
 /// <remarks>Kestrel has no hook for them. They are the only responses that it starts outside a request.</remarks>
 internal sealed class RejectionWriter(PipeWriter inner, HttpPeer peer, HttpOptions limits) : PipeWriter
 {
@@ -46,6 +46,7 @@ internal sealed class RejectionWriter(PipeWriter inner, HttpPeer peer, HttpOptio
 
         var response = held.WrittenSpan;
         held = null;
+        peer.IsCutOff |= !response.IsEmpty;
         if (response.StartsWith("HTTP/1.1 408"u8))
         {
             Reject("408 Request Timeout", $"The request headers took longer than {limits.HeaderTimeoutMs} ms (http.header-timeout).");
@@ -53,6 +54,10 @@ internal sealed class RejectionWriter(PipeWriter inner, HttpPeer peer, HttpOptio
         else if (response.StartsWith("HTTP/1.1 431"u8) || response.StartsWith("HTTP/1.1 414"u8))
         {
             Reject("413 Content Too Large", $"The URL or the headers exceed {limits.MaxHeaderBytes} bytes (http.max-header-size).");
+        }
+        else if (response.StartsWith("HTTP/1.1 400"u8))
+        {
+            Reject("400 Bad Request", "The request is not valid HTTP/1.1. Percent-encode the URL, and encode header values as UTF-8.");
         }
         else
         {

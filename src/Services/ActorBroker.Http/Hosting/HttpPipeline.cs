@@ -65,12 +65,18 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
             var problem = error is not HttpProblem && instance is { Stopping.IsCancellationRequested: true }
                 ? service!.Unavailable()
                 : ProblemOf(error, context);
+            if (context.RequestAborted.IsCancellationRequested)
+            {
+                return; // Aborting would log every tail and long poll that a client ends.
+            }
+
             if (problem is null || context.Response.HasStarted)
             {
                 context.Abort(); // A truncated response must not look complete.
                 return;
             }
 
+            peer.IsCutOff = problem.Status == 413 || peer.IsOverLimit || context.Request.ContentLength > Options.MaxBodyBytes;
             PrepareError(context, problem, service);
             await (instance?.Service.WriteErrorAsync(context, problem) ?? WriteTextAsync(context, problem.Message)).ConfigureAwait(false);
         }

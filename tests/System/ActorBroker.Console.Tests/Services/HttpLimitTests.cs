@@ -65,10 +65,21 @@ public sealed class HttpLimitTests
         Assert.StartsWith($"HTTP/1.1 {status} ", await ExchangeAsync(kafka.Nodes[0].HttpAddress, request));
     }
 
+    [Fact]
+    public async Task A_client_that_reads_only_after_sending_gets_the_reason()
+    {
+        const int length = 16 << 20; // More than the socket buffers hold.
+        await using var kafka = await SampleService.StartClusterAsync(static options => options.Config("http.max-body-size", "1024"));
+        var (address, rest) = (kafka.Nodes[0].HttpAddress, $"Content-Length: {length}\r\n\r\n{new string(' ', length)}");
+
+        Assert.Contains("http.max-body-size", await ExchangeAsync(address, PostJson + rest));
+        Assert.Contains("UTF-8", await ExchangeAsync(address, $"{PostJson}Kafka-Key: ä\r\n{rest}"));
+    }
+
     private static async Task<string> ExchangeAsync(Uri address, string request)
     {
         using var reader = new StreamReader(await ScriptClient.ConnectAsync(address));
-        await reader.BaseStream.WriteAsync(Encoding.ASCII.GetBytes(request));
+        await reader.BaseStream.WriteAsync(Encoding.Latin1.GetBytes(request));
         return await reader.ReadToEndAsync().WaitAsync(Eventually.Deadline);
     }
 }
