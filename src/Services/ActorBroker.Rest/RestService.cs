@@ -46,13 +46,18 @@ internal sealed class RestService : INodeService
         }
     }
 
-    public Task WriteErrorAsync(HttpContext http, HttpProblem problem)
+    public async Task WriteErrorAsync(HttpContext http, HttpProblem problem)
     {
         var isV3 = http.Request.Path.StartsWithSegments("/v3");
         var message = problem.Hint is null ? problem.Message : $"{problem.Message} {problem.Hint}";
         var error = new RestError(isV3 && problem.Status == 404 ? 404 : RestErrors.CodeOf(problem), message);
-        http.Response.ContentType = MediaTypes.ResponseTo(http.Request);
-        return http.Response.Body.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(error, RestJson.Default.RestError)).AsTask();
+        using var buffer = new BodyBuffer();
+        using (var json = buffer.CreateJsonWriter())
+        {
+            JsonSerializer.Serialize(json, error, RestJson.Default.RestError);
+        }
+
+        await buffer.SendAsync(http.Response, MediaTypes.ResponseTo(http.Request)).ConfigureAwait(false);
     }
 
     public ValueTask DisposeAsync() => new(Task.WhenAll(instances.Local.CloseAsync(), queues.Readers.CloseAsync()));

@@ -22,10 +22,12 @@ internal static class MediaTypes
         foreach (var range in header.SplitAny(",;"))
         {
             var type = header[range].Trim();
-            if (type.Length > Prefix.Length + Suffix.Length
-                && type.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) && type.EndsWith(Suffix, StringComparison.OrdinalIgnoreCase))
+
+            // The version does not matter. Without a format, the JSON of a v1 or unversioned type would be decoded as base64.
+            var rest = type.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) ? type[Prefix.Length..] : [];
+            if (rest.IndexOfAny('.', '+') is > 0 and var end && rest[..end] is not ['v' or 'V', >= '0' and <= '9'])
             {
-                return type[Prefix.Length..^Suffix.Length].ToString();
+                return rest[..end].ToString();
             }
         }
 

@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Http;
 
 namespace ActorBroker.Rest.Common;
 
 /// <summary>Reads and validates the values in a request's path, query and headers.</summary>
-internal static class RequestValues
+internal static partial class RequestValues
 {
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd"];
     private static readonly long MaxTimeMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
@@ -57,9 +58,9 @@ internal static class RequestValues
     {
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms))
         {
+            var iso = BelowMilliseconds().Replace(text.Length > 10 && text[10] == ' ' ? $"{text[..10]}T{text[11..]}" : text, "");
             ms = DateTimeOffset.TryParseExact(
-                text.Replace(' ', '+'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-                || (text.EndsWith('Z') && text.IndexOf('T') == 10 && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out time))
+                iso.Replace(' ', '+'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
                 ? time.ToUnixTimeMilliseconds()
                 : -1;
         }
@@ -75,4 +76,7 @@ internal static class RequestValues
         items is not null && Array.TrueForAll(items, static item => item is not null)
             ? items
             : throw RestErrors.Create(422, $"\"{name}\" must be an array without null items.");
+
+    [GeneratedRegex(@"(?<=\.[0-9]{3})[0-9]+")]
+    private static partial Regex BelowMilliseconds();
 }

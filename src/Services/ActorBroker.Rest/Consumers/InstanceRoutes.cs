@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Http;
@@ -148,7 +149,7 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
 
         foreach (var topic in RequestValues.Required(wanted.Topics ?? [], "topics"))
         {
-            request.Caller.Demand(AclOperation.Read, AclResourceType.Topic, topic);
+            DemandRead(request, topic);
         }
 
         await (wanted.Topics is [] ? instance.UnsubscribeAsync(request.Cancellation) : instance.SubscribeAsync(request, wanted))
@@ -177,7 +178,7 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
             foreach (var item in RequestValues.Required(given, "offsets"))
             {
                 var partition = await FindAsync(request, item.Topic, item.Partition).ConfigureAwait(false);
-                offsets[partition] = new OffsetAndMetadata(CheckOffset(item.Offset + 1), Metadata: item.Metadata);
+                offsets[partition] = new OffsetAndMetadata(CheckOffset(item.Offset + 1), Metadata: CheckMetadata(item.Metadata));
             }
         }
 
@@ -216,6 +217,21 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
         await instance.SeekAsync(request, offsets).ConfigureAwait(false);
     }
 
+    private static void DemandRead(ServiceRequest request, string topic)
+    {
+        if (TopicName.Problem(topic) is { } problem)
+        {
+            throw RestErrors.Create(422, $"Invalid topic name: {problem}");
+        }
+
+        request.Caller.Demand(AclOperation.Read, AclResourceType.Topic, topic);
+    }
+
+    /// <summary>Rejects what does not fit a protocol string. The coordinator enforces the configured limit.</summary>
+    private static string? CheckMetadata(string? metadata) => Encoding.UTF8.GetByteCount(metadata ?? "") <= short.MaxValue
+        ? metadata
+        : throw RestErrors.Create(422, "The metadata of an offset is too long (offset.metadata.max.bytes).");
+
     private static long CheckOffset(long offset) => offset >= 0 ? offset : throw RestErrors.Create(422, "An offset must not be negative.");
 
     private async Task<TopicPartition[]> ReadPartitionsAsync(ServiceRequest request)
@@ -232,7 +248,7 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
 
     private async Task<TopicPartition> FindAsync(ServiceRequest request, string name, int partition)
     {
-        request.Caller.Demand(AclOperation.Read, AclResourceType.Topic, name);
+        DemandRead(request, name);
         var topic = await node.ClientsOf(request).GetTopicAsync(name, create: false, request.Cancellation).ConfigureAwait(false);
         return new TopicPartition(name, RestErrors.CheckPartition(topic, partition));
     }

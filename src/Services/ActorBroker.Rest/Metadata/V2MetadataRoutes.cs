@@ -10,6 +10,11 @@ internal static class V2MetadataRoutes
 {
     public static ServiceRoute[] Routes =>
     [
+        Get("", "Returns an empty object, for checking the connection.", static async request =>
+        {
+            await request.DemandAnyPermissionAsync().ConfigureAwait(false);
+            return new JsonObject();
+        }),
         Get("/brokers", "Lists the broker ids.", static async request =>
         {
             await request.DemandAnyPermissionAsync().ConfigureAwait(false);
