@@ -252,6 +252,7 @@ internal sealed class NodeIncarnation : IDisposable
         };
         host.Bind();
         node.Broker.Stores = host;
+        node.Broker.ServiceProblems = environment.ServiceProblems;
         var epoch = await node.JoinAsync(
             host.Listeners.Select(listener => new BrokerEndpoint(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort, listener.Protocol)), stop).ConfigureAwait(false);
         registration = epoch;

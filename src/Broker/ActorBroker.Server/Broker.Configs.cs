@@ -12,6 +12,9 @@ public sealed partial class Broker
     /// <summary>Gets the logger for settings that are accepted but have no effect.</summary>
     public ILogger ConfigLog { get; init; } = NullLogger.Instance;
 
+    /// <summary>Gets or sets the source of <see cref="ServiceProblemsEntry"/>; null if the process hosts no services.</summary>
+    internal Func<IReadOnlyList<string>>? ServiceProblems { get; set; }
+
     /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>
     internal void WarnIfInert(ConfigResource resource, string name, string? value)
     {

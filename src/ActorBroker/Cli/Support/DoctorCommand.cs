@@ -77,7 +77,7 @@ internal sealed class DoctorCommand(CommandContext context)
 
         foreach (var problem in report?.ServiceProblems ?? [])
         {
-            yield return Finding.Problem(problem, "Check the node's log for the cause. The broker is not affected");
+            yield return ServiceChecks.Of(report!.NodeId, problem);
         }
 
         foreach (var directory in report?.Directories.Where(static directory => directory.Strays > 0) ?? [])
@@ -114,6 +114,7 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         found.AddRange(await health.AuthenticationAsync(cancellation));
+        found.AddRange([.. (await ServiceChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation)).Except(found)]);
         context.Progress("checking disks and transactions");
         found.AddRange(await new DiskHealth(admin, topics, directories).RunAsync(TimeProvider.System, cancellation));
         var search = new HangingTransactionSearch(admin, TimeSpan.FromMinutes(LongestTransactionMinutes));

@@ -6,8 +6,10 @@ namespace ActorBroker.Console.Tests.Services;
 
 public sealed class ServiceLifecycleTests
 {
-    [Fact]
-    public async Task A_failing_service_is_restarted_and_reported_while_the_broker_serves()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_failing_service_is_restarted_and_reported_while_the_broker_serves(bool isDoctorLocal)
     {
         var (directory, metrics) = (Scratch.Create("services-"), $"127.0.0.1:{FreePorts.One()}");
         var (isBroken, starts) = (true, 0);
@@ -28,11 +30,12 @@ public sealed class ServiceLifecycleTests
             await Eventually.Holds(async () => await client.CallAsync("GET", "/sample/topics") == "200 orders");
             await client.CallAsync("POST", "/sample/fail");
 
-            string[] arguments =
-                ["doctor", "--bootstrap-server", kafka.BootstrapServers, "--data-dir", directory.GetDirectories()[0].FullName];
+            string[] local = isDoctorLocal ? ["--data-dir", directory.GetDirectories()[0].FullName] : [];
+            string[] arguments = ["doctor", "--bootstrap-server", kafka.BootstrapServers, .. local];
             using var doctor = Process.Start(
                 new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "actorbroker"), arguments) { RedirectStandardOutput = true })!;
-            Assert.Matches("PROBLEM +The sample service has failed.*background failure", await doctor.StandardOutput.ReadToEndAsync());
+            var lines = (await doctor.StandardOutput.ReadToEndAsync()).Split('\n');
+            Assert.Matches("^PROBLEM .*background failure", Assert.Single(lines, static line => line.Contains("sample service")));
             await Eventually.Holds(async () => await client.CallAsync("GET", "/sample/topics") == "200 orders");
             Assert.Equal(2, starts);
         }

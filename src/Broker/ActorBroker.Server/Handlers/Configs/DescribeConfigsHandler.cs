@@ -43,20 +43,29 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         result.Configs = [.. settings
             .Where(setting => resource.ConfigurationKeys is not { Count: > 0 } keys || keys.Contains(setting.Name))
             .Select(setting => ToResult(setting, request, context.ApiVersion))];
-        if (error == ErrorCode.None && (ConfigResourceType)resource.ResourceType == ConfigResourceType.Broker
-            && resource.ConfigurationKeys?.Contains(CutLinksEntry.Name) == true)
+        if (error == ErrorCode.None && (ConfigResourceType)resource.ResourceType == ConfigResourceType.Broker)
         {
-            result.Configs.Add(new()
-            {
-                Name = CutLinksEntry.Name,
-                Value = CutLinksEntry.Format(broker.Cluster.Connectivity.CutLinks),
-                ReadOnly = true,
-                ConfigSource = (sbyte)ConfigSource.Default,
-                ConfigType = (sbyte)ConfigType.List,
-            });
+            AddIfRequested(CutLinksEntry.Name, ConfigType.List, () => CutLinksEntry.Format(broker.Cluster.Connectivity.CutLinks));
+            AddIfRequested(
+                ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
         }
 
         return result;
+
+        void AddIfRequested(string name, ConfigType type, Func<string> value)
+        {
+            if (resource.ConfigurationKeys?.Contains(name) == true)
+            {
+                result.Configs.Add(new()
+                {
+                    Name = name,
+                    Value = value(),
+                    ReadOnly = true,
+                    ConfigSource = (sbyte)ConfigSource.Default,
+                    ConfigType = (sbyte)type,
+                });
+            }
+        }
     }
 
     private (ErrorCode Error, string? Message, IEnumerable<DescribedConfig> Settings) Find(ConfigResourceType type, string name)

@@ -1,0 +1,28 @@
+using ActorBroker.Client;
+using ActorBroker.Diagnosis;
+using ActorBroker.Model.Configs;
+
+namespace ActorBroker.Cli.Support;
+
+/// <summary>Reports services that have failed or could not open their port.</summary>
+internal static class ServiceChecks
+{
+    public static Finding Of(int nodeId, string problem) =>
+        Finding.Problem(problem, $"Check the log of node {nodeId} for the cause. The broker is not affected");
+
+    /// <summary>Brokers that do not know the entry, such as Kafka's, report nothing.</summary>
+    public static async Task<List<Finding>> OfBrokersAsync(
+        KafkaAdmin admin, IEnumerable<BrokerAddress> brokers, CancellationToken cancellation)
+    {
+        List<Finding> found = [];
+        foreach (var broker in brokers)
+        {
+            var described = await admin.DescribeConfigsAsync(
+                [new(ConfigResourceType.Broker, $"{broker.NodeId}")], [ServiceProblemsEntry.Name], cancellation: cancellation);
+            var entry = described.SelectMany(static one => one.Entries).FirstOrDefault(static one => one.Name == ServiceProblemsEntry.Name);
+            found.AddRange(ServiceProblemsEntry.Parse(entry?.Value).Select(problem => Of(broker.NodeId, problem)));
+        }
+
+        return found;
+    }
+}

@@ -1,0 +1,17 @@
+namespace ActorBroker.Model.Configs;
+
+/// <summary>
+/// A read-only broker entry of DescribeConfigs with one line for each problem of the node's services. It is returned
+/// only when requested by name.
+/// </summary>
+internal static class ServiceProblemsEntry
+{
+    public const string Name = "actorbroker.service.problems";
+
+    private const int MaxLineLength = 1000;
+
+    public static string Format(IEnumerable<string> problems) =>
+        string.Join('\n', problems.Select(static problem => problem[..Math.Min(problem.Length, MaxLineLength)].ReplaceLineEndings(" ")));
+
+    public static string[] Parse(string? value) => value?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
+}
