@@ -7,6 +7,7 @@ using ActorBroker.Harness;
 using ActorBroker.Http;
 using ActorBroker.Http.Access;
 using ActorBroker.Http.Hosting;
+using ActorBroker.Node.Gateway;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Consumers;
 using ActorBroker.Rest.Formats;
@@ -58,6 +59,7 @@ internal static partial class HttpParserFuzz
         ("authorization", "Basic YWxpY2U6c2VjcmV0", Text(static text => AuthorizationHeader.TryParse(text))),
         ("origin", "Origin=http://localhost:8080\nReferer=http://localhost:8080/a\nSec-Fetch-Site=same-origin",
             Text(static text => HostCheck.CheckOrigin(RequestOf(text), allowsLinks: false))),
+        ("tunnel header", "K\u0008User:bob\u000b2001:db8::7\u0003SSL", CheckTunnelHeader),
         ("request target", "/rest//a%2Fb/%25?x=1", Text(static text => Require(ServiceRouter.PathOf(text).StartsWith('/')))),
     ];
 
@@ -144,6 +146,12 @@ internal static partial class HttpParserFuzz
             .Write(json, new ConsumeResult(new("t", 0), 0, 0, bytes, bytes, [new(Encoding.UTF8.GetString(bytes), bytes)], 0));
         json.Flush();
         Require(IsJson(buffer.Written));
+    }
+
+    private static void CheckTunnelHeader(byte[] bytes)
+    {
+        var caller = TunnelHeader.Decode(bytes) ?? throw new HttpProblem(400, "BAD_INPUT", "The header is malformed.");
+        Require(caller.IsNode == (bytes[0] == 'N') && caller == TunnelHeader.Decode(TunnelHeader.Encode(caller)));
     }
 
     /// <summary>Returns the objects before the first error.</summary>
