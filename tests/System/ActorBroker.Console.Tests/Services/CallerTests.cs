@@ -19,15 +19,17 @@ public sealed class CallerTests(SecuredCluster cluster)
         Assert.StartsWith(status, await bob.CallAsync("POST", "/api/v1/topics/classified/messages", """{"partition":1,"value":"v"}"""));
     }
 
-    [Fact]
-    public async Task The_audit_log_has_the_callers_address()
+    [Theory]
+    [InlineData("127.0.0.7", "GET", "/api/v1/nodes")]
+    [InlineData("127.0.0.8", "POST", "/rest/topics/classified/records")]
+    public async Task The_audit_log_has_the_callers_address(string from, string method, string path)
     {
-        using var eve = new ScriptClient(cluster.Address, "eve:e", "127.0.0.7");
+        using var eve = new ScriptClient(cluster.Address, "eve:e", from);
         using var admin = new ScriptClient(cluster.Address, "admin:a");
 
-        Assert.StartsWith("403 ", await eve.CallAsync("GET", "/api/v1/nodes"));
+        Assert.StartsWith("403 ", await eve.CallAsync(method, path));
 
-        await Eventually.Holds(async () => (await admin.CallAsync("GET", "/api/v1/audit")).Contains("127.0.0.7"));
+        await Eventually.Holds(async () => (await admin.CallAsync("GET", "/api/v1/audit")).Contains(from));
     }
 
     [Fact]
