@@ -22,6 +22,7 @@ public sealed class RestClusters : IAsyncLifetime
         Secured = await TestKafka.StartAsync(static options =>
         {
             (options.Brokers, options.Http, options.Tls) = (3, true, true);
+            options.Config("log.retention.ms", "-1"); // Some tests produce old timestamps.
             options.User("admin", "secret").Topic("orders")
                 .Acl(new(new(AclResourceType.Topic, "orders"), "User:alice", AclOperation.Read))
                 .Acl(new(new(AclResourceType.Topic, "orders"), "User:alice", AclOperation.Write))
@@ -32,15 +33,18 @@ public sealed class RestClusters : IAsyncLifetime
 
         // This user has only a SCRAM credential.
         await Secured.Admin.Users.SetPasswordAsync("alice", "secret");
-        await Secured.SettleAsync();
+        await SyncAsync();
     }
+
+    /// <summary>Waits until all three nodes have the metadata changes so far, which they apply in order.</summary>
+    public Task SyncAsync() => TopicAsync();
 
     /// <summary>Creates a topic on the three nodes with the values 0, 1, … in each partition, and returns its name.</summary>
     public async Task<string> TopicAsync(int partitions = 1, int records = 0, string? name = null)
     {
         name ??= $"t{Guid.NewGuid():N}";
         (await Secured.Admin.CreateTopicsAsync([new NewTopic(name, partitions)]))[0].ThrowIfFailed();
-        await Secured.SettleAsync();
+        await Eventually.Holds(() => Secured.Nodes.All(node => node.Image?.FindTopic(name) is not null));
         for (var partition = 0; partition < partitions && records > 0; partition++)
         {
             var lines = string.Join('\n', Enumerable.Range(0, records));

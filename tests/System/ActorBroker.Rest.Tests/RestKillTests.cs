@@ -4,6 +4,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Rest.Tests;
 
 /// <summary>Sends SIGKILL to one of three processes while 50 producers and 50 consumers use all nodes in rotation.</summary>
+[Collection(nameof(RestClusters))] // Keeps its load away from the other tests.
 public sealed class RestKillTests : IDisposable
 {
     private const int Producers = 50;

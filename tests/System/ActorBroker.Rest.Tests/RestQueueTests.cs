@@ -66,7 +66,7 @@ public sealed class RestQueueTests(RestClusters clusters)
         {
             [new(ConfigResourceType.Group, topic)] = [new("share.auto.offset.reset", ConfigOperation.Set, "by_duration:PT1H")],
         });
-        await clusters.Secured.SettleAsync();
+        await clusters.SyncAsync();
         await rest.PostAsync($"topics/{topic}/records", "old", "Kafka-Timestamp: 2020-01-01");
         await rest.PostAsync($"topics/{topic}/records", "new");
 
