@@ -19,6 +19,11 @@ internal static class Keeper
             var nodes = new Nodes(Path.Combine(work, name), count, Nodes.FreePort());
             await nodes.StartAsync(program, [.. KeptData.Settings, .. release.HasCommitLog ? PowerCut.Settings : []]);
             await KeptData.FillAsync(nodes.Bootstrap, (short)count);
+            if (release.Level >= 33)
+            {
+                await KeptData.AddLevel33Async(nodes.Bootstrap);
+            }
+
             var view = release.HasCommitLog
                 ? await PowerCut.ApplyAsync(nodes, count)
                 : await KeptView.TellAsync(nodes.Bootstrap, CancellationToken.None);

@@ -1,4 +1,6 @@
+using System.Net;
 using ActorBroker.Client;
+using ActorBroker.Harness;
 using ActorBroker.Model;
 using ActorBroker.Model.Security;
 using ActorBroker.Records;
@@ -51,6 +53,20 @@ internal static class KeptData
         await DecideTransactionsAsync(bootstrap);
         await ReadInGroupsAsync(bootstrap, admin);
         await AdministerAsync(admin);
+    }
+
+    /// <summary>Adds a topology description, an ACL with a tagged range and, in a cluster, an UnregisterControllerRecord.</summary>
+    public static async Task AddLevel33Async(string bootstrap)
+    {
+        await StreamsCalls.StoreDescriptionAsync(IPEndPoint.Parse(bootstrap.Split(',')[0]), "described", Moved);
+        await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = bootstrap });
+        var range = new AclBinding(AclResource.Cluster, "User:alice", AclOperation.Describe, "010.0.0.0/8");
+        (await admin.Acls.CreateAsync([range]))[0].ThrowIfFailed();
+        var quorum = await admin.DescribeQuorumAsync();
+        if (quorum.Voters.FirstOrDefault(voter => voter.NodeId != quorum.LeaderId) is { } follower)
+        {
+            await admin.UnregisterControllerAsync(follower.NodeId);
+        }
     }
 
     /// <summary>Appends to all partitions of a topic in the same requests, so that one sync covers several logs.</summary>

@@ -46,6 +46,12 @@ internal static class KeptView
         foreach (var group in await admin.ListGroupsAsync())
         {
             lines.Add($"group {group.GroupId}: {group.Type}, {group.State}");
+            if (group.Type == "streams" && await admin.DescribeTopologyAsync(group.GroupId) is { } topology)
+            {
+                lines.AddRange(topology.Subtopologies.SelectMany(static part => part.Nodes).Select(static node =>
+                    $"  {node.Type} {node.Name} [{string.Join(',', node.Topics.Concat(node.Stores))}] to [{string.Join(',', node.Successors)}]"));
+            }
+
             if (group.Type == "share")
             {
                 lines.AddRange((await admin.ListShareGroupOffsetsAsync(group.GroupId)).Select(offset => $"  {offset.Partition} from {offset.StartOffset}"));
