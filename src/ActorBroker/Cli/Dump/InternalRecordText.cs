@@ -23,7 +23,7 @@ internal static class InternalRecordText
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         Converters = { new IdConverter() },
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { LeaveOutType } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { LeaveOutType, OmitUnsetTags } },
     };
 
     /// <summary>The kind that the directory of a log tells.</summary>
@@ -107,6 +107,20 @@ internal static class InternalRecordText
         if (type.Properties.FirstOrDefault(static property => property.Name == "recordType") is { } number)
         {
             type.Properties.Remove(number);
+        }
+    }
+
+    /// <summary>Omits the tagged fields that 0.3.0 added unless they are set, so that other records print as in earlier releases.</summary>
+    private static void OmitUnsetTags(JsonTypeInfo type)
+    {
+        foreach (var property in type.Properties)
+        {
+            if ((type.Type.Name, property.Name) is (nameof(AccessControlEntryRecord), "decimalRange")
+                or (nameof(StreamsGroupTopologyValue), "description")
+                or (nameof(StreamsGroupMetadataValue), "storedDescriptionTopologyEpoch" or "failedDescriptionTopologyEpoch"))
+            {
+                property.ShouldSerialize = static (_, value) => value is not ("" or -1 or ReadOnlyMemory<byte> { IsEmpty: true });
+            }
         }
     }
 
