@@ -10,16 +10,25 @@ namespace ActorBroker.Server.Configs;
 /// </summary>
 public sealed class ConfigView(LiveOptions live)
 {
+    /// <summary>Settings that are internal in Kafka, which lists them only where they are set.</summary>
+    private static readonly HashSet<string> InternalNames =
+    [
+        GroupConfigs.StreamsWarmupReplicas, GroupConfigs.StreamsTaskOffsetInterval, GroupConfigs.StreamsAcceptableRecoveryLag,
+        "group.streams.num.warmup.replicas", "group.streams.max.warmup.replicas", "group.streams.acceptable.recovery.lag",
+        "group.streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms",
+    ];
+
     /// <summary>All settings of a topic with these of its own.</summary>
     public IEnumerable<DescribedConfig> OfTopic(ClusterImage image, IReadOnlyDictionary<string, string> overrides) => DescribedConfig.OfTopic(
         overrides, live.Started.Topics.Defaults, BrokerConfigs.TopicDefaults(OwnSettings(image)), BrokerConfigs.TopicDefaults(image.ConfigOf(ConfigResource.AllBrokers)));
 
     /// <summary>The effective settings of this broker, under Kafka's names.</summary>
     public IEnumerable<DescribedConfig> OfThisBroker(ClusterImage image) =>
-        BrokerConfigs.Describe(live.Started, OwnSettings(image), image.ConfigOf(ConfigResource.AllBrokers));
+        BrokerConfigs.Describe(live.Started, OwnSettings(image), image.ConfigOf(ConfigResource.AllBrokers)).Where(IsListed);
 
     /// <summary>All settings of a group, which need not exist.</summary>
-    public IEnumerable<DescribedConfig> OfGroup(ClusterImage image, string groupId) => GroupConfigs.Describe(image.ConfigOf(ConfigResource.Group(groupId)), live.In(image));
+    public IEnumerable<DescribedConfig> OfGroup(ClusterImage image, string groupId) =>
+        GroupConfigs.Describe(image.ConfigOf(ConfigResource.Group(groupId)), live.In(image)).Where(IsListed);
 
     /// <summary>The settings made for all brokers at run time.</summary>
     public static IEnumerable<DescribedConfig> OfAllBrokers(ClusterImage image) => BrokerConfigs.DescribeDefaults(image.ConfigOf(ConfigResource.AllBrokers));
@@ -27,6 +36,8 @@ public sealed class ConfigView(LiveOptions live)
     /// <summary>The typed settings of a topic in an image.</summary>
     public static TopicConfig TypedTopic(LiveOptions live, ClusterImage image, string topic) =>
         TopicConfig.From(image.ConfigOf(ConfigResource.Topic(topic)), live.In(image).Topics.Defaults);
+
+    private static bool IsListed(DescribedConfig config) => config.Source != ConfigSource.Default || !InternalNames.Contains(config.Name);
 
     private ImmutableSortedDictionary<string, string> OwnSettings(ClusterImage image) => image.ConfigOf(ConfigResource.Broker(live.Started.Node.Id));
 }

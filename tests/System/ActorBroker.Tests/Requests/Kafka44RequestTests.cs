@@ -122,6 +122,24 @@ public sealed class Kafka44RequestTests(MonitoredNode monitored) : IClassFixture
         }
     }
 
+    [Theory]
+    [InlineData("streams.num.warmup.replicas", "2")]
+    [InlineData("streams.task.offset.interval.ms", "60000")]
+    [InlineData("streams.acceptable.recovery.lag", "5")]
+    public async Task Internal_settings_are_listed_only_where_they_are_set(string name, string value)
+    {
+        var group = new ConfigResource(ConfigResourceType.Group, "internal");
+        Assert.False(await IsListedAsync(new(ConfigResourceType.Broker, "1"), $"group.{name}"));
+        Assert.False(await IsListedAsync(group, name));
+
+        await SetAsync(group, name, value);
+
+        await Eventually.Holds(() => IsListedAsync(group, name));
+
+        async Task<bool> IsListedAsync(ConfigResource resource, string key) =>
+            (await admin.DescribeConfigsAsync([resource]))[0].Entries.Any(entry => entry.Name == key);
+    }
+
     private async Task SetAsync(ConfigResource resource, string name, string value)
     {
         var changes = new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> { [resource] = [new(name, ConfigOperation.Set, value)] };
