@@ -48,6 +48,7 @@ public sealed class Kafka44RequestTests(MonitoredNode monitored) : IClassFixture
     [InlineData("quorum remove-controller --controller-id 7 --unregister", 1, "is not a voter")]
     [InlineData("quorum --unregister", 2, "require --remove")]
     [InlineData("cluster api-versions", 0, "UnregisterController(94)")]
+    [InlineData("quorum", 0, "STANDING")]
     [InlineData("features", 0, "4.4-IV2")]
     public async Task The_commands_accept_Kafkas_arguments(string command, int exitCode, string text)
     {
@@ -99,6 +100,44 @@ public sealed class Kafka44RequestTests(MonitoredNode monitored) : IClassFixture
 
         var (_, output, _) = await monitored.Node.Run("", "configs", "--describe", "--topic", "dlq.jobs");
         Assert.Contains("CreateTime", output);
+    }
+
+    [Fact]
+    public async Task DeleteGroups_v3_removes_the_description_and_has_no_message_for_ordinary_errors()
+    {
+        var broker = monitored.Node.EndPoint;
+        BrokerCalls.CreateTopic(broker, "in", 1, new Dictionary<string, string>());
+        await StreamsCalls.StoreDescriptionAsync(broker, "app", "in");
+
+        Assert.Equal((ErrorCode.None, null), Delete());
+        Assert.Equal((ErrorCode.GroupIdNotFound, null), Delete());
+        Assert.True(StreamsCalls.Join(connection, "app", "in").TopologyDescriptionRequired);
+        Assert.Equal((ErrorCode.NonEmptyGroup, null), Delete());
+        Assert.Empty(await StreamsCalls.DescribedNodesAsync(broker, "app"));
+
+        (ErrorCode, string?) Delete()
+        {
+            var result = Assert.Single(connection.Call<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["app"] }, 3).Results);
+            return (result.ErrorCode, result.ErrorMessage);
+        }
+    }
+
+    [Theory]
+    [InlineData("streams.num.warmup.replicas", "2")]
+    [InlineData("streams.task.offset.interval.ms", "60000")]
+    [InlineData("streams.acceptable.recovery.lag", "5")]
+    public async Task Internal_settings_are_listed_only_where_they_are_set(string name, string value)
+    {
+        var group = new ConfigResource(ConfigResourceType.Group, "internal");
+        Assert.False(await IsListedAsync(new(ConfigResourceType.Broker, "1"), $"group.{name}"));
+        Assert.False(await IsListedAsync(group, name));
+
+        await SetAsync(group, name, value);
+
+        await Eventually.Holds(() => IsListedAsync(group, name));
+
+        async Task<bool> IsListedAsync(ConfigResource resource, string key) =>
+            (await admin.DescribeConfigsAsync([resource]))[0].Entries.Any(entry => entry.Name == key);
     }
 
     private async Task SetAsync(ConfigResource resource, string name, string value)
