@@ -5,6 +5,7 @@ using ActorBroker.WebConsole.Messages;
 using ActorBroker.WebConsole.Security;
 using ActorBroker.WebConsole.Reassignments;
 using ActorBroker.WebConsole.Sessions;
+using ActorBroker.WebConsole.Subjects;
 using ActorBroker.WebConsole.Topics;
 using ActorBroker.WebConsole.Transactions;
 using ActorBroker.WebConsole.Transfer;
@@ -17,6 +18,7 @@ internal static class ApiRoutes
     public static RouteTable Create()
     {
         var routes = new RouteTable();
+        var registries = new RecordRegistries();
         SessionEndpoints.Map(routes);
         OverviewEndpoints.Map(routes);
         HistoryEndpoints.Map(routes);
@@ -24,8 +26,9 @@ internal static class ApiRoutes
         ClientEndpoints.Map(routes);
         TopicEndpoints.Map(routes);
         ConfigEndpoints.Map(routes);
-        MessageEndpoints.Map(routes);
-        TransferEndpoints.Map(routes);
+        MessageEndpoints.Map(routes, registries);
+        TransferEndpoints.Map(routes, registries);
+        SubjectOverview.Map(routes);
         GroupEndpoints.Map(routes);
         ShareGroupEndpoints.Map(routes);
         TransactionEndpoints.Map(routes);

@@ -37,7 +37,10 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     {
         var sessions = new SessionTable(context.Node, node, asksForCertificates);
         services = new ConsoleServices(
-            context.Options.Console, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping);
+            context.Options.Console, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
+        {
+            RegistryHost = context.Options.Registry.Enabled && context.Node is not ExternalNode ? context : null,
+        };
         return Task.CompletedTask;
     }
 

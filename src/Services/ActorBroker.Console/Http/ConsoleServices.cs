@@ -1,3 +1,4 @@
+using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using Microsoft.Extensions.Logging;
 
@@ -6,4 +7,8 @@ namespace ActorBroker.WebConsole.Http;
 /// <summary>What endpoints have in common.</summary>
 /// <param name="Sessions">Who has logged in.</param>
 /// <param name="Stopping">Cancelled when the web server ends.</param>
-internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node, SessionTable Sessions, ILogger Logger, CancellationToken Stopping);
+internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node, SessionTable Sessions, ILogger Logger, CancellationToken Stopping)
+{
+    /// <summary>Gets the context that provides the built-in schema registry, or null if there is none.</summary>
+    public ServiceContext? RegistryHost { get; init; }
+}

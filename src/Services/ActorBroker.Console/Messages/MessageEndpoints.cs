@@ -9,7 +9,7 @@ using ActorBroker.WebConsole.Sessions;
 namespace ActorBroker.WebConsole.Messages;
 
 /// <summary>Records: looking at them, following them, downloading and writing them.</summary>
-internal sealed class MessageEndpoints
+internal sealed class MessageEndpoints(RecordRegistries registries)
 {
     private const string Query = "?from&partition&limit&filter&key&value";
     private const int DefaultLimit = 50;
@@ -20,16 +20,17 @@ internal sealed class MessageEndpoints
     /// <summary>Each may have a record of any size in memory.</summary>
     private readonly ReadingTurns reading = new(4, TimeSpan.FromSeconds(10));
     private readonly ReadingTurns following = new(50, TimeSpan.Zero);
-    private readonly Lock gate = new();
-    private SchemaRegistry? registry;
 
-    public static void Map(RouteTable routes)
+    public static void Map(RouteTable routes, RecordRegistries registries)
     {
-        var self = new MessageEndpoints();
+        var self = new MessageEndpoints(registries);
         routes.Get("/topics/{topic}/messages" + Query, "Returns a page of records. Set from to beginning, end, offset:N, time:UNIX_MS or the cursor of a previous response.", static () => MessageJson.Default.MessagePage, self.ReadAsync);
         routes.Raw("/topics/{topic}/messages/{partition}/{offset}/value", "Downloads the complete value of a record.", self.DownloadAsync);
         routes.Events("/topics/{topic}/tail" + Query, "Streams new records as server-sent events: record, dropped (over the rate limit) and problem (ends the stream).", self.FollowAsync);
-        routes.Change("POST", "/topics/{topic}/messages", "Produces a record.", static () => MessageJson.Default.NewMessage, static () => MessageJson.Default.StoredMessage, MessageWriter.WriteAsync);
+        routes.Change(
+            "POST", "/topics/{topic}/messages", "Produces a record. A key or value with a subject is JSON, encoded with that schema.",
+            static () => MessageJson.Default.NewMessage, static () => MessageJson.Default.StoredMessage,
+            (request, message) => MessageWriter.WriteAsync(request, message, registries.For(request)));
         routes.Ask("/filter/check", "Validates a record filter.", static () => MessageJson.Default.FilterText, static () => MessageJson.Default.FilterCheck, static (_, body) => Task.FromResult(Check(body.Filter)));
     }
 
@@ -132,18 +133,13 @@ internal sealed class MessageEndpoints
     private MessageReader ReaderOf(ConsoleRequest request) => new(request.User.Client(), request.User.Admin, PresenterOf(request));
 
     private MessagePresenter PresenterOf(ConsoleRequest request) => new(
-        new RecordMask(request.Services.Options.Masking, request.Route("topic")), RegistryOf(request.Services.Options.SchemaRegistry), FormatOf(request, "key"), FormatOf(request, "value"));
+        new RecordMask(request.Services.Options.Masking, request.Route("topic")), null, FormatOf(request, "key"), FormatOf(request, "value"))
+    {
+        Lookup = registries.For(request),
+    };
 
     private static string FormatOf(ConsoleRequest request, string part) =>
         request.Query(part) is not { Length: > 0 } format ? ValueFormats.Auto
         : ValueFormats.All.Contains(format) ? format
         : throw ProblemException.BadInput($"Unknown {part} format '{format}'.", $"Valid formats: {string.Join(", ", ValueFormats.All)}.");
-
-    private SchemaRegistry? RegistryOf(Uri? address)
-    {
-        lock (gate)
-        {
-            return address is null ? null : registry ??= new SchemaRegistry(address);
-        }
-    }
 }

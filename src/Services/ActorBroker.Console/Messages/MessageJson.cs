@@ -21,7 +21,26 @@ internal sealed partial class MessageJson : JsonSerializerContext;
 /// <param name="Partition">Null lets the key decide, or chance.</param>
 /// <param name="Key">Null for none; it is not the same as an empty one.</param>
 /// <param name="Encoding">Of key and value: <c>text</c>, <c>hex</c> or <c>base64</c>. Headers are text.</param>
-public sealed record NewMessage(int? Partition = null, string? Key = null, string? Value = null, string Encoding = "text", IReadOnlyList<NewHeader>? Headers = null);
+public sealed record NewMessage(int? Partition = null, string? Key = null, string? Value = null, string Encoding = "text", IReadOnlyList<NewHeader>? Headers = null)
+{
+    /// <summary>Gets the subject whose schema encodes the key. The key is then JSON, regardless of the encoding.</summary>
+    public string? KeySubject { get; init; }
+
+    /// <summary>Gets the version of <see cref="KeySubject"/>; the latest by default.</summary>
+    public int? KeyVersion { get; init; }
+
+    /// <summary>Gets the name of the key's Protobuf message; the first message by default.</summary>
+    public string? KeyMessageType { get; init; }
+
+    /// <summary>Gets the subject whose schema encodes the value. The value is then JSON, regardless of the encoding.</summary>
+    public string? ValueSubject { get; init; }
+
+    /// <summary>Gets the version of <see cref="ValueSubject"/>; the latest by default.</summary>
+    public int? ValueVersion { get; init; }
+
+    /// <summary>Gets the name of the value's Protobuf message; the first message by default.</summary>
+    public string? ValueMessageType { get; init; }
+}
 
 public sealed record NewHeader(string Key, string? Value);
 

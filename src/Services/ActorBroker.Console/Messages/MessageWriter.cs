@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Records;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Messages.Showing;
 using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Messages;
@@ -9,7 +10,7 @@ namespace ActorBroker.WebConsole.Messages;
 /// <summary>Writes records that people typed.</summary>
 internal static class MessageWriter
 {
-    public static async Task<StoredMessage> WriteAsync(ConsoleRequest request, NewMessage message)
+    public static async Task<StoredMessage> WriteAsync(ConsoleRequest request, NewMessage message, ISchemaLookup? registry)
     {
         var name = request.Route("topic");
         var topic = (await request.User.Admin.DescribeTopicsAsync([name], request.Cancellation).ConfigureAwait(false)).Single();
@@ -19,8 +20,12 @@ internal static class MessageWriter
             throw ProblemException.BadInput($"The partition must be between 0 and {topic.Partitions.Count - 1} for topic '{name}'.");
         }
 
+        var key = await new TypedPayload("key", message.Key, message.KeySubject, message.KeyVersion, message.KeyMessageType)
+            .EncodeAsync(registry, request.Cancellation).ConfigureAwait(false) ?? Bytes(message.Key, message.Encoding, "key");
+        var value = await new TypedPayload("value", message.Value, message.ValueSubject, message.ValueVersion, message.ValueMessageType)
+            .EncodeAsync(registry, request.Cancellation).ConfigureAwait(false) ?? Bytes(message.Value, message.Encoding, "value");
         var record = new ProducerRecord(
-            name, Bytes(message.Key, message.Encoding, "key"), Bytes(message.Value, message.Encoding, "value"), message.Partition, null,
+            name, key, value, message.Partition, null,
             [.. (message.Headers ?? []).Select(static header => new RecordHeader(header.Key, header.Value is null ? null : (ReadOnlyMemory<byte>?)Encoding.UTF8.GetBytes(header.Value)))]);
         await using var producer = new KafkaProducer(request.User.Producer());
         var stored = await producer.ProduceAsync(record, request.Cancellation).ConfigureAwait(false);

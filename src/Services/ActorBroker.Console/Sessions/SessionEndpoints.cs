@@ -30,8 +30,14 @@ internal static class SessionEndpoints
         await AnswerAsync(request, null, routes).ConfigureAwait(false);
     }
 
-    private static Task AnswerAsync(ConsoleRequest request, Session? session, RouteTable routes) =>
-        request.AnswerAsync(request.Services.Sessions.Describe(
-            session, ["GET /openapi.json", .. routes.Routes.Select(static route => $"{route.Method} {route.Path}")]),
-            FrameJson.Default.SessionInfo);
+    private static Task AnswerAsync(ConsoleRequest request, Session? session, RouteTable routes)
+    {
+        var services = request.Services;
+        var available = from route in routes.Routes
+                        where services.RegistryHost is not null || !route.Path.StartsWith("/schemas", StringComparison.Ordinal)
+                        select $"{route.Method} {route.Path}";
+        var info = services.Sessions.Describe(session, ["GET /openapi.json", .. available]);
+        return request.AnswerAsync(
+            info with { ExternalSchemaRegistry = services.Options.SchemaRegistry is not null }, FrameJson.Default.SessionInfo);
+    }
 }

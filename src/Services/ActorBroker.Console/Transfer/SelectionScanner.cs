@@ -6,6 +6,7 @@ using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages;
 using ActorBroker.WebConsole.Messages.Masking;
 using ActorBroker.WebConsole.Messages.Reading;
+using ActorBroker.WebConsole.Messages.Showing;
 using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Transfer;
@@ -19,17 +20,22 @@ internal sealed class SelectionScanner
     private readonly ConsoleRequest request;
     private readonly RecordSelection selection;
     private readonly MessageQuery query;
-    private readonly RecordMask mask;
+    private readonly MessagePresenter presenter;
     private Dictionary<TopicPartition, OffsetRange> ranges = [];
     private HashSet<RecordAddress>? addresses;
     private int? limit;
 
-    private SelectionScanner(ConsoleRequest request, RecordSelection selection)
+    private SelectionScanner(ConsoleRequest request, RecordSelection selection, ISchemaLookup? registry)
     {
         (this.request, this.selection, limit) = (request, selection, selection.Limit);
         var from = MessageEndpoints.ParsePosition(selection.From ?? "beginning");
         query = new MessageQuery(request.Route("topic"), selection.Partition, from, 1, MessageEndpoints.ParseFilter(selection.Filter));
-        mask = new RecordMask(request.Services.Options.Masking, query.Topic);
+        var mask = new RecordMask(request.Services.Options.Masking, query.Topic);
+
+        // A plain transfer must work without the registry, but a filter must not skip records because it is unavailable.
+        var isRequired = request.QueryFlag("decode") || !query.Filter.IsEverything;
+        presenter =
+            new MessagePresenter(mask, null) { Lookup = isRequired || !mask.IsEmpty ? registry : null, RequiresSchemas = isRequired };
         addresses = selection.Records?.ToHashSet();
     }
 
@@ -50,15 +56,15 @@ internal sealed class SelectionScanner
     };
 
     /// <exception cref="ProblemException">The selection is invalid, or a selected partition is unavailable.</exception>
-    public static async Task<SelectionScanner> OpenAsync(ConsoleRequest request, RecordSelection selection)
+    public static async Task<SelectionScanner> OpenAsync(ConsoleRequest request, RecordSelection selection, ISchemaLookup? registry)
     {
-        var scanner = new SelectionScanner(request, selection);
+        var scanner = new SelectionScanner(request, selection, registry);
         await scanner.ResolveAsync().ConfigureAwait(false);
         return scanner;
     }
 
     /// <summary>Returns the matches of the next step. The filter sees only the masked record.</summary>
-    public async IAsyncEnumerable<(ConsumeResult Stored, ConsumeResult Masked)> ReadStepAsync(
+    public async IAsyncEnumerable<(ConsumeResult Stored, VisibleRecord Masked)> ReadStepAsync(
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var before = Remaining;
@@ -68,7 +74,7 @@ internal sealed class SelectionScanner
         await foreach (var stored in reader.ReadAsync(ranges, new ReadBudget(MaxStepBytes, MaxStepMs), cancellation).ConfigureAwait(false))
         {
             if (addresses?.Remove(new RecordAddress(stored.Partition.Partition, stored.Offset)) != false
-                && mask.Apply(stored) is var masked && query.Filter.Takes(masked))
+                && await presenter.OpenAsync(stored, cancellation).ConfigureAwait(false) is var masked && masked.Matches(query.Filter))
             {
                 yield return (stored, masked);
                 if (--limit == 0)
@@ -96,7 +102,7 @@ internal sealed class SelectionScanner
         var until = selection.Until is null ? null : ReadPosition.TryParse(selection.Until) is { From: ReadFrom.Onward } cursor
             ? cursor.Offsets
             : throw ProblemException.BadInput("'until' must be the cursor of a previous copy response.");
-        var reader = new MessageReader(request.User.Client(), admin, new MessagePresenter(mask, null));
+        var reader = new MessageReader(request.User.Client(), admin, presenter);
         var topic = await reader.FindAsync(query.Topic, cancellation).ConfigureAwait(false);
         if (query.From.IsBackward && limit is { } count)
         {

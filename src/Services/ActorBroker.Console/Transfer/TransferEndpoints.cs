@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Messages;
 using ActorBroker.WebConsole.Messages.Reading;
 
 namespace ActorBroker.WebConsole.Transfer;
 
 /// <summary>Exports, imports and copies records.</summary>
-internal sealed class TransferEndpoints
+internal sealed class TransferEndpoints(RecordRegistries registries)
 {
     private const string CsvType = "text/csv";
     private const string JsonLinesType = "application/x-ndjson";
@@ -14,14 +15,15 @@ internal sealed class TransferEndpoints
     /// <summary>Separate from the limit on browsing, so that slow downloads cannot block it.</summary>
     private readonly ReadingTurns limiter = new(4, TimeSpan.FromSeconds(10));
 
-    public static void Map(RouteTable routes)
+    public static void Map(RouteTable routes, RecordRegistries registries)
     {
-        var self = new TransferEndpoints();
+        var self = new TransferEndpoints(registries);
         routes.Raw(
-            "/topics/{topic}/export?format&from&partition&limit&filter", "Downloads all matching records. The format is jsonl or csv.",
+            "/topics/{topic}/export?format&from&partition&limit&filter&decode",
+            "Downloads all matching records. The format is jsonl or csv.",
             request => self.ExportAsync(request, SelectionOf(request)));
         routes.Add(new Route(
-            "POST", "/topics/{topic}/export?format", "Downloads selected records. The format is jsonl or csv.", RouteKind.Reads,
+            "POST", "/topics/{topic}/export?format&decode", "Downloads selected records. The format is jsonl or csv.", RouteKind.Reads,
             static () => TransferJson.Default.RecordSelection, null, self.ExportSelectionAsync));
         routes.Add(new Route(
             "POST", "/topics/{topic}/import?keepPartitions&keepTimestamps&validateOnly",
@@ -60,7 +62,8 @@ internal sealed class TransferEndpoints
         using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
         using var hosted = request.Hosted.CreateStreamCancellation();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(hosted.Token, request.User.Ended);
-        var records = ReadMaskedAsync(await SelectionScanner.OpenAsync(request, selection).ConfigureAwait(false), stop.Token);
+        var scanner = await SelectionScanner.OpenAsync(request, selection, registries.For(request)).ConfigureAwait(false);
+        var records = ReadMaskedAsync(scanner, request.QueryFlag("decode"), stop.Token);
         var response = request.Http.Response;
         response.ContentType = $"{(format == "csv" ? CsvType : JsonLinesType)}; charset=utf-8";
         response.Headers.ContentDisposition = $"attachment; filename=\"{request.Route("topic")}.{format}\"";
@@ -85,13 +88,13 @@ internal sealed class TransferEndpoints
     }
 
     private static async IAsyncEnumerable<ConsumeResult> ReadMaskedAsync(
-        SelectionScanner scanner, [EnumeratorCancellation] CancellationToken cancellation)
+        SelectionScanner scanner, bool decode, [EnumeratorCancellation] CancellationToken cancellation)
     {
         while (scanner.Remaining > 0)
         {
             await foreach (var (_, masked) in scanner.ReadStepAsync(cancellation).ConfigureAwait(false))
             {
-                yield return masked;
+                yield return masked.Export(decode);
             }
         }
     }
@@ -144,7 +147,7 @@ internal sealed class TransferEndpoints
         var destination = await TransferDestination.FindAsync(request, body.To, body.KeepPartitions, body.KeepTimestamps)
             .ConfigureAwait(false);
         using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
-        var scanner = await SelectionScanner.OpenAsync(request, body.Selection).ConfigureAwait(false);
+        var scanner = await SelectionScanner.OpenAsync(request, body.Selection, registries.For(request)).ConfigureAwait(false);
         destination.CheckPartition(scanner.LastPartition);
         var records = scanner.ReadStepAsync(request.Cancellation).Select(static match => new PortableRecord(
             match.Stored.Key, match.Stored.Value, [.. match.Stored.Headers], match.Stored.Partition.Partition, match.Stored.TimestampMs));

@@ -88,7 +88,7 @@ public sealed class ProtobufTests
     /// <param name="hex">What follows the id of the schema.</param>
     private static string Show(ProtobufSchema schema, string hex)
     {
-        var shown = ValueText.Show(Convert.FromHexString("0000000011" + hex), ValueFormats.Auto, new RegisteredSchema(ValueFormats.Protobuf, "id 17", null) { Protobuf = schema });
+        var shown = ValueText.Show(Convert.FromHexString("0000000011" + hex), ValueFormats.Auto, new DisplaySchema(ValueFormats.Protobuf, "id 17", null) { Protobuf = schema });
         Assert.Equal(("protobuf", "id 17"), (shown.Format, shown.Schema));
         return string.Concat(shown.Text.Where(static one => !char.IsWhiteSpace(one)));
     }

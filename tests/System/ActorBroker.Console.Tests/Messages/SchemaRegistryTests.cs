@@ -1,13 +1,15 @@
 using System.Net;
 using System.Text.Json;
+using ActorBroker.WebConsole.Messages.Reading;
 using ActorBroker.WebConsole.Messages.Showing;
+using ExternalRegistry = ActorBroker.WebConsole.Messages.Showing.SchemaRegistry;
 
 namespace ActorBroker.WebConsole.Tests.Messages;
 
 public sealed class SchemaRegistryTests : IDisposable
 {
     private readonly HttpListener listener = new();
-    private readonly SchemaRegistry registry;
+    private readonly ExternalRegistry registry;
 
     /// <summary>What the registry has, by path.</summary>
     private readonly Dictionary<string, object> answers = [];
@@ -17,7 +19,7 @@ public sealed class SchemaRegistryTests : IDisposable
         var address = $"http://127.0.0.1:{FreePorts.One()}/";
         listener.Prefixes.Add(address);
         listener.Start();
-        registry = new SchemaRegistry(new Uri(address), Eventually.Deadline);
+        registry = new ExternalRegistry(new Uri(address), Eventually.Deadline);
         _ = ServeAsync();
     }
 
@@ -28,7 +30,7 @@ public sealed class SchemaRegistryTests : IDisposable
         answers["/subjects/parts%2Fpart/versions/2"] = new { schema = "package parts; message Part { Size size = 1; }", references = new[] { new { name = "size.proto", subject = "size", version = 1 } } };
         answers["/subjects/size/versions/1"] = new { schema = "package parts; message Size { int32 width = 1; }" };
 
-        var found = await registry.FindAsync(17, CancellationToken.None);
+        var found = await FindAsync(17);
 
         Assert.Equal("width", found!.Protobuf!.Find([0])!.Fields[1].Type!.Fields[1].Type!.Fields[1].Name);
     }
@@ -38,8 +40,8 @@ public sealed class SchemaRegistryTests : IDisposable
     {
         answers["/schemas/ids/18"] = new { schemaType = "PROTOBUF", schema = "messages are not like this" };
 
-        Assert.Equal((ValueFormats.Protobuf, null), await registry.FindAsync(18, CancellationToken.None) is { } found ? (found.Format, found.Protobuf) : default);
-        Assert.Null(await registry.FindAsync(19, CancellationToken.None));
+        Assert.Equal((ValueFormats.Protobuf, null), await FindAsync(18) is { } found ? (found.Format, found.Protobuf) : default);
+        Assert.Null(await FindAsync(19));
     }
 
     [Fact]
@@ -51,10 +53,20 @@ public sealed class SchemaRegistryTests : IDisposable
             new { schema = """{"type":"record","name":"A","fields":[{"name":"b","type":"B"}]}""", references = Uses("B") };
         answers["/subjects/B/versions/1"] = new { schema = """{"type":"enum","name":"B","symbols":["X"]}""" };
 
-        var schema = await registry.FindAsync(20, CancellationToken.None);
+        var schema = await FindAsync(20);
         var shown = ValueText.Show([0, 0, 0, 0, 20, 2, 0], ValueFormats.Auto, schema);
 
         Assert.Contains("\"b\": \"X\"", shown.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_presenter_decodes_a_value_that_has_only_an_id()
+    {
+        answers["/schemas/ids/21"] = new { schema = """{"type":"record","name":"Empty","fields":[]}""" };
+        var presenter = new MessagePresenter(new([], "t"), registry);
+        var record = presenter.Hide(new(new("t", 0), 0, 0, null, new byte[] { 0, 0, 0, 0, 21 }, [], 0));
+
+        await Eventually.Holds(async () => await presenter.PresentAsync(record, CancellationToken.None) is { Value.Text: "{}" });
     }
 
     public void Dispose()
@@ -62,6 +74,9 @@ public sealed class SchemaRegistryTests : IDisposable
         registry.Dispose();
         listener.Close();
     }
+
+    private ValueTask<DisplaySchema?> FindAsync(int id) =>
+        ((ISchemaLookup)registry).FindAsync(new(id, null), "", cachedOnly: false, CancellationToken.None);
 
     private async Task ServeAsync()
     {

@@ -85,7 +85,7 @@ public sealed class ValueTextTests
             """));
         byte[] value = [0, 0, 0, 0, 17, 34, 2, 4, .. "hi"u8, 0, 4, 0x04, 0xd2, 2, 2, .. "x"u8, 0, 0, 2];
 
-        var shown = ValueText.Show(value, ValueFormats.Auto, new RegisteredSchema(ValueFormats.Avro, "id 17", schema));
+        var shown = ValueText.Show(value, ValueFormats.Auto, new DisplaySchema(ValueFormats.Avro, "id 17", schema));
 
         Assert.Equal(("avro", "id 17"), (shown.Format, shown.Schema));
         Assert.Equal(
@@ -96,7 +96,7 @@ public sealed class ValueTextTests
     [Fact]
     public void Protobuf_is_read_by_the_numbers_of_its_fields()
     {
-        var shown = ValueText.Show(Convert.FromHexString("0000000011000811120268691a020805"), ValueFormats.Auto, new RegisteredSchema(ValueFormats.Protobuf, "id 17", null));
+        var shown = ValueText.Show(Convert.FromHexString("0000000011000811120268691a020805"), ValueFormats.Auto, new DisplaySchema(ValueFormats.Protobuf, "id 17", null));
 
         Assert.Equal("""{"1":17,"2":"hi","3":{"1":5}}""", string.Concat(shown.Text.Where(static one => !char.IsWhiteSpace(one))));
     }

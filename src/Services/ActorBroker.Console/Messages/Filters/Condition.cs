@@ -1,32 +1,30 @@
-using ActorBroker.Client;
-
 namespace ActorBroker.WebConsole.Messages.Filters;
 
 /// <summary>What holds for a record or not.</summary>
 internal abstract class Condition
 {
-    public abstract bool Holds(ConsumeResult record);
+    public abstract bool Holds(FilterInput record);
 }
 
 internal sealed class AndCondition(Condition left, Condition right) : Condition
 {
-    public override bool Holds(ConsumeResult record) => left.Holds(record) && right.Holds(record);
+    public override bool Holds(FilterInput record) => left.Holds(record) && right.Holds(record);
 }
 
 internal sealed class OrCondition(Condition left, Condition right) : Condition
 {
-    public override bool Holds(ConsumeResult record) => left.Holds(record) || right.Holds(record);
+    public override bool Holds(FilterInput record) => left.Holds(record) || right.Holds(record);
 }
 
 internal sealed class NotCondition(Condition inner) : Condition
 {
-    public override bool Holds(ConsumeResult record) => !inner.Holds(record);
+    public override bool Holds(FilterInput record) => !inner.Holds(record);
 }
 
 /// <summary>A field without a comparison: it is there, and not false.</summary>
 internal sealed class PresenceCondition(Operand operand) : Condition
 {
-    public override bool Holds(ConsumeResult record) => operand.Read(record).IsTrue;
+    public override bool Holds(FilterInput record) => operand.Read(record).IsTrue;
 }
 
 internal enum Comparison
@@ -43,7 +41,7 @@ internal enum Comparison
 
 internal sealed class ComparisonCondition(Operand left, Comparison comparison, Operand right) : Condition
 {
-    public override bool Holds(ConsumeResult record)
+    public override bool Holds(FilterInput record)
     {
         var first = left.Read(record);
         var second = right.Read(record);

@@ -33,7 +33,9 @@ public sealed class FilterExpression
             : throw new FilterException($"the filter exceeds the limit of {MaxLength} characters", MaxLength);
     }
 
-    public bool Takes(ConsumeResult record) => condition is null || condition.Holds(record);
+    public bool Takes(ConsumeResult record) => Matches(new FilterInput(record, record.Key, record.Value));
+
+    internal bool Matches(FilterInput record) => condition is null || condition.Holds(record);
 
     private static Condition ParseCondition(string filter)
     {

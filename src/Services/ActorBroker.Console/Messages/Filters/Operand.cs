@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Client;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
@@ -18,7 +17,7 @@ internal enum RecordField
 /// <summary>One side of a comparison.</summary>
 internal abstract class Operand
 {
-    public abstract FilterValue Read(ConsumeResult record);
+    public abstract FilterValue Read(FilterInput record);
 }
 
 /// <summary>What the filter says itself.</summary>
@@ -30,7 +29,7 @@ internal sealed class Literal(FilterKind kind, string text, decimal number) : Op
 
     public string Text { get; } = text;
 
-    public override FilterValue Read(ConsumeResult record) => Kind switch
+    public override FilterValue Read(FilterInput record) => Kind switch
     {
         FilterKind.Absent => default,
         FilterKind.Text => FilterValue.Of(bytes),
@@ -44,27 +43,27 @@ internal sealed class Field(RecordField field, string header, JsonQuery? path) :
 {
     public RecordField Of { get; } = field;
 
-    public override FilterValue Read(ConsumeResult record) => Of switch
+    public override FilterValue Read(FilterInput record) => Of switch
     {
         RecordField.Key => Find(record.Key),
         RecordField.Value => Find(record.Value),
         RecordField.Header => Find(Header(record)),
-        RecordField.Partition => FilterValue.Of(record.Partition.Partition),
-        RecordField.Offset => FilterValue.Of(record.Offset),
-        RecordField.Time => FilterValue.Of(record.TimestampMs),
-        _ => FilterValue.Of((record.Key?.Length ?? 0) + (long)(record.Value?.Length ?? 0)),
+        RecordField.Partition => FilterValue.Of(record.Source.Partition.Partition),
+        RecordField.Offset => FilterValue.Of(record.Source.Offset),
+        RecordField.Time => FilterValue.Of(record.Source.TimestampMs),
+        _ => FilterValue.Of((record.Source.Key?.Length ?? 0) + (long)(record.Source.Value?.Length ?? 0)),
     };
 
     private FilterValue Find(ReadOnlyMemory<byte>? part) => part is not { } bytes ? default : path is null ? FilterValue.Of(bytes.Span) : RecordJson.Find(bytes.Span, path);
 
     /// <summary>The last one of the name, as Kafka's clients take it.</summary>
-    private ReadOnlyMemory<byte>? Header(ConsumeResult record)
+    private ReadOnlyMemory<byte>? Header(FilterInput record)
     {
-        for (var i = record.Headers.Count - 1; i >= 0; i--)
+        for (var i = record.Source.Headers.Count - 1; i >= 0; i--)
         {
-            if (record.Headers[i].Key == header)
+            if (record.Source.Headers[i].Key == header)
             {
-                return record.Headers[i].Value;
+                return record.Source.Headers[i].Value;
             }
         }
 

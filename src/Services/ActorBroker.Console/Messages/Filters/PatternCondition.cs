@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorBroker.Client;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
 
@@ -44,7 +43,7 @@ internal sealed class PatternCondition : Condition
         }
     }
 
-    public override bool Holds(ConsumeResult record)
+    public override bool Holds(FilterInput record)
     {
         var value = operand.Read(record);
         if (value.Kind == FilterKind.Absent)

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorBroker.Client;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
 
@@ -22,7 +21,7 @@ internal sealed partial class SearchCondition(string text) : Condition
     /// <summary>Returns whether a filter is free of expression syntax. A mistyped expression must not silently become a search.</summary>
     public static bool IsPlainText(string filter) => !ExpressionSyntax().IsMatch(filter);
 
-    public override bool Holds(ConsumeResult record) =>
+    public override bool Holds(FilterInput record) =>
         Contains(record.Key.GetValueOrDefault().Span) || Contains(record.Value.GetValueOrDefault().Span);
 
     [GeneratedRegex("""

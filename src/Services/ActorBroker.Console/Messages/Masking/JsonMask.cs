@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 
 namespace ActorBroker.WebConsole.Messages.Masking;
@@ -6,8 +7,9 @@ namespace ActorBroker.WebConsole.Messages.Masking;
 internal static class JsonMask
 {
     /// <param name="paths">The places whose values become <see cref="RecordMask.Mask"/>, whatever they are; arrays on the way do not count.</param>
+    /// <param name="isLoose">Whether to ignore case and underscores in names.</param>
     /// <returns>False when the text is no JSON as a whole: nobody can say then where the places are.</returns>
-    public static bool TryApply(ReadOnlyMemory<byte> text, IReadOnlyList<IReadOnlyList<byte[]>> paths, out byte[] masked)
+    public static bool TryApply(ReadOnlyMemory<byte> text, IReadOnlyList<IReadOnlyList<byte[]>> paths, bool isLoose, out byte[] masked)
     {
         using var output = new MemoryStream(text.Length);
         using (var writer = new Utf8JsonWriter(output, new JsonWriterOptions { SkipValidation = true, Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
@@ -16,7 +18,7 @@ internal static class JsonMask
             try
             {
                 reader.Read();
-                Copy(ref reader, writer, [.. paths.Select(static path => new Place(path, 0))]);
+                Copy(ref reader, writer, [.. paths.Select(path => new Place(path, 0, isLoose))]);
                 if (reader.Read())
                 {
                     masked = [];
@@ -72,7 +74,7 @@ internal static class JsonMask
         var hidden = false;
         foreach (var place in places)
         {
-            if (reader.ValueTextEquals(place.Path[place.Depth]))
+            if (reader.ValueTextEquals(place.Path[place.Depth]) || (place.IsLoose && place.Resembles(reader.GetString()!)))
             {
                 var next = place with { Depth = place.Depth + 1 };
                 hidden |= next.Depth == next.Path.Count;
@@ -93,5 +95,9 @@ internal static class JsonMask
         }
     }
 
-    private readonly record struct Place(IReadOnlyList<byte[]> Path, int Depth);
+    private readonly record struct Place(IReadOnlyList<byte[]> Path, int Depth, bool IsLoose)
+    {
+        public bool Resembles(string name) =>
+            name.Replace("_", "").Equals(Encoding.UTF8.GetString(Path[Depth]).Replace("_", ""), StringComparison.OrdinalIgnoreCase);
+    }
 }

@@ -27,10 +27,16 @@ public sealed class RecordMask
     {
         Key = Hide(record.Key, MaskedPart.Key),
         Value = Hide(record.Value, MaskedPart.Value),
-        Headers = [.. record.Headers.Select(header => rules.Exists(rule => rule.Part == MaskedPart.Header && rule.Header == header.Key) ? header with { Value = MaskBytes } : header)],
+        Headers = HideHeaders(record),
     };
 
-    private ReadOnlyMemory<byte>? Hide(ReadOnlyMemory<byte>? bytes, MaskedPart part)
+    internal bool Covers(MaskedPart part) => !IsEmpty && rules.Select(static rule => rule.Part).Contains(part);
+
+    internal RecordHeader[] HideHeaders(ConsumeResult record) => [.. record.Headers.Select(header =>
+        rules.Exists(rule => rule.Part == MaskedPart.Header && rule.Header == header.Key) ? header with { Value = MaskBytes } : header)];
+
+    /// <param name="isProtobuf">Whether a rule's JSON name, such as <c>cardNumber</c>, also matches <c>card_number</c>.</param>
+    internal ReadOnlyMemory<byte>? Hide(ReadOnlyMemory<byte>? bytes, MaskedPart part, bool isProtobuf = false)
     {
         var concerned = rules.FindAll(rule => rule.Part == part);
         if (bytes is not { } text || concerned.Count == 0)
@@ -39,6 +45,9 @@ public sealed class RecordMask
         }
 
         var json = RecordJson.WithoutPrefix(text.Span);
-        return concerned.TrueForAll(static rule => rule.Path.Count > 0) && JsonMask.TryApply(text[^json.Length..], [.. concerned.Select(static rule => rule.Path)], out var masked) ? masked : MaskBytes;
+        var paths = concerned.ConvertAll(static rule => rule.Path);
+        return paths.TrueForAll(static path => path.Count > 0) && JsonMask.TryApply(text[^json.Length..], paths, isProtobuf, out var masked)
+            ? masked
+            : MaskBytes;
     }
 }

@@ -52,10 +52,10 @@ internal sealed class BackwardReading(ClientOptions access, MessagePresenter pre
         await foreach (var stored in reader.ReadAsync(round, budget, cancellation).ConfigureAwait(false))
         {
             reached[stored.Partition] = Math.Min(stored.TimestampMs, reached.GetValueOrDefault(stored.Partition, long.MaxValue));
-            var record = presenter.Hide(stored);
-            if (newest.HasRoomFor(record.TimestampMs, record.Partition.Partition, record.Offset) && query.Filter.Takes(record))
+            if (newest.HasRoomFor(stored.TimestampMs, stored.Partition.Partition, stored.Offset)
+                && await presenter.OpenAsync(stored, cancellation).ConfigureAwait(false) is var record && record.Matches(query.Filter))
             {
-                newest.Add(await presenter.PresentAsync(record, cancellation).ConfigureAwait(false));
+                newest.Add(await presenter.ShowAsync(record, cancellation).ConfigureAwait(false));
             }
         }
 

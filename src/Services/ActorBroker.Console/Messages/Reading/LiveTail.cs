@@ -63,12 +63,13 @@ internal sealed class LiveTail(ClientOptions access, MessageReader reader, Messa
     /// <summary>The next record, or its size when there is no room; neither when none comes in time or it is not wanted.</summary>
     private async ValueTask<TailEvent> NextAsync(KafkaConsumer consumer, MessageQuery query, long room, int waitMs, CancellationToken cancellation)
     {
-        if (await consumer.ConsumeAsync(TimeSpan.FromMilliseconds(waitMs), cancellation).ConfigureAwait(false) is not { } stored || presenter.Hide(stored) is var record && !query.Filter.Takes(record))
+        if (await consumer.ConsumeAsync(TimeSpan.FromMilliseconds(waitMs), cancellation).ConfigureAwait(false) is not { } stored
+            || (await presenter.OpenAsync(stored, cancellation).ConfigureAwait(false) is var record && !record.Matches(query.Filter)))
         {
             return default;
         }
 
-        return room <= 0 ? new TailEvent(null, new DroppedRecords(1, (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0)))
-            : new TailEvent(await presenter.PresentAsync(record, cancellation).ConfigureAwait(false), null);
+        return room <= 0 ? new TailEvent(null, new DroppedRecords(1, (record.Key.Bytes?.Length ?? 0) + (record.Value.Bytes?.Length ?? 0)))
+            : new TailEvent(await presenter.ShowAsync(record, cancellation).ConfigureAwait(false), null);
     }
 }

@@ -1,28 +1,66 @@
 using ActorBroker.Client;
+using ActorBroker.Model.Options;
+using ActorBroker.Records;
 using ActorBroker.WebConsole.Messages.Masking;
 using ActorBroker.WebConsole.Messages.Showing;
-using ActorBroker.Records;
 
 namespace ActorBroker.WebConsole.Messages.Reading;
 
-/// <summary>Makes <see cref="Message"/>s of records. The text that it makes has nothing of the record's own memory.</summary>
-/// <param name="registry">Null where none is configured.</param>
+/// <summary>Masks and decodes records. The resulting <see cref="Message"/>s do not refer to the records' memory.</summary>
+/// <param name="registry">The external registry, or null.</param>
 /// <param name="keyFormat">One of <see cref="ValueFormats"/>.</param>
 /// <param name="valueFormat">One of <see cref="ValueFormats"/>.</param>
-public sealed class MessagePresenter(RecordMask mask, SchemaRegistry? registry, string keyFormat = ValueFormats.Auto, string valueFormat = ValueFormats.Auto)
+public sealed class MessagePresenter(
+    RecordMask mask, Showing.SchemaRegistry? registry, string keyFormat = ValueFormats.Auto, string valueFormat = ValueFormats.Auto)
 {
     private const int MaxHeaders = 200;
 
-    /// <summary>Hides what nobody may read. To be called before the record is looked at in any way.</summary>
+    private SchemaCache? keys, values, headers;
+
+    internal ISchemaLookup? Lookup { get; init; } = registry;
+
+    /// <summary>Gets whether an unavailable registry fails the request, instead of leaving records undecoded.</summary>
+    internal bool RequiresSchemas { get; init; }
+
+    /// <inheritdoc cref="SchemaCache.WaitedMs"/>
+    internal long WaitedMs => (keys?.WaitedMs ?? 0) + (values?.WaitedMs ?? 0) + (headers?.WaitedMs ?? 0);
+
+    /// <summary>Masks a record without decoding it.</summary>
     public ConsumeResult Hide(ConsumeResult record) => mask.Apply(record);
 
     /// <param name="record">As <see cref="Hide"/> returned it.</param>
     public async ValueTask<Message> PresentAsync(ConsumeResult record, CancellationToken cancellation)
     {
-        var headers = new List<MessageHeader>(Math.Min(record.Headers.Count, MaxHeaders));
+        // Unlike the internal methods, this one may be called concurrently, so it cannot share the caches.
+        var single = new MessagePresenter(new RecordMask([], ""), null, keyFormat, valueFormat) { Lookup = Lookup };
+        var visible = await single.OpenAsync(record, cancellation).ConfigureAwait(false);
+        return await single.ShowAsync(visible, cancellation).ConfigureAwait(false) with { Masked = !mask.IsEmpty };
+    }
+
+    /// <summary>Finds a stored record's schemas, and masks it.</summary>
+    internal async ValueTask<VisibleRecord> OpenAsync(ConsumeResult stored, CancellationToken cancellation)
+    {
+        keys ??= new SchemaCache(Lookup, $"{stored.Partition.Topic}-key", RequiresSchemas);
+        values ??= new SchemaCache(Lookup, $"{stored.Partition.Topic}-value", RequiresSchemas);
+        var keyHeader = RecordPointers.LastHeader(stored.Headers, RecordPointers.KeyHeader);
+        var valueHeader = RecordPointers.LastHeader(stored.Headers, RecordPointers.ValueHeader);
+        var keySchema = await keys.FindAsync(stored.Key, keyHeader, cancellation).ConfigureAwait(false);
+        var valueSchema = await values.FindAsync(stored.Value, valueHeader, cancellation).ConfigureAwait(false);
+        var key = VisiblePayload.Create(stored.Key, keySchema, mask, MaskedPart.Key);
+        var value = VisiblePayload.Create(stored.Value, valueSchema, mask, MaskedPart.Value);
+        var masked = mask.IsEmpty ? stored : stored with { Key = key.Bytes, Value = value.Bytes, Headers = mask.HideHeaders(stored) };
+        return new VisibleRecord(masked, key, value);
+    }
+
+    internal async ValueTask<Message> ShowAsync(VisibleRecord visible, CancellationToken cancellation)
+    {
+        var record = visible.Masked;
+        headers ??= new SchemaCache(Lookup, $"{record.Partition.Topic}-value", isRequired: false);
+        var shown = new List<MessageHeader>(Math.Min(record.Headers.Count, MaxHeaders));
         foreach (var header in record.Headers.Take(MaxHeaders))
         {
-            headers.Add(new MessageHeader(header.Key, await ShowAsync(header.Value, ValueFormats.Auto, cancellation).ConfigureAwait(false)));
+            var schema = await headers.FindAsync(header.Value, null, cancellation).ConfigureAwait(false);
+            shown.Add(new MessageHeader(header.Key, new VisiblePayload(header.Value, schema).Show(ValueFormats.Auto)));
         }
 
         return new Message(
@@ -30,20 +68,9 @@ public sealed class MessagePresenter(RecordMask mask, SchemaRegistry? registry, 
             record.Offset,
             record.TimestampMs,
             record.TimestampType == TimestampType.LogAppendTime ? "append" : "create",
-            await ShowAsync(record.Key, keyFormat, cancellation).ConfigureAwait(false),
-            await ShowAsync(record.Value, valueFormat, cancellation).ConfigureAwait(false),
-            headers,
+            visible.Key.Show(keyFormat),
+            visible.Value.Show(valueFormat),
+            shown,
             !mask.IsEmpty);
-    }
-
-    private async ValueTask<Shown?> ShowAsync(ReadOnlyMemory<byte>? bytes, string format, CancellationToken cancellation)
-    {
-        if (bytes is not { } value)
-        {
-            return null;
-        }
-
-        var schema = registry is not null && ValueText.SchemaId(value.Span) is { } id ? await registry.FindAsync(id, cancellation).ConfigureAwait(false) : null;
-        return ValueText.Show(value.Span, format, schema);
     }
 }

@@ -17,10 +17,13 @@ internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, Mess
     /// <summary>How much text an answer has at most, in bytes of memory.</summary>
     public const int MaxPageBytes = 16 * 1024 * 1024;
 
+    /// <summary>This much waiting for schemas does not count, so that a slow registry does not result in an empty page.</summary>
+    private const int MaxSchemaWaitMs = 15_000;
+
     /// <exception cref="KafkaException">There is no such topic or partition, or the cluster refuses it.</exception>
     public async Task<MessagePage> ReadAsync(MessageQuery query, CancellationToken cancellation)
     {
-        var budget = new ReadBudget(MaxReadBytes, MaxReadMs);
+        var budget = new ReadBudget(MaxReadBytes, MaxReadMs) { ExtraMs = () => Math.Min(presenter.WaitedMs, MaxSchemaWaitMs) };
         var ranges = await RangesAsync(query, cancellation).ConfigureAwait(false);
         return query.From.IsBackward ? await new BackwardReading(access, presenter, query, budget).ReadAsync(ranges, cancellation).ConfigureAwait(false)
             : await ReadOnwardAsync(query, ranges, budget, cancellation).ConfigureAwait(false);
@@ -73,7 +76,7 @@ internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, Mess
         await using var reader = new RangeReader(access);
         await foreach (var record in reader.ReadAsync(new Dictionary<TopicPartition, OffsetRange> { [place] = new(offset, offset + 1) }, new ReadBudget(long.MaxValue, MaxReadMs), cancellation).ConfigureAwait(false))
         {
-            return presenter.Hide(record);
+            return (await presenter.OpenAsync(record, cancellation).ConfigureAwait(false)).Masked;
         }
 
         return null;
@@ -86,13 +89,13 @@ internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, Mess
         await using var reader = new RangeReader(access);
         await foreach (var stored in reader.ReadAsync(ranges, budget, cancellation).ConfigureAwait(false))
         {
-            var record = presenter.Hide(stored);
-            if (!query.Filter.Takes(record))
+            var record = await presenter.OpenAsync(stored, cancellation).ConfigureAwait(false);
+            if (!record.Matches(query.Filter))
             {
                 continue;
             }
 
-            found.Add(await presenter.PresentAsync(record, cancellation).ConfigureAwait(false));
+            found.Add(await presenter.ShowAsync(record, cancellation).ConfigureAwait(false));
             weight += found[^1].Weight;
             if (found.Count >= query.Limit || weight > MaxPageBytes)
             {

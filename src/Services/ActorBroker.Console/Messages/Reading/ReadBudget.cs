@@ -7,13 +7,16 @@ internal sealed class ReadBudget(long maxBytes, int maxMs)
 {
     private readonly long deadline = Environment.TickCount64 + maxMs;
 
+    /// <summary>Gets the time by which the deadline is currently extended.</summary>
+    public Func<long>? ExtraMs { get; init; }
+
     public long Records { get; private set; }
 
     public long Bytes { get; private set; }
 
     public long BytesLeft => Math.Max(0, maxBytes - Bytes);
 
-    public bool IsUsedUp => (Records > 0 && Bytes >= maxBytes) || Environment.TickCount64 >= deadline;
+    public bool IsUsedUp => (Records > 0 && Bytes >= maxBytes) || Environment.TickCount64 >= deadline + (ExtraMs?.Invoke() ?? 0);
 
     public void Add(long bytes)
     {

@@ -2,21 +2,13 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Http;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Showing;
 
-/// <summary>A schema that values name by its id.</summary>
-/// <param name="Format">One of <see cref="ValueFormats"/>.</param>
-/// <param name="Name">For people, as <c>id 17</c>.</param>
-internal sealed record RegisteredSchema(string Format, string Name, AvroSchema? Avro)
-{
-    /// <summary>Null where the registry's file could not be read: fields are then shown by their numbers.</summary>
-    public ProtobufSchema? Protobuf { get; init; }
-}
-
 /// <summary>Asks a schema registry (the HTTP API of Confluent's, which others have as well) for schemas, and remembers them: what an id stands for never changes.</summary>
-public sealed class SchemaRegistry : IDisposable
+public sealed class SchemaRegistry : IDisposable, ISchemaLookup
 {
     private const int MaxRemembered = 1_000;
 
@@ -29,7 +21,7 @@ public sealed class SchemaRegistry : IDisposable
     /// <summary>After a failure the registry is not asked for this time: pages of records must not wait for each of them.</summary>
     private const int PauseMs = 10_000;
 
-    private readonly ConcurrentDictionary<int, RegisteredSchema?> known = new();
+    private readonly ConcurrentDictionary<SchemaPointer, DisplaySchema?> known = new();
     private readonly HttpClient http;
     private long notBefore = long.MinValue;
 
@@ -46,22 +38,27 @@ public sealed class SchemaRegistry : IDisposable
 
     public void Dispose() => http.Dispose();
 
-    /// <returns>Null when the registry does not know it or does not answer, or the schema is of a type that is not read here.</returns>
-    internal async ValueTask<RegisteredSchema?> FindAsync(int id, CancellationToken cancellation)
+    async ValueTask<(int Id, ParsedSchema Schema)?> ISchemaLookup.FindVersionAsync(
+        string subject, int version, CancellationToken cancellation)
     {
-        if (known.TryGetValue(id, out var schema) || Environment.TickCount64 < Volatile.Read(ref notBefore))
+        var path = $"subjects/{Uri.EscapeDataString(subject)}/versions/{(version == -1 ? "latest" : version)}";
+        return await LoadAsync(path, cancellation).ConfigureAwait(false) is var (id, format, source)
+            ? (id, ParsedSchema.Parse(format, source))
+            : null;
+    }
+
+    async ValueTask<DisplaySchema?> ISchemaLookup.FindAsync(
+        SchemaPointer address, string subject, bool cachedOnly, CancellationToken cancellation)
+    {
+        if (known.TryGetValue(address, out var schema) || cachedOnly)
         {
             return schema;
         }
 
-        try
+        var (kind, key) = address.Guid is { } guid ? ("guid", $"{guid}") : ("id", $"{address.Id}");
+        if (await LoadAsync($"schemas/{kind}s/{key}", cancellation).ConfigureAwait(false) is var (_, format, source))
         {
-            schema = await GetAsync($"schemas/ids/{id}", cancellation).ConfigureAwait(false) is { } answer ? await ReadAsync(id, answer, cancellation).ConfigureAwait(false) : null;
-        }
-        catch (Exception problem) when (problem is HttpRequestException || (problem is OperationCanceledException && !cancellation.IsCancellationRequested))
-        {
-            Volatile.Write(ref notBefore, Environment.TickCount64 + PauseMs);
-            return null;
+            schema = DisplaySchema.Create(format, $"{kind} {key}", () => ParsedSchema.Parse(format, source with { Lenient = true }));
         }
 
         if (known.Count >= MaxRemembered)
@@ -69,7 +66,7 @@ public sealed class SchemaRegistry : IDisposable
             known.Clear();
         }
 
-        known[id] = schema;
+        known[address] = schema;
         return schema;
     }
 
@@ -78,7 +75,7 @@ public sealed class SchemaRegistry : IDisposable
     private async Task<SchemaAnswer?> GetAsync(string path, CancellationToken cancellation)
     {
         using var answer = await http.GetAsync(path, cancellation).ConfigureAwait(false);
-        if (answer.StatusCode == HttpStatusCode.NotFound)
+        if (answer.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.UnprocessableContent)
         {
             return null;
         }
@@ -94,32 +91,38 @@ public sealed class SchemaRegistry : IDisposable
         }
     }
 
-    private async Task<RegisteredSchema?> ReadAsync(int id, SchemaAnswer answer, CancellationToken cancellation)
+    private async Task<(int Id, SchemaFormat Format, SchemaSource Source)?> LoadAsync(string path, CancellationToken cancellation)
     {
-        if (answer.SchemaType is not (null or "AVRO" or "PROTOBUF"))
+        if (Environment.TickCount64 < Volatile.Read(ref notBefore))
         {
-            return null;
+            throw Unavailable("a recent request failed.");
         }
 
-        var references = new List<ReferencedSchema>();
-        await AddReferencesAsync(answer, references, [], cancellation).ConfigureAwait(false);
-        var source = new SchemaSource(answer.Schema ?? "") { References = references, Lenient = true };
-        var byNumbers = answer.SchemaType == "PROTOBUF" ? new RegisteredSchema(ValueFormats.Protobuf, $"id {id}", null) : null;
         try
         {
-            return byNumbers is null
-                ? new RegisteredSchema(ValueFormats.Avro, $"id {id}", AvroSchema.Parse(source))
-                : byNumbers with { Protobuf = ProtobufSchema.Parse(source) };
+            if (await GetAsync(path, cancellation).ConfigureAwait(false) is not { } answer
+                || !Enum.TryParse<SchemaFormat>(answer.SchemaType ?? "AVRO", ignoreCase: true, out var format))
+            {
+                return null;
+            }
+
+            var references = new List<ReferencedSchema>();
+            await AddReferencesAsync(answer, references, [], cancellation).ConfigureAwait(false);
+            return (answer.Id, format, new SchemaSource(answer.Schema ?? "") { References = references });
         }
-        catch (FormatException)
+        catch (Exception error) when (error is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            return byNumbers;
+            Volatile.Write(ref notBefore, Environment.TickCount64 + PauseMs);
+            throw Unavailable(error.Message);
         }
+
+        static HttpProblem Unavailable(string reason) =>
+            new(502, "REGISTRY_UNAVAILABLE", $"The external schema registry is unavailable: {reason}", "Check console.schema-registry.");
     }
 
     /// <summary>Adds each reference after those it depends on.</summary>
     private async Task AddReferencesAsync(
-        SchemaAnswer answer, List<ReferencedSchema> references, HashSet<SchemaReference> seen, CancellationToken cancellation)
+        SchemaAnswer answer, List<ReferencedSchema> references, HashSet<ExternalReference> seen, CancellationToken cancellation)
     {
         foreach (var reference in (answer.References ?? []).Where(one => one?.Subject is not null && seen.Count < MaxImports))
         {
@@ -135,10 +138,11 @@ public sealed class SchemaRegistry : IDisposable
 
 /// <summary>What the registry says of a schema.</summary>
 /// <param name="SchemaType">Null for Avro.</param>
-internal sealed record SchemaAnswer(string? Schema, string? SchemaType = null, IReadOnlyList<SchemaReference>? References = null);
+internal sealed record SchemaAnswer(
+    string? Schema, string? SchemaType = null, IReadOnlyList<ExternalReference>? References = null, int Id = 0);
 
 /// <summary>Another schema that one uses.</summary>
-internal sealed record SchemaReference(string Subject, int Version, string? Name = null);
+internal sealed record ExternalReference(string Subject, int Version, string? Name = null);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(SchemaAnswer))]

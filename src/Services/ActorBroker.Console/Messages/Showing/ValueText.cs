@@ -18,7 +18,7 @@ internal static class ValueText
     /// <summary>Tries what is most likely first. Damaged values become text with replacements, or hexadecimal digits.</summary>
     /// <param name="format">One of <see cref="ValueFormats"/>. What does not fit it is shown as if it were <see cref="ValueFormats.Auto"/>.</param>
     /// <param name="schema">What the registry says of the schema that the value names; null when there is none or nobody knows it.</param>
-    public static Shown Show(ReadOnlySpan<byte> bytes, string format, RegisteredSchema? schema = null) => format switch
+    public static Shown Show(ReadOnlySpan<byte> bytes, string format, DisplaySchema? schema = null) => format switch
     {
         ValueFormats.Text => Text(bytes),
         ValueFormats.Hex => Hex(bytes),
@@ -27,23 +27,23 @@ internal static class ValueText
         ValueFormats.MessagePack => MessagePack(bytes),
         ValueFormats.Avro or ValueFormats.Protobuf => Registered(bytes, schema) ?? (format == ValueFormats.Protobuf ? Protobuf(bytes) : null),
         _ => null,
-    } ?? Auto(bytes, schema);
+    } ?? Registered(bytes, schema) ?? Auto(bytes);
 
     /// <summary>Whether these bytes are text that people can read.</summary>
     public static bool IsReadable(ReadOnlySpan<byte> bytes) => PayloadBytes.IsText(Window(bytes));
 
     /// <summary>The id of the schema that registries' serializers write before a value: a zero and four bytes.</summary>
-    public static int? SchemaId(ReadOnlySpan<byte> bytes) =>
+    private static int? SchemaId(ReadOnlySpan<byte> bytes) =>
         bytes.Length > ConfluentFraming.IdPrefixBytes && ConfluentFraming.ReadId(bytes) is > 0 and var id ? id : null;
 
-    private static Shown Auto(ReadOnlySpan<byte> bytes, RegisteredSchema? schema)
+    private static Shown Auto(ReadOnlySpan<byte> bytes)
     {
         if (IsReadable(bytes))
         {
             return (RecordJson.MayBeStructure(bytes) ? Json(bytes) : null) ?? Text(bytes);
         }
 
-        return Registered(bytes, schema) ?? Json(bytes) ?? MessagePack(bytes) ?? Number(bytes, likelyOnly: true) ?? Hex(bytes);
+        return Json(bytes) ?? MessagePack(bytes) ?? Number(bytes, likelyOnly: true) ?? Hex(bytes);
     }
 
     /// <summary>The first bytes, not ending within a character.</summary>
@@ -93,30 +93,25 @@ internal static class ValueText
     }
 
     private static Shown? MessagePack(ReadOnlySpan<byte> bytes) => MessagePackDecoder.StartsWithContainer(bytes)
-        ? Structure(ValueFormats.MessagePack, bytes, null, static payload => MessagePackDecoder.Preview(payload, MaxBytes))
+        ? Structure(ValueFormats.MessagePack, bytes, static payload => MessagePackDecoder.Preview(payload, MaxBytes))
         : null;
 
     private static Shown? Protobuf(ReadOnlySpan<byte> bytes) =>
-        Structure(ValueFormats.Protobuf, bytes, null, static payload => ProtobufSchema.Preview(null, payload, MaxBytes));
+        Structure(ValueFormats.Protobuf, bytes, static payload => ProtobufSchema.Preview(null, payload, MaxBytes));
 
-    private static Shown? Registered(ReadOnlySpan<byte> bytes, RegisteredSchema? schema) => schema?.Format switch
-    {
-        ValueFormats.Avro => Structure(ValueFormats.Avro, bytes, schema, payload => schema.Avro!.Preview(payload, MaxBytes)),
-        ValueFormats.Protobuf => Structure(ValueFormats.Protobuf, bytes, schema, payload =>
-        {
-            var (indexes, message) = ConfluentFraming.ReadMessageIndexes(payload);
-            return ProtobufSchema.Preview(schema.Protobuf?.Find(indexes), message, MaxBytes);
-        }),
-        _ => null,
-    };
+    private static Shown? Registered(ReadOnlySpan<byte> bytes, DisplaySchema? schema) =>
+        schema?.Format == ValueFormats.Json && Json(bytes) is { } json ? json with { Schema = schema.Name }
+        : schema?.Preview(bytes.ToArray(), MaxBytes) is { } preview
+            ? new Shown(schema.Format, preview.Text, bytes.Length, preview.Truncated, schema.Name)
+        : null;
 
     /// <returns>Null when the bytes are something else.</returns>
-    private static Shown? Structure(string format, ReadOnlySpan<byte> bytes, RegisteredSchema? schema, Func<byte[], JsonPreview> decode)
+    private static Shown? Structure(string format, ReadOnlySpan<byte> bytes, Func<byte[], JsonPreview> decode)
     {
         try
         {
-            var preview = decode(bytes[(schema is null ? 0 : ConfluentFraming.IdPrefixBytes)..].ToArray());
-            return new Shown(format, preview.Text, bytes.Length, preview.Truncated, schema?.Name);
+            var preview = decode(bytes.ToArray());
+            return new Shown(format, preview.Text, bytes.Length, preview.Truncated);
         }
         catch (FormatException)
         {
