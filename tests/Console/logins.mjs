@@ -57,6 +57,13 @@ async function rules(browser, base, eventually) {
         await send("POST", `/topics/${name}/messages`, { key: "first", value: `{"of":"${name}"}` });
     }
 
+    await page.goto("/schemas");
+    await page.getByRole("button", { name: "Register a schema" }).click();
+    await page.getByRole("dialog").getByLabel("Subject").fill("ledger-value");
+    await page.getByRole("button", { name: "Check compatibility" }).click();
+    await page.getByRole("button", { name: "Register", exact: true }).click();
+    await page.getByRole("heading", { name: "ledger-value" }).waitFor();
+
     await send("PUT", `/users/${clerk.user}`, { password: clerk.password });
     await send("POST", "/acls", { resourceType: "TOPIC", resourceName: "counter", patternType: "LITERAL", principal: `User:${clerk.user}`, host: "*", operation: "READ", permission: "ALLOW" });
     await eventually(() => send("GET", `/acls/why?principal=User:${clerk.user}&operation=READ&resourceType=TOPIC&resourceName=counter`), (right) => right.allowed);
@@ -136,5 +143,12 @@ async function readOnly({ browser, base, check, eventually }) {
         (await page.request.post(`${base}/api/v1/topics/ledger/${action}`, { data: {}, headers: { "X-CSRF-Token": csrf } })).status()));
     const writes = await page.getByRole("button", { name: /Import|Copy to/ }).count();
     check("a read-only console exports, but does not import or copy", writes === 0 && statuses.join() === "200,403,403", statuses.join());
+    await page.goto("/schemas/ledger-value");
+    await page.getByRole("button", { name: "Check a change" }).click();
+    await page.getByRole("button", { name: "Check compatibility" }).click();
+    await page.getByText("Compatible", { exact: true }).waitFor();
+    const changes = await page.locator("button", { hasText: /Register|Delete|Set / }).count();
+    const deletion = await page.request.delete(`${base}/registry/subjects/ledger-value`, { headers: { "X-CSRF-Token": csrf } });
+    check("a read-only console checks schemas, but does not change them", changes === 0 && deletion.status() === 403);
     await close();
 }

@@ -6,6 +6,7 @@ import { barriers, launch, open, overflow } from "./browser.mjs";
 import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
 import { logins } from "./logins.mjs";
+import { schemas } from "./schemas.mjs";
 import { hostileValues, losesNode, newcomer, tail } from "./stories.mjs";
 import { paging, transfers, uncommitted } from "./transfers.mjs";
 import { views } from "./views.mjs";
@@ -191,6 +192,7 @@ async function everything() {
     await part("new records are followed", () => tail(stories));
     await part("older records are loaded", () => paging(stories));
     await part("records are imported, exported and copied", () => transfers(stories));
+    await part("schemas are registered, used and deleted", () => schemas(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));

@@ -39,6 +39,7 @@ function later(load: () => Promise<ComponentType>): ComponentType {
 const all: readonly View[] = [
     { name: "Overview", path: "", key: "o", needs: "/overview", page: later(async () => (await import("./views/Overview")).Overview) },
     { name: "Topics", path: "topics", key: "t", needs: "/topics", apart: true, page: later(async () => (await import("./views/Topics")).Topics) },
+    { name: "Schemas", path: "schemas", key: "h", needs: "/schemas", page: later(async () => (await import("./views/Schemas")).Schemas) },
     { name: "Groups", path: "groups", key: "g", needs: "/groups", page: later(async () => (await import("./views/Groups")).Groups) },
     { name: "Share groups", path: "share-groups", key: "s", needs: "/share-groups/{group}", page: later(async () => (await import("./views/ShareGroups")).ShareGroups) },
     { name: "Transactions", path: "transactions", key: "x", needs: "/transactions", page: later(async () => (await import("./views/Transactions")).Transactions) },

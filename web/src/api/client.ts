@@ -11,6 +11,9 @@ export class ApiError extends Error {
 
 const root = "/api/v1";
 
+/** Paths with this prefix go to the schema registry instead of the console's API. */
+export const registryRoot = "/registry";
+
 /** Who is logged in here, and what this node allows; null until it has answered. */
 export const session = signal<Session | null>(null);
 
@@ -30,7 +33,8 @@ export async function request<T>(method: string, path: string, body?: unknown, a
     try {
         return await send<T>(method, path, body, abort);
     } catch (error) {
-        if (!(error instanceof ApiError) || error.problem.error !== "CSRF") {
+        if (!(error instanceof ApiError) || error.status !== 403
+            || !(error.problem.error === "CSRF" || error.message.includes("X-CSRF-Token"))) {
             throw error;
         }
 
@@ -56,13 +60,14 @@ async function send<T>(method: string, path: string, body: unknown, abort: Abort
         headers["Content-Type"] = "application/json";
     }
 
-    if (method !== "GET" && session.value) {
+    // On a GET, the token tells the node not to open the browser's password dialog when the session has expired.
+    if (session.value) {
         headers["X-CSRF-Token"] = session.value.csrf;
     }
 
     let answer: Response;
     try {
-        answer = await fetch(root + path, { method, headers, body: body === undefined ? null : body instanceof Blob ? body : JSON.stringify(body), signal: abort ?? null, credentials: "same-origin" });
+        answer = await fetch(address(path), { method, headers, body: body === undefined ? null : body instanceof Blob ? body : JSON.stringify(body), signal: abort ?? null, credentials: "same-origin" });
     } catch (error) {
         if (abort?.aborted) {
             throw error;
@@ -89,9 +94,9 @@ async function send<T>(method: string, path: string, body: unknown, abort: Abort
 
 function readProblem(text: string, status: number): Problem {
     try {
-        const problem = JSON.parse(text) as Partial<Problem>;
+        const problem = JSON.parse(text) as Partial<Problem> & { error_code?: number };
         if (typeof problem.message === "string") {
-            return { error: String(problem.error ?? status), message: problem.message, ...(problem.hint ? { hint: problem.hint } : {}) };
+            return { error: String(problem.error ?? problem.error_code ?? status), message: problem.message, ...(problem.hint ? { hint: problem.hint } : {}) };
         }
     } catch {
         // Not ours: a proxy in between, perhaps.
@@ -109,7 +114,7 @@ export async function begin(): Promise<void> {
 }
 
 /** The address of a stream or a download. */
-export const address = (path: string): string => root + path;
+export const address = (path: string): string => (path.startsWith(`${registryRoot}/`) ? path : root + path);
 
 /** A query without what is empty. */
 export function query(values: Record<string, string | number | boolean | null | undefined>): string {

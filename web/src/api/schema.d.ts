@@ -232,6 +232,14 @@ export interface components {
             /** @default text */
             encoding: string;
             headers?: null | components["schemas"]["NewHeader"][];
+            keySubject?: null | string;
+            /** Format: int32 */
+            keyVersion?: null | number;
+            keyMessageType?: null | string;
+            valueSubject?: null | string;
+            /** Format: int32 */
+            valueVersion?: null | number;
+            valueMessageType?: null | string;
         };
         NewPassword: {
             password: string;
@@ -612,6 +620,7 @@ export interface components {
             nodeId: number;
             notice: null | string;
             routes: string[];
+            externalSchemaRegistry?: boolean;
         };
         ShareGroupDetails: {
             sharePartitions: null | components["schemas"]["SharePartitionRow"][];
@@ -674,6 +683,26 @@ export interface components {
         };
         /** Format: binary */
         Stream: string;
+        SubjectRow: {
+            subject: string;
+            schemaType: string;
+            /** Format: int32 */
+            version: number;
+            /** Format: int32 */
+            id: number;
+            /** Format: int32 */
+            versions: number;
+            deleted: boolean;
+        };
+        SubjectTopic: {
+            topic: string;
+            byName: boolean;
+            versions: number[];
+        };
+        SubjectUsage: {
+            topics: components["schemas"]["SubjectTopic"][];
+            complete: boolean;
+        };
         SubtopologyDescription: {
             id: string;
             nodes: components["schemas"]["TopologyNode"][];

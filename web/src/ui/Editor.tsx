@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Mount } from "./codemirror";
 import { theme } from "./theme";
 
@@ -45,7 +45,8 @@ export function Editor(props: Props): JSX.Element {
         };
     }, [language, writable, theme.value]);
 
-    useEffect(() => mounted.current?.show(text), [text]);
+    // A deferred effect could run after the next keystroke, and undo it.
+    useLayoutEffect(() => mounted.current?.show(text), [text]);
     useEffect(() => mounted.current?.mark(wrongAt ?? null), [wrongAt]);
     return <div ref={place} class={`editor ${language === "filter" ? "" : "tall"} ${writable ? "writable" : ""}`} />;
 }

@@ -1,9 +1,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { request } from "../api/client";
+import { request, session } from "../api/client";
+import { useApi } from "../api/hooks";
+import { recordsUseRegistry } from "../api/registry";
+import type { SubjectRow } from "../api/types";
 import { route } from "../router";
 import { count } from "../ui/format";
 import { ActionDialog, Field } from "../ui/parts";
+import { type Choice, choiceOf, fieldsOf, SchemaChoice } from "./SchemaChoice";
 
 type Encoding = "text" | "hex" | "base64";
 
@@ -16,17 +20,27 @@ export function Produce({ topic, partitions, onClose }: { topic: string; partiti
     const [encoding, setEncoding] = useState<Encoding>("text");
     const [headers, setHeaders] = useState<{ key: string; value: string }[]>([]);
     const [written, setWritten] = useState<{ partition: number; offset: number } | null>(null);
+    const listed = useApi<SubjectRow[]>(recordsUseRegistry() ? "/schemas" : null);
+    const subjects = (listed.data ?? []).filter((row) => !row.deleted);
+    const [choices, setChoices] = useState<{ key?: Choice; value?: Choice }>({});
+    const schemaOf = (part: "key" | "value"): Choice =>
+        choices[part] ?? choiceOf(subjects.find((row) => encoding === "text" && row.subject === `${topic}-${part}`)?.subject ?? "");
+    const hintOf = (part: "key" | "value") => schemaOf(part).subject !== "" && `JSON, encoded with ${schemaOf(part).subject}`;
+
+    // Until the subjects are known, a record could be sent without the topic's schema.
+    const ready = !recordsUseRegistry() || listed.data !== null || listed.problem !== null;
     const change = (index: number, next: Partial<{ key: string; value: string }>) => setHeaders(headers.map((header, at) => (at === index ? { ...header, ...next } : header)));
     const work = async () => {
         setWritten(null);
         setWritten(await request("POST", `${route("topics", topic)}/messages`, {
             ...(partition === "" ? {} : { partition: Number(partition) }), key: key === "" ? null : key, value: isNull ? null : value, encoding, headers: headers.filter((header) => header.key !== ""),
+            ...fieldsOf("key", schemaOf("key")), ...fieldsOf("value", schemaOf("value")),
         }));
     };
     return (
-        <ActionDialog title={`Produce to ${topic}`} act="Produce" wide work={work} done={null} onClose={onClose}>
+        <ActionDialog title={`Produce to ${topic}`} act="Produce" ready={ready} wide work={work} done={null} onClose={onClose}>
             <div class="row">
-                <Field label="Key" hint="Leave empty for a null key"><input value={key} autofocus autocomplete="off" spellcheck={false} onInput={(event) => setKey(event.currentTarget.value)} /></Field>
+                <Field label="Key" hint={hintOf("key") || "Leave empty for a null key"}><input value={key} autofocus autocomplete="off" spellcheck={false} onInput={(event) => setKey(event.currentTarget.value)} /></Field>
                 <Field label="Partition">
                     <select value={partition} onChange={(event) => setPartition(event.currentTarget.value)}>
                         <option value="">automatic</option>
@@ -37,8 +51,12 @@ export function Produce({ topic, partitions, onClose }: { topic: string; partiti
                     <select value={encoding} onChange={(event) => setEncoding(event.currentTarget.value as Encoding)}><option value="text">text</option><option value="hex">hex</option><option value="base64">Base64</option></select>
                 </Field>
             </div>
-            <Field label="Value"><textarea rows={8} value={value} disabled={isNull} spellcheck={false} onInput={(event) => setValue(event.currentTarget.value)} /></Field>
+            <Field label="Value" hint={hintOf("value")}><textarea rows={8} value={value} disabled={isNull} spellcheck={false} onInput={(event) => setValue(event.currentTarget.value)} /></Field>
             <label class="check"><input type="checkbox" checked={isNull} onChange={(event) => setNull(event.currentTarget.checked)} />Null value (a tombstone, which deletes the key on a compacted topic)</label>
+            {(subjects.length > 0 || session.value?.externalSchemaRegistry) && (["value", "key"] as const).map((part) => (
+                <SchemaChoice key={part} part={part === "key" ? "Key" : "Value"} subjects={subjects} choice={schemaOf(part)}
+                    onChange={(choice) => setChoices({ ...choices, [part]: choice })} />
+            ))}
             <fieldset>
                 <legend>Headers</legend>
                 {headers.map((header, index) => (

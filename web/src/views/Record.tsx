@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { address, has } from "../api/client";
 import { useApi } from "../api/hooks";
+import { recordsUseRegistry } from "../api/registry";
 import type { Message, Overview, Shown } from "../api/types";
 import { route } from "../router";
 import { Editor } from "../ui/Editor";
@@ -23,7 +24,7 @@ export function Record({ topic, record, changed, onClose }: { topic: string; rec
             </header>
             <dl class="pairs">
                 <dt>Time</dt><dd>{time(record.timestampMs, true)} <span class="muted">set by the {record.timestampType === "append" ? "broker" : "producer"}</span></dd>
-                <dt>Key</dt><dd class="text">{key === null ? <span class="muted">null</span> : visible(key.text)}</dd>
+                <dt>Key</dt><dd class="text">{key === null ? <span class="muted">null</span> : <>{visible(key.text)} <SchemaTag of={key} /></>}</dd>
                 {record.headers.map((header, index) => [
                     <dt key={`h${index}`}>{visible(header.key)}</dt>, <dd key={`v${index}`} class="text">{header.value === null ? <span class="muted">null</span> : visible(header.value.text)}</dd>,
                 ])}
@@ -43,13 +44,18 @@ export function Record({ topic, record, changed, onClose }: { topic: string; rec
     );
 }
 
+function SchemaTag({ of: { schema, format } }: { of: Shown }): JSX.Element | null {
+    const id = format !== "hex" && recordsUseRegistry() && /^id (\d+)$/.exec(schema ?? "")?.[1];
+    return schema ? <Tag>{id ? <a href={`/schemas?id=${id}`}>{schema}</a> : schema}</Tag> : null;
+}
+
 function Value({ value, file }: { value: Shown; file: { name: string; link: string } | null }): JSX.Element {
     const json = value.format === "json" || value.format === "avro" || value.format === "protobuf" || value.format === "msgpack";
     const [raw, setRaw] = useState(false);
     return (
         <>
             <div class="section-head">
-                <h3>Value <Tag>{value.format}</Tag>{value.schema && <Tag>{value.schema}</Tag>}</h3>
+                <h3>Value <Tag>{value.format}</Tag><SchemaTag of={value} /></h3>
                 <span class="muted figures">{bytes(value.bytes)}{value.cut && `, showing the first ${bytes(value.text.length)}`}{json && <> · <button type="button" class="link" onClick={() => setRaw(!raw)}>{raw ? "Formatted" : "Raw"}</button></>}{file && <> · <a download={file.name} href={file.link}>Download</a></>}</span>
             </div>
             <Editor label="Value" language={json && !value.cut ? "json" : "text"} text={visible(json && !raw ? pretty(value.text) : value.text)} />

@@ -78,14 +78,15 @@ function download(url: string, name: string): void {
 function ExportDialog({ topic, records, question, onClose }: DialogProps & Results): JSX.Element {
     const [all, setAll] = useState(records.length === 0);
     const [format, setFormat] = useState("jsonl");
+    const [decode, setDecode] = useState(false);
     const path = route("topics", topic, "export");
     const work = async () => {
         if (all && question) {
             // The browser streams this download to disk but hides error messages, so check the filter and partitions first.
             await request("POST", path, { ...matching(question), from: `offset:${Number.MAX_SAFE_INTEGER}` });
-            download(address(path + query({ format, ...matching(question) })), `${topic}.${format}`);
+            download(address(path + query({ format, decode, ...matching(question) })), `${topic}.${format}`);
         } else {
-            const url = URL.createObjectURL(await request<Blob>("POST", path + query({ format }), listed(records)));
+            const url = URL.createObjectURL(await request<Blob>("POST", path + query({ format, decode }), listed(records)));
             download(url, `${topic}.${format}`);
             setTimeout(() => URL.revokeObjectURL(url), 60_000);
         }
@@ -99,6 +100,11 @@ function ExportDialog({ topic, records, question, onClose }: DialogProps & Resul
                     <option value="csv">CSV</option>
                 </select>
             </Field>
+            <label class="check">
+                <input type="checkbox" checked={decode} onChange={(event) => setDecode(event.currentTarget.checked)} />
+                Decode records that have a schema to JSON
+            </label>
+            {decode && <p class="is-warning">Importing this file produces plain JSON, not the original bytes.</p>}
             <p class="muted">The file contains complete keys, values and headers, with binary data in Base64.</p>
             {records.some((record) => record.masked) && <p class="is-warning">Masked fields are exported as ***.</p>}
         </ActionDialog>
