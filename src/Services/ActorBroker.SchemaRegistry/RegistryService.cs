@@ -87,14 +87,16 @@ internal sealed class RegistryService : INodeService, ISchemaRegistry
         var versions = subject is null
             ? state.BySubject.Where(access.CanRead)
             : state.VersionsOf(access.Resolve(state, SubjectName.Parse(subject), AclOperation.Describe).Full, deleted: true);
-        return [.. versions.Select(static one => new ListedVersion(one.Subject, one.Version, one.Id, one.Guid, one.Content.Format, one.Deleted))];
+        return [.. versions.Select(static one =>
+            new ListedVersion(one.Subject, one.Version, one.Id, one.Guid, one.Content.Format, one.Deleted))];
     }
 
     public async Task<RegistrySchema> RegisterAsync(
         Caller caller, string subject, SchemaFormat format, string text, CancellationToken cancellation)
     {
         var (name, request) = (SubjectName.Parse(subject), new SchemaSubmission(text, format.ToString().ToUpperInvariant()));
-        var call = new ServiceCall(caller, "POST", $"/subjects/{Uri.EscapeDataString(subject)}/versions", RegistryApiJson.Serialize(request));
+        var call =
+            new ServiceCall(caller, "POST", $"/subjects/{Uri.EscapeDataString(subject)}/versions", RegistryApiJson.Serialize(request));
         var write = new RegistryWrite(call, IsForwarded: false, state =>
         {
             var (added, records) = As(caller, cancellation).Register(state, name, request, normalize: false, force: false);

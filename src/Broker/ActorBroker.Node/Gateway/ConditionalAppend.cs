@@ -7,7 +7,8 @@ namespace ActorBroker.Node.Gateway;
 /// <summary>An append that the replica accepts only in one leader epoch and at one offset.</summary>
 internal sealed class ConditionalAppend : Append
 {
-    private readonly TaskCompletionSource<(ConditionalAppendStatus, string?)> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<(ConditionalAppendStatus, string?)> done =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool isWritten;
 
     public ConditionalAppend(byte[] batch, LeaderEpoch epoch, Offset offset) =>

@@ -8,7 +8,8 @@ namespace ActorBroker.SchemaRegistry.Api;
 
 internal sealed record RegistryEntry(
     string? Subject, int Version, int? Id, Guid Guid, string SchemaType, VersionReference[]? References, SchemaMetadata? Metadata,
-    SchemaRuleSet? RuleSet, string Schema, long Ts, bool Deleted, EntityTags[]? SchemaTags = null, string[]? Aliases = null, int? MaxId = null)
+    SchemaRuleSet? RuleSet, string Schema, long Ts, bool Deleted, EntityTags[]? SchemaTags = null, string[]? Aliases = null,
+    int? MaxId = null)
 {
     public static RegistryEntry Of(StoredVersion version) => new(
         version.Subject, version.Version, version.Id, version.Guid, version.Content.TypeName,

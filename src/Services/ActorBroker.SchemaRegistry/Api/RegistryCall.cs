@@ -47,7 +47,8 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
             return text.Equals("latest", StringComparison.OrdinalIgnoreCase) ? -1
                 : int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number is -1 or > 0 ? number
                 : throw new RegistryRejection(
-                    RegistryCode.InvalidVersion, $"The specified version '{text}' is not a valid version id. Use 1 to 2147483647, or \"latest\".");
+                    RegistryCode.InvalidVersion,
+                    $"The specified version '{text}' is not a valid version id. Use 1 to 2147483647, or \"latest\".");
         }
     }
 
@@ -144,7 +145,9 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
 
     /// <inheritdoc cref="EntryOf"/>
     public ValueTask<RegistryEntry> EntryOfAsync(RegistryState state, StoredVersion version) =>
-        Text("format") is null or "" && Text("findTags") is null ? new(EntryOf(state, version)) : new(ComputeAsync(() => EntryOf(state, version)));
+        Text("format") is null or "" && Text("findTags") is null
+            ? new(EntryOf(state, version))
+            : new(ComputeAsync(() => EntryOf(state, version)));
 
     /// <summary>Applies <c>format</c>, <c>referenceFormat</c> and <c>findTags</c>.</summary>
     public RegistryEntry EntryOf(RegistryState state, StoredVersion version)

@@ -29,7 +29,8 @@ internal static class SchemaIdRoutes
     private static async ValueTask<RegistryEntry[]> ListAsync(RegistryCall call)
     {
         var (state, prefix) = (await call.ReadAllAsync().ConfigureAwait(false), call.SubjectPrefix);
-        var aliases = (call.Flag("aliases") ? state.Settings : []).Where(static one => one.Value.Value is SubjectConfig { Alias.Length: > 0 })
+        var aliases = (call.Flag("aliases") ? state.Settings : [])
+            .Where(static one => one.Value.Value is SubjectConfig { Alias.Length: > 0 })
             .Select(static one => SubjectName.Parse(one.Key.Scope)).Where(prefix.IsPrefixOf).Where(call.Access.CanRead)
             .ToLookup(alias => state.Unalias(alias).Full, static alias => alias.Full);
         var versions = (aliases.Count == 0
@@ -73,7 +74,8 @@ internal static class SchemaIdRoutes
     {
         var state = await call.ReadAllAsync().ConfigureAwait(false);
         var holder = call.Access.ChooseOrDeny(RegistryOperations.HoldersOf(state, IdOf(call), call.SubjectHint)) ?? throw NotFound(call);
-        return call.Page(state.WithId(holder.Id, holder.Name.Context).Where(call.Includes).Where(call.Access.CanRead).Select(select).Distinct());
+        return call.Page(state.WithId(holder.Id, holder.Name.Context).Where(call.Includes).Where(call.Access.CanRead).Select(select)
+            .Distinct());
     }
 
     private static async ValueTask<ContextAndId[]> ListIdsAsync(RegistryCall call)

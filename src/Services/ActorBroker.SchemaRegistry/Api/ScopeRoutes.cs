@@ -27,14 +27,16 @@ internal static class ScopeRoutes
     private static async ValueTask<SubjectConfig> GetConfigAsync(RegistryCall call)
     {
         var state = await ReadScopeAsync(call).ConfigureAwait(false);
-        return (Inherits(call) ? state.ConfigOf(call.Subject) : ScopeSettings.FindConfig(state, call.Subject)) ?? throw new RegistryRejection(
+        return (Inherits(call) ? state.ConfigOf(call.Subject) : ScopeSettings.FindConfig(state, call.Subject))
+            ?? throw new RegistryRejection(
             RegistryCode.ConfigNotFound, $"Subject '{call.Subject}' does not have subject-level compatibility configured.");
     }
 
     private static async ValueTask<SubjectMode> GetModeAsync(RegistryCall call)
     {
         var state = await ReadScopeAsync(call).ConfigureAwait(false);
-        return new((Inherits(call) ? state.ModeOf(call.Subject) : ScopeSettings.FindMode(state, call.Subject)) ?? throw new RegistryRejection(
+        return new((Inherits(call) ? state.ModeOf(call.Subject) : ScopeSettings.FindMode(state, call.Subject))
+            ?? throw new RegistryRejection(
             RegistryCode.ModeNotFound, $"Subject '{call.Subject}' does not have subject-level mode configured."));
     }
 

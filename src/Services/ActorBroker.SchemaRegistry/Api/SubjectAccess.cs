@@ -95,5 +95,7 @@ internal readonly struct SubjectAccess(Caller? caller)
     }
 
     private static string TopicOf(SubjectName subject) =>
-        subject.Name.LastIndexOf('-') is > 0 and var dash && subject.Name.AsSpan(dash) is "-key" or "-value" ? subject.Name[..dash] : subject.Name;
+        subject.Name.LastIndexOf('-') is > 0 and var dash && subject.Name.AsSpan(dash) is "-key" or "-value"
+            ? subject.Name[..dash]
+            : subject.Name;
 }

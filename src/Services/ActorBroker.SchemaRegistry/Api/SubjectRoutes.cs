@@ -16,7 +16,8 @@ internal static class SubjectRoutes
         table.Read("GET /subjects?subjectPrefix,deleted,deletedOnly,offset,limit", "Lists subjects.", ListSubjectsAsync);
         table.Read($"POST {Subject}?normalize,deleted,format", "Finds the version that has a schema.", LookUpAsync, body);
         table.Write($"DELETE {Subject}?permanent", "Deletes a subject.", DeleteSubjectAsync, typeof(int[]));
-        table.Read($"GET {Subject}/metadata?key,value,deleted,format", "Finds the newest version with the properties.", FindByMetadataAsync);
+        table.Read(
+            $"GET {Subject}/metadata?key,value,deleted,format", "Finds the newest version with the properties.", FindByMetadataAsync);
         table.Read($"GET {Subject}/versions?deleted,deletedOnly,deletedAsNegative,offset,limit", "Lists versions.", ListVersionsAsync);
         table.Write($"POST {Subject}/versions?normalize,format,force", "Registers a schema.", RegisterAsync, typeof(RegistryEntry), body);
         table.Read($"GET {Version}?deleted,format,referenceFormat,findTags", "Returns a version.", GetVersionAsync);
@@ -97,7 +98,8 @@ internal static class SubjectRoutes
         await call.WriteAsync(
             state => call.Operations.Register(state, call.Subject, request, call.Flag("normalize"), call.Flag("force")),
             (state, added) => RegistryApiJson.Serialize(
-                call.EntryOf(state, state.Find(added.Subject, added.Version, deleted: false)!) with { Subject = null })).ConfigureAwait(false);
+                call.EntryOf(state, state.Find(added.Subject, added.Version, deleted: false)!) with { Subject = null }))
+                    .ConfigureAwait(false);
     }
 
     private static Task DeleteSubjectAsync(RegistryCall call) => call.WriteAsync(state =>
@@ -112,7 +114,8 @@ internal static class SubjectRoutes
         var request = await call.ReadBodyAsync<SchemaSubmission>(RegistryCode.InvalidSchema).ConfigureAwait(false);
         var only = call.RouteValue("version") is null
             ? null
-            : state.Find(subject.Full, call.Version, deleted: false) ?? (call.Version == -1 ? null : throw RegistryRejection.NoVersion(call.Version));
+            : state.Find(subject.Full, call.Version, deleted: false)
+                ?? (call.Version == -1 ? null : throw RegistryRejection.NoVersion(call.Version));
         var verbose = call.Flag("verbose");
         var messages = await call.ComputeAsync(Check).ConfigureAwait(false);
         return new(messages is [], verbose ? messages : null);

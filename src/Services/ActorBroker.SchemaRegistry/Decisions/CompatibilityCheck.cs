@@ -19,7 +19,9 @@ internal static class CompatibilityCheck
                 || version.Content.Metadata?.Find(group) == candidate.Merged.Metadata?.Find(group)))
             .Take(level == "NONE" ? 0 : level.EndsWith("_TRANSITIVE", StringComparison.Ordinal) ? int.MaxValue : 1).ToList();
         var settings = $"{{validateFields: '{(config.ValidateFields == true ? "true" : "false")}', compatibility: '{level}'}}";
-        List<string> messages = config.ValidateFields == true ? [.. CheckReserved(candidate, earlier.FirstOrDefault()).Select(Describe)] : [];
+        List<string> messages = config.ValidateFields == true
+            ? [.. CheckReserved(candidate, earlier.FirstOrDefault()).Select(Describe)]
+            : [];
         foreach (var version in earlier)
         {
             if (Compare(candidate, version, level) is [_, ..] violations)

@@ -46,6 +46,9 @@ internal sealed record RegistryBatch(LogTerm Term, long Offset, IReadOnlyList<Re
         return [.. settings.Concat(versions).TakeWhile((record, index) => (bytes += record.Value!.Length) < RescueBytes || index == 0)];
     }
 
+    /// <summary>Applies the committed batch to a node's state, unless the node has already read past it.</summary>
+    public RegistryState Advance(RegistryState state) => state.Term == Term && state.Position == Offset ? Next : state;
+
     /// <summary>Returns tombstones for the shadowed records whose subject or id changes.</summary>
     private static List<RegistryRecord> RemoveShadowed(RegistryState state, RegistryState next)
     {

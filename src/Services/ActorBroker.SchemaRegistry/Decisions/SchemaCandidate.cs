@@ -34,7 +34,8 @@ internal sealed class SchemaCandidate
         normalize = !IsImport && (normalize || Config.Normalize == true);
 
         var latest = Versions.FindLast(static version => !version.Deleted)?.Content;
-        var format = SchemaContent.FormatOf(request.SchemaType) ?? throw RegistryRejection.Invalid("schemaType must be AVRO, JSON or PROTOBUF");
+        var format = SchemaContent.FormatOf(request.SchemaType)
+            ?? throw RegistryRejection.Invalid("schemaType must be AVRO, JSON or PROTOBUF");
         var given = request switch
         {
             { Schema.Length: > 0 } => new SchemaContent(format, request.Schema, Resolve(allowDeleted || IsImport, normalize), null, null),
@@ -106,11 +107,16 @@ internal sealed class SchemaCandidate
     /// <summary>Returns the subject's versions that have this schema, best match first.</summary>
     public IEnumerable<StoredVersion> FindInSubject(bool deleted)
     {
+        // Metadata that names the next version asks for that version, even with an unchanged schema.
         var number = Submitted.Metadata?.Find(SchemaMetadata.VersionProperty);
+        if (number == $"{Versions.LastOrDefault()?.Version + 1L}")
+        {
+            return [];
+        }
+
         var versions = Enumerable.Reverse(Versions).Where(version => deleted || !version.Deleted)
             .Where((version, age) => age < AlwaysCompared || version.Sketch == sketch || IsInlined(version))
-            .Where(version => number is null || version.Content.Metadata?.Find(SchemaMetadata.VersionProperty) == number)
-            .OrderBy(version => (version.Deleted, version.Content.Text != Submitted.Text)).ToList();
+            .OrderBy(version => (version.Deleted, number != $"{version.Version}", version.Content.Text != Submitted.Text)).ToList();
         SchemaContent[] contracts = string.IsNullOrEmpty(Request.Schema) ? [Merged] : [Submitted, Merged];
         return contracts.Select(static contract => contract.WithoutVersion()).Distinct().SelectMany(
             contract => versions.Where(version => version.Content.WithoutVersion().HasContractOf(contract) && IsEquivalent(version)));
@@ -139,9 +145,10 @@ internal sealed class SchemaCandidate
         Submitted is { Format: SchemaFormat.Avro, References: [] } && version.Content.References.Length > 0;
 
     /// <summary>Within a subject, the order of Avro properties is irrelevant, and Avro references may be inlined.</summary>
+    /// <remarks>A Protobuf descriptor does not record how its source was written, so it matches every spelling.</remarks>
     private bool IsEquivalent(StoredVersion version) => IsInlined(version)
         ? Parser.Spell(State, version, SchemaSpelling.Resolved) == Submitted.Text
-        : HasSameReferences(version) && (HasSameText(version) || (Submitted.Format == SchemaFormat.Avro
+        : HasSameReferences(version) && (HasSameText(version) || (Parsed is AvroSchema or ProtobufSchema { IsDescriptor: true }
             && Parser.Spell(State, version, SchemaSpelling.Normalized) == (normalized ??= Run(() => Parsed.Canonicalize(true)))));
 
     private VersionReference[] Resolve(bool allowDeleted, bool normalize)

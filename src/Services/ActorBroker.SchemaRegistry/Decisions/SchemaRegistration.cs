@@ -64,7 +64,8 @@ internal static class SchemaRegistration
 
         var added = candidate.FindInContext(content) is { } same
             ? new StoredVersion(subject, number, same.Id, same.Content, same.Guid)
-            : new StoredVersion(subject, number, After(state.MaxIds.GetValueOrDefault(subject.Context), "id"), content, content.ComputeGuid());
+            : new StoredVersion(
+                subject, number, After(state.MaxIds.GetValueOrDefault(subject.Context), "id"), content, content.ComputeGuid());
         var replaced = candidate.Versions.Where(version => version.Deleted && version.Id == added.Id && !state.ReferrersOf(version).Any());
         return new(added, [.. RecordsOf(state, added), .. replaced.SelectMany(static version => version.Origin.Tombstones())]);
     }
@@ -90,13 +91,14 @@ internal static class SchemaRegistration
             return new(existing);
         }
 
-        // Registries print Protobuf differently, and the GUID depends on the text. Base64 has neither of these characters.
-        if (content.Format == SchemaFormat.Protobuf && request.Schema.AsSpan().ContainsAny(';', '{'))
+        // Registries print Protobuf differently, and the GUID depends on the text.
+        if (candidate.Parsed is ProtobufSchema { IsDescriptor: false } && request.Schema is { Length: > 0 })
         {
-            content = content with { Text = request.Schema! };
+            content = content with { Text = request.Schema };
         }
 
-        if (Guid.TryParse(request.Guid, out var guid) && state.WithGuid(guid).FirstOrDefault() is { } owner && !candidate.Has(owner, content))
+        if (Guid.TryParse(request.Guid, out var guid) && state.WithGuid(guid).FirstOrDefault() is { } owner
+            && !candidate.Has(owner, content))
         {
             throw NotPermitted($"The GUID {guid} belongs to a different schema.");
         }

@@ -77,7 +77,8 @@ internal sealed class SchemaTags
         {
             var children = (keyword.Name, keyword.Value.ValueKind) switch
             {
-                ("properties", JsonValueKind.Object) => keyword.Value.EnumerateObject().Select(static one => ($"object.{one.Name}", one.Value)),
+                ("properties", JsonValueKind.Object) =>
+                    keyword.Value.EnumerateObject().Select(static one => ($"object.{one.Name}", one.Value)),
                 ("definitions" or "$defs", JsonValueKind.Object) =>
                     keyword.Value.EnumerateObject().Select(static one => ($"definitions.{one.Name}", one.Value)),
                 ("items" or "prefixItems", _) => Items(keyword.Value).Select(static item => ("array", item)),

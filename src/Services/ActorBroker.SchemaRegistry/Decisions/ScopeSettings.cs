@@ -29,7 +29,8 @@ internal static class ScopeSettings
             OverrideRuleSet = SchemaRuleSet.Merge(request.OverrideRuleSet),
         };
         return new(
-            change with { Compatibility = level, CompatibilityLevel = null }, RegistryRecord.Of(scope, change.Over(state.OwnConfigOf(scope))));
+            change with { Compatibility = level, CompatibilityLevel = null },
+            RegistryRecord.Of(scope, change.Over(state.OwnConfigOf(scope))));
     }
 
     /// <summary>Returns a scope's own config with the effective level, or null. The default context always has a config.</summary>
@@ -37,7 +38,9 @@ internal static class ScopeSettings
         ? state.ConfigOf(scope)
         : state.OwnConfigOf(scope)?.Over(new(CompatibilityLevel: state.ConfigOf(scope).CompatibilityLevel));
 
-    public static string? FindMode(RegistryState state, SubjectName scope) => scope.Full == "" ? state.ModeOf(scope) : state.OwnModeOf(scope);
+    public static string? FindMode(RegistryState state, SubjectName scope) => scope.Full == ""
+        ? state.ModeOf(scope)
+        : state.OwnModeOf(scope);
 
     public static RegistryDecision<SubjectConfig> DeleteConfig(RegistryState state, SubjectName scope)
     {
@@ -55,7 +58,8 @@ internal static class ScopeSettings
             : [];
         if (purged.Exists(static version => !version.Deleted))
         {
-            throw new RegistryRejection(RegistryCode.NotPermitted, "Cannot import since found existing subjects. Use force=true to keep them.");
+            throw new RegistryRejection(
+                RegistryCode.NotPermitted, "Cannot import since found existing subjects. Use force=true to keep them.");
         }
 
         SchemaDeletion.RequireUnreferenced(state, purged, permanent: true);
@@ -67,7 +71,8 @@ internal static class ScopeSettings
     {
         List<RegistryRecord> records = recursive
             ? [.. state.Settings.Where(one => one.Key.KeyType == RegistryRecord.ModeKey && scope.Covers(SubjectName.Parse(one.Key.Scope)))
-                .Select(static one => one.Value.Origin).OrderBy(static origin => origin.Offset).SelectMany(static origin => origin.Tombstones())]
+                .Select(static one => one.Value.Origin).OrderBy(static origin => origin.Offset)
+                .SelectMany(static origin => origin.Tombstones())]
             : [.. SchemaDeletion.TombstonesOf(state, RegistryRecord.ModeKey, scope.Full)];
         var old = FindMode(state, scope) ?? (records is [] ? throw RegistryRejection.NoSubject(scope) : state.ModeOf(scope));
         return new(new(old), records);

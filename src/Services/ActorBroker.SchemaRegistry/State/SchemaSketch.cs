@@ -10,15 +10,19 @@ internal static class SchemaSketch
     public static int Of(SchemaFormat format, ReadOnlySpan<char> text)
     {
         var sum = (int)format;
+        var isInOptions = false;
         ReadOnlySpan<char> previous = [], beforePrevious = [];
         while (NextToken(ref text) is { IsEmpty: false } token)
         {
+            // Protobuf options and map entries have several spellings.
+            isInOptions = token is "option" or "[" || (isInOptions && token is not ";");
             sum += Hash(format switch
             {
                 SchemaFormat.Avro when beforePrevious is "\"name\"" && previous is ":" => token[(token.LastIndexOf('.') + 1)..].Trim('"'),
                 SchemaFormat.Json when token is ":" && !previous.Contains('\\') && Ascii.IsValid(previous) => previous,
-                SchemaFormat.Protobuf when token is "{" && beforePrevious is "message" => previous,
-                SchemaFormat.Protobuf when previous is "=" && char.IsAsciiDigit(token[0]) => beforePrevious,
+                SchemaFormat.Protobuf when token is "{" && beforePrevious is "message" && !previous.EndsWith("Entry") => previous,
+                SchemaFormat.Protobuf when previous is "=" && char.IsAsciiDigit(token[0]) && !isInOptions
+                    && beforePrevious is not ("key" or "value") => beforePrevious,
                 _ => [],
             });
             beforePrevious = previous;

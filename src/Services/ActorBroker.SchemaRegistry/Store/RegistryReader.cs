@@ -32,7 +32,8 @@ internal sealed class RegistryReader(SchemasTopic topic, int timeoutMs, ILogger 
 
     public string? Problem => (topic.Locate(), state, failure) switch
     {
-        (_, _, { } failed) when Environment.TickCount64 - failed.SinceMs > UnhealthyAfterMs => $"failed to read {topic.Name}: {failed.Reason}",
+        (_, _, { } failed) when Environment.TickCount64 - failed.SinceMs > UnhealthyAfterMs =>
+            $"failed to read {topic.Name}: {failed.Reason}",
         (null, _, _) when wasDeleted => $"{topic.Name} was deleted; restore it from a backup, or register the schemas again",
         ({ PartitionCount: > 1 }, _, _) => $"{topic.Name} has more than one partition; set registry.topic to a topic with one partition",
         ({ HasRetention: true }, _, _) => $"retention can delete schemas from {topic.Name}; set cleanup.policy=compact on it",
@@ -73,7 +74,7 @@ internal sealed class RegistryReader(SchemasTopic topic, int timeoutMs, ILogger 
     {
         lock (gate)
         {
-            state = state.Term == batch.Term && state.Position == batch.Offset ? batch.Next : state;
+            state = batch.Advance(state);
         }
     }
 

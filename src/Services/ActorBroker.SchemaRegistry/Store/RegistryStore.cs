@@ -17,13 +17,15 @@ internal sealed class RegistryStore : IDisposable
 
         var meter = context.Meters.Create("ActorBroker.SchemaRegistry");
         meter.CreateObservableGauge(
-            "actorbroker.registry.versions", () => Reader.State.BySubject.Count, description: "Schema versions, including soft-deleted ones");
+            "actorbroker.registry.versions", () => Reader.State.BySubject.Count,
+            description: "Schema versions, including soft-deleted ones");
         meter.CreateObservableGauge(
             "actorbroker.registry.offset", () => Reader.State.Position, description: "Offset up to which the schemas topic is loaded");
         meter.CreateObservableGauge(
             "actorbroker.registry.skipped.records", () => Reader.State.SkippedCount, description: "Invalid records in the schemas topic");
         meter.CreateObservableGauge(
-            "actorbroker.registry.writer", () => topic.Locate()?.Leader == context.NodeId ? 1 : 0, description: "1 on the node that writes");
+            "actorbroker.registry.writer", () => topic.Locate()?.Leader == context.NodeId ? 1 : 0,
+            description: "1 on the node that writes");
         meter.CreateObservableCounter("actorbroker.registry.writes", () => Writer.Writes, description: "Changes that this node committed");
     }
 

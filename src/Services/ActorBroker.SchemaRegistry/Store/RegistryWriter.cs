@@ -132,7 +132,9 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
 
             var batch = RegistryBatch.Of(state, decision.Records, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
             var body = decision.Result(batch.Next);
-            return await AppendAsync(batch, write.IsIdempotent, cancellation).ConfigureAwait(false) is { } failed ? new(failed) : new(null, body);
+            return await AppendAsync(batch, write.IsIdempotent, cancellation).ConfigureAwait(false) is { } failed
+                ? new(failed)
+                : new(null, body);
         }
     }
 
@@ -143,7 +145,8 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
         // A soft delete rewrites a schema, which may be older than the limit.
         if (write.Call.Method != "DELETE")
         {
-            RegistryGuards.RequireSize(decision.Records.Max(static record => record.Value?.Length) ?? 0, context.Options.Registry.MaxSchemaBytes);
+            var largest = decision.Records.Max(static record => record.Value?.Length) ?? 0;
+            RegistryGuards.RequireSize(largest, context.Options.Registry.MaxSchemaBytes);
         }
 
         return decision;
@@ -162,7 +165,8 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
                 return "its leader changed";
             case { PartitionCount: > 1 }:
                 throw new RegistryRejection(
-                    RegistryCode.StoreFailed, $"{topic.Name} has more than one partition. Set registry.topic to a topic with one partition.");
+                    RegistryCode.StoreFailed,
+                    $"{topic.Name} has more than one partition. Set registry.topic to a topic with one partition.");
             case { HasRetention: true }:
                 await topic.EnableCompactionAsync(cancellation).ConfigureAwait(false);
                 RegistryTrace.PolicyChanged(logger, topic.Name);
@@ -200,7 +204,8 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
         return status == ConditionalAppendStatus.Rejected || (isUnknown && isIdempotent)
             ? reason
             : throw new RegistryRejection(
-                RegistryCode.StoreFailed, $"Failed to write to {topic.Name}: {reason!.TrimEnd('.')}. {(isUnknown ? UnknownOutcome : "")}".Trim());
+                RegistryCode.StoreFailed,
+                $"Failed to write to {topic.Name}: {reason!.TrimEnd('.')}. {(isUnknown ? UnknownOutcome : "")}".Trim());
     }
 
     /// <summary>An empty topic may replace a deleted one, whose ids only other nodes remember.</summary>
@@ -209,7 +214,8 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(Math.Min(PeerTimeoutMs, context.Options.Registry.RequestTimeoutMs / 2));
         var calls = context.LiveBrokers.Where(node => node != context.NodeId)
-            .Select(node => context.Services.CallAsync(ISchemaRegistry.ServiceName, node, new(context.Self, "GET", MaxIdsPath, []), timeout.Token))
+            .Select(node =>
+                context.Services.CallAsync(ISchemaRegistry.ServiceName, node, new(context.Self, "GET", MaxIdsPath, []), timeout.Token))
             .ToArray();
         await ((Task)Task.WhenAll(calls)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();

@@ -44,9 +44,11 @@ internal sealed class SchemasTopic : IDisposable
     public async Task ConfirmAbsentAsync(CancellationToken cancellation)
     {
         var terms = await Task.WhenAll(context.LiveBrokers.Select(node => GetTermAsync(node, cancellation))).ConfigureAwait(false);
-        if (terms.Any(static term => term is { } known && known != default) || terms.Count(static term => term is not null) * 2 <= terms.Length)
+        if (terms.Any(static term => term is { } known && known != default)
+            || terms.Count(static term => term is not null) * 2 <= terms.Length)
         {
-            throw new KafkaException(ErrorCode.LeaderNotAvailable, $"the other brokers do not confirm that it is absent{UnreachableHint()}");
+            throw new KafkaException(
+                ErrorCode.LeaderNotAvailable, $"the other brokers do not confirm that it is absent{UnreachableHint()}");
         }
     }
 
@@ -75,7 +77,8 @@ internal sealed class SchemasTopic : IDisposable
         var request = new ListOffsetsRequest
         {
             ReplicaId = -1,
-            Topics = [new() { Name = Name, Partitions = [new() { CurrentLeaderEpoch = partition.LeaderEpoch, Timestamp = spec.Timestamp }] }],
+            Topics =
+                [new() { Name = Name, Partitions = [new() { CurrentLeaderEpoch = partition.LeaderEpoch, Timestamp = spec.Timestamp }] }],
         };
         var leader = await ConnectAsync(partition.Leader, cancellation).ConfigureAwait(false);
         var result = (await leader.SendAsync<ListOffsetsResponse>(request, cancellation).ConfigureAwait(false)).Topics[0].Partitions[0];
@@ -141,7 +144,8 @@ internal sealed class SchemasTopic : IDisposable
                 ["unclean.leader.election.enable"] = "false",
             };
             var created = (await context.Self.Admin
-                .CreateTopicsAsync([new NewTopic(Name, 1, replicas) { Configs = configs }], cancellation: cancellation).ConfigureAwait(false))[0];
+                .CreateTopicsAsync([new NewTopic(Name, 1, replicas) { Configs = configs }], cancellation: cancellation)
+                .ConfigureAwait(false))[0];
             if (created.Error != ErrorCode.InvalidReplicationFactor || replicas == 1)
             {
                 KafkaException.ThrowIf(created.Error == ErrorCode.TopicAlreadyExists ? ErrorCode.None : created.Error, created.Message);
@@ -189,7 +193,9 @@ internal sealed class SchemasTopic : IDisposable
             var request = new MetadataRequest { Topics = [new() { Name = Name }], AllowAutoTopicCreation = false };
             var connection = await ConnectAsync(node, cancellation).ConfigureAwait(false);
             var topic = (await connection.SendAsync<MetadataResponse>(request, cancellation).ConfigureAwait(false)).Topics[0];
-            return topic.Partitions.Find(static one => one.PartitionIndex == 0) is { } first ? new(topic.TopicId, first.LeaderEpoch) : new LogTerm();
+            return topic.Partitions.Find(static one => one.PartitionIndex == 0) is { } first
+                ? new(topic.TopicId, first.LeaderEpoch)
+                : new LogTerm();
         }
         catch (Exception error) when (error is KafkaException or OperationCanceledException)
         {
