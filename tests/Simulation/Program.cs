@@ -4,12 +4,13 @@ using Simulation;
 
 // Clusters of the pure cores with faults, one for each seed: see run. A failing seed is printed with the command that replays it.
 var options = new Dictionary<string, long> { ["seeds"] = 200, ["steps"] = 20_000, ["first"] = 1, ["seed"] = -1, ["fine"] = 0, ["drill"] = 0, ["until-failure"] = 0 };
+options["registry"] = 0;
 for (var i = 0; i < args.Length; i += 2)
 {
     var name = args[i].TrimStart('-');
     if (!options.ContainsKey(name) || i + 1 == args.Length || !long.TryParse(args[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var value))
     {
-        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas, with --drill 1 its drill");
+        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --registry 1 to run only the schema registry, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas, with --drill 1 its drill");
         return 2;
     }
 
@@ -18,6 +19,12 @@ for (var i = 0; i < args.Length; i += 2)
 
 if (options["seed"] >= 0)
 {
+    new RegistryWorld((int)options["seed"], options["registry"] > 0 ? Console.WriteLine : null).Run();
+    if (options["registry"] > 0)
+    {
+        return 0;
+    }
+
     var world = new World(Shape.Of((int)options["seed"]), Console.WriteLine) { IsFine = options["fine"] > 0 };
     Console.WriteLine(world.Shape);
     if (options["drill"] > 0)
@@ -35,6 +42,7 @@ if (options["seed"] >= 0)
 
 var clock = Stopwatch.StartNew();
 long passed = 0, failed = 0, steps = 0, acknowledged = 0, offsets = 0, committed = 0, overtaken = 0, shared = 0;
+long schemaChanges = 0, fencedChanges = 0;
 var pauses = new SortedDictionary<DrillFault, long[]>();
 var gate = new Lock();
 // The pool takes work that lasts for work that waits, and would add one thread after the other.
@@ -42,14 +50,19 @@ var parallel = new ParallelOptions { MaxDegreeOfParallelism = Environment.Proces
 Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (seed, loop) =>
 {
     var world = new World(Shape.Of((int)seed));
+    var registry = new RegistryWorld((int)seed);
     World? drill = null;
     string? problem = null;
     try
     {
-        world.Run(options["steps"]);
-        // A drill takes longer than a run with random faults. The stride is coprime with the number of faults.
-        drill = seed % 3 == 0 ? new World(world.Shape) : null;
-        drill?.RunDrill();
+        registry.Run();
+        if (options["registry"] == 0)
+        {
+            world.Run(options["steps"]);
+            // A drill takes longer than a run with random faults. The stride is coprime with the number of faults.
+            drill = seed % 3 == 0 ? new World(world.Shape) : null;
+            drill?.RunDrill();
+        }
     }
     catch (Exception e)
     {
@@ -60,6 +73,7 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
     {
         (passed, failed) = problem is null ? (passed + 1, failed) : (passed, failed + 1);
         steps += world.Steps;
+        (schemaChanges, fencedChanges) = (schemaChanges + registry.Committed, fencedChanges + registry.Fenced);
         acknowledged += world.Checks.Acknowledged;
         offsets += world.GroupLaws.Acknowledged;
         committed += world.TransactionLaws.Committed;
@@ -96,5 +110,6 @@ foreach (var (fault, longest) in pauses)
 
 Console.WriteLine($"{steps:N0} steps in {clock.Elapsed.TotalSeconds:F0} s, {acknowledged:N0} records and {offsets:N0} offsets acknowledged, {committed:N0} transactions committed, {shared:N0} records of share groups done");
 Console.WriteLine($"{overtaken:N0} transactions were ended by what was meant for another one, as only transaction.version 0 and 1 allow");
+Console.WriteLine($"{schemaChanges:N0} changes of the schema registry committed, {fencedChanges:N0} stale ones rejected");
 Console.WriteLine($"{passed} passed, {failed} failed");
 return failed == 0 ? 0 : 1;
