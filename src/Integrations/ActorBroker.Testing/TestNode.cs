@@ -3,6 +3,7 @@ using ActorBroker.Engine;
 using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Node;
 using ActorBroker.Services;
@@ -67,6 +68,11 @@ public sealed class TestNode
             }
         }
     }
+
+    internal INodeGateway Gateway => node!.Gateway;
+
+    /// <summary>Gets what <c>doctor</c> reports about the node's services.</summary>
+    internal IReadOnlyList<string> ServiceProblems => services!.Attach(new NodeEnvironment()).ServiceProblems!();
 
     internal NodeParts? Parts => node?.Parts;
 

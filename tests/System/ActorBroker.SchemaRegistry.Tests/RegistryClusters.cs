@@ -12,10 +12,11 @@ public sealed class RegistryClusters : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Single = await TestKafka.StartAsync(static options => options.Http = true);
+        Single = await TestKafka.StartAsync(static options => options.Config("registry.request-timeout", "2m").Http = true);
         Secured = await TestKafka.StartAsync(static options =>
         {
             (options.Brokers, options.Http) = (3, true);
+            options.Config("registry.request-timeout", "2m");
             options.User("admin", "secret").User("writer", "secret").User("reader", "secret")
                 .Acl(new(new(Client.AclResourceType.Topic, "granted"), "User:writer", Client.AclOperation.Write))
                 .Acl(new(new(Client.AclResourceType.Topic, "granted"), "User:reader", Client.AclOperation.Read));
