@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Runtime;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+using ActorBroker.Model;
 
 namespace ActorBroker.Schemas;
 
@@ -22,15 +24,17 @@ internal static partial class ThreadWorkClock
         }
 
         Span<nint> timespec = stackalloc nint[2];
-        return (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS())
+        return SystemLibrary.IsUnix && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS())
             && ClockGetTime(OperatingSystem.IsLinux() ? LinuxThreadClock : MacThreadClock, timespec) == 0
                 ? new TimeSpan((timespec[0] * TimeSpan.TicksPerSecond) + (timespec[1] / TimeSpan.NanosecondsPerTick))
                 : Stopwatch.GetElapsedTime(0);
     }
 
+    [UnsupportedOSPlatform("windows")]
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     private static partial int ClockGetTime(int clock, Span<nint> timespec);
 
+    [SupportedOSPlatform("windows")]
     [LibraryImport("kernel32")]
     private static partial int GetThreadTimes(nint thread, out long created, out long exited, out long kernel, out long user);
 }

@@ -24,7 +24,7 @@ public sealed class RoomReferencesTests
         ["Controllers"] = ["Model", "Records", "Protocol", "Storage", "Metadata", "InternalTopics", "Engine", "Akka"],
         ["Replicas"] = ["Model", "Links", "Records", "Storage", "Replication", "Metadata", "Engine", "Akka"],
         ["Coordinators"] = ["Model", "Records", "Protocol", "Metadata", "Coordination", "InternalTopics", "Engine", "Replicas", "Akka"],
-        ["Schemas"] = [],
+        ["Schemas"] = ["Model"],
         ["Sasl"] = ["Model"],
         ["Server"] = ["Network", "Sasl", "Model", "Records", "Protocol", "Metadata", "Coordination", "Engine", "Replicas", "Coordinators", "Akka"],
         ["Client"] = ["Model", "Network", "Sasl", "Records", "Protocol"],
