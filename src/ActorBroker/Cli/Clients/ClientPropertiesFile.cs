@@ -34,6 +34,7 @@ internal sealed class ClientPropertiesFile
             var name = property.Name;
             if (name.Split('.') is ["schema", "registry", _, ..] or ["basic" or "bearer", "auth", _, ..])
             {
+                WarnAboutPitfall(property);
                 registryProperties.Add(property);
             }
             else if (ClientPropertyNames.Connecting.Contains(name) || others.Contains(name) || UnusedProperties.IsSecurity(name))
@@ -90,12 +91,16 @@ internal sealed class ClientPropertiesFile
 
     private void Add(Property property)
     {
+        WarnAboutPitfall(property);
+        properties[property.Name] = property with { Value = Resolve(property) };
+    }
+
+    private void WarnAboutPitfall(Property property)
+    {
         if (property.Pitfall is { } pitfall)
         {
             Warnings.Add($"{Label(property)}: {pitfall}");
         }
-
-        properties[property.Name] = property with { Value = Resolve(property) };
     }
 
     private string Resolve(Property property)
