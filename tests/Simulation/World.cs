@@ -179,7 +179,8 @@ public sealed class World
     {
         Start();
         At(2_000, Faults.Begin);
-        Advance(() => Steps < steps);
+        // Faults that began after Finish would never stop.
+        Advance(() => Steps < steps || Now <= 2_000);
         Finish();
     }
 
