@@ -15,7 +15,7 @@ internal sealed class RegistryRouteTable(Func<RegistryStore> store)
 
     /// <summary>Gets the routes, and their copies under a context's prefix.</summary>
     public IEnumerable<ServiceRoute> Routes => routes.Concat(routes.Where(static route => route.Pattern != ContextPrefix)
-        .Select(static route => route with { Pattern = ContextPrefix + route.Pattern.TrimEnd('/') }));
+        .Select(static route => route with { Pattern = ContextPrefix + route.Pattern }));
 
     public void Read<T>(string signature, string summary, Func<RegistryCall, ValueTask<T>> read, Type? body = null) =>
         routes.Add(Create(signature, summary, typeof(T), body, async call =>
@@ -31,7 +31,7 @@ internal sealed class RegistryRouteTable(Func<RegistryStore> store)
     private ServiceRoute Create(string signature, string summary, Type? response, Type? body, Func<RegistryCall, Task> handle)
     {
         var parts = signature.Split(' ', '?', ',');
-        return new ServiceRoute(parts[0], parts[1], summary, HandleAsync)
+        return new ServiceRoute(parts[0], parts[1].TrimEnd('/'), summary, HandleAsync)
         {
             Query = parts[2..],
             AcceptsAnyBody = true,

@@ -44,5 +44,7 @@ internal sealed class RegistryRejection(RegistryCode code, string message) : Exc
 
     public static RegistryRejection NoVersion(int version) => new(RegistryCode.VersionNotFound, $"Version {version} not found.");
 
-    public static RegistryRejection Invalid(string reason) => new(RegistryCode.InvalidSchema, $"Invalid schema: {reason.TrimEnd('.')}.");
+    public static RegistryRejection Invalid(string reason) => new(
+        RegistryCode.InvalidSchema,
+        (reason.StartsWith("invalid ", StringComparison.Ordinal) ? $"I{reason[1..]}" : $"Invalid schema: {reason}").TrimEnd('.') + ".");
 }

@@ -26,6 +26,7 @@ public sealed class SchemasTopicTests(RegistryClusters clusters)
         await using var kafka = await StartAsync();
         var api = new RegistryScript(kafka);
         await api.ExpectAsync("GET ", "{}");
+        await api.ExpectAsync("POST /", "{}");
         await api.ExpectAsync("GET /subjects", "[]");
         await api.FailsAsync(42201, "POST /subjects/a/versions", Body("{"));
         Assert.Empty(await kafka.Admin.ListTopicsAsync());
