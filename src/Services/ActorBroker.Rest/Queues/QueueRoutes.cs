@@ -47,7 +47,8 @@ internal sealed class QueueRoutes(RestNode node)
             throw RestErrors.Create(400, $"This route has no body. Use the query parameters {string.Join(", ", Parameters)}.");
         }
 
-        var writer = RecordJsonWriter.From(request);
+        // A disabled registry must fail the request before it uses up a record's delivery attempts.
+        var writer = await RecordJsonWriter.From(request).WithSchemasAsync(node, request, []).ConfigureAwait(false);
         var page = new RecordPage(request, node.Options, defaultRecords: 1);
         var clients = node.ClientsOf(request);
         var topic = await clients.GetTopicAsync(name, create: false, request.Cancellation).ConfigureAwait(false);

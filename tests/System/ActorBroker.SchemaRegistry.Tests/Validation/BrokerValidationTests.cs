@@ -143,6 +143,20 @@ public sealed class BrokerValidationTests(RegistryClusters clusters)
         Assert.Empty(await kafka.RecordsAsync(topic));
     }
 
+    [Fact]
+    public async Task A_queue_request_that_needs_a_disabled_registry_uses_no_delivery_attempt()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Config("registry.enabled", "false").Http = true);
+        topic = await kafka.NewTopicAsync();
+        await ProduceAsync(kafka, default, [new("job"u8.ToArray())]);
+        var (calls, path, received) = (new NodeCalls(kafka.Nodes[0]), $"rest/topics/{topic}/queues/jobs/receive?timeout=30000", "");
+
+        Assert.Contains("registry.enabled", await calls.SendAsync(HttpMethod.Post, $"{path}&format=avro", "{}"));
+
+        await Eventually.Holds(async () => (received = await calls.SendAsync(HttpMethod.Post, path, "{}")).Contains("receipt"));
+        Assert.Contains("\"delivery_count\":1", received);
+    }
+
     private async Task CreateAsync(params string[] settings) => topic = await clusters.Single.NewTopicAsync(
         1, settings.Append($"{Values}=true").Select(static setting => setting.Split('=')).DistinctBy(static pair => pair[0])
             .ToDictionary(static pair => pair[0], static string? (pair) => pair[1]));
