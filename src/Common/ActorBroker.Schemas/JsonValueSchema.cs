@@ -59,7 +59,7 @@ internal sealed class JsonValueSchema : ParsedSchema
             budget.Check(outputBytes: payload.Length);
             CheckTokenCount(payload.Span);
             var value = JsonNode.Parse(payload.Span, documentOptions: new() { AllowDuplicateProperties = false });
-            var results = BudgetKeyword.Evaluate(schema, value, budget);
+            var results = Evaluate(schema, value, payload, budget);
             return results.IsValid ? payload : throw new FormatException(string.Join("; ", Violations(results).Take(5)));
         });
     }
@@ -74,6 +74,31 @@ internal sealed class JsonValueSchema : ParsedSchema
         // The library builds its constraints on first use. Do that before the schema is shared between threads.
         BudgetKeyword.Evaluate(schema, null, budget);
         return schema;
+    }
+
+    private static EvaluationResults Evaluate(JsonSchema schema, JsonNode? value, ReadOnlyMemory<byte> json, WorkBudget budget)
+    {
+        try
+        {
+            return BudgetKeyword.Evaluate(schema, value, budget);
+        }
+        catch (Exception error) when (error is FormatException or OverflowException && FindHugeNumber(json.Span) is { } position)
+        {
+            throw new FormatException($"the number at byte {position} cannot be validated, because its magnitude exceeds 7.9e28", error);
+        }
+    }
+
+    private static long? FindHugeNumber(ReadOnlySpan<byte> json)
+    {
+        for (var reader = new Utf8JsonReader(json); reader.Read();)
+        {
+            if (reader.TokenType == JsonTokenType.Number && !reader.TryGetDecimal(out _))
+            {
+                return reader.TokenStartIndex;
+            }
+        }
+
+        return null;
     }
 
     private static void CheckTokenCount(ReadOnlySpan<byte> json)

@@ -27,7 +27,7 @@ internal sealed class WorkBudget
         }
         catch (Exception problem) when (problem is not OutOfMemoryException)
         {
-            throw new FormatException($"invalid {subject}: {SchemaJson.Excerpt(problem.Message, 1_000)}", problem);
+            throw new FormatException($"invalid {subject}: {SchemaJson.Excerpt(problem.Message.TrimEnd('.'), 1_000)}", problem);
         }
     }
 
