@@ -11,8 +11,9 @@ internal sealed class FramedPayloadReader(SchemaRegistryClient registry, bool is
 {
     private readonly LookupCache<SchemaKey, LinkedSchema> schemas = new(key => LoadAsync(registry, key, isKey));
 
+    /// <summary>Guesses whether data has a schema. Ids start at 1, and most 64-bit numbers start with five zeros.</summary>
     public bool IsFramed(ReadOnlyMemory<byte> data, IReadOnlyList<RecordHeader> headers) =>
-        FindHeader(headers) is not null || ConfluentFraming.ReadId(data.Span) is not null;
+        FindHeader(headers) is not null || ConfluentFraming.ReadId(data.Span) > 0;
 
     /// <exception cref="FormatException">The data is not in the wire format, or the registry does not have its schema.</exception>
     public async ValueTask<FramedPayload> ReadAsync(
@@ -21,7 +22,7 @@ internal sealed class FramedPayloadReader(SchemaRegistryClient registry, bool is
         var header = FindHeader(headers);
         var prefix = header ?? data;
         var key = new SchemaKey(topic, ConfluentFraming.ReadId(prefix.Span), ConfluentFraming.ReadGuid(prefix.Span));
-        if (key.Id is null && (header is null || key.Guid is null))
+        if (key.Id is null && key.Guid is null)
         {
             throw new FormatException("it has no schema id, so it was not written by a schema registry serializer");
         }
@@ -48,8 +49,12 @@ internal sealed class FramedPayloadReader(SchemaRegistryClient registry, bool is
         return await LinkedSchema.LoadAsync(registry, found.ToDefinition(), found.Subject, CancellationToken.None).ConfigureAwait(false);
     }
 
-    private ReadOnlyMemory<byte>? FindHeader(IReadOnlyList<RecordHeader> headers) =>
-        headers.Count == 0 ? null : headers.LastOrDefault(header => header.Key == (isKey ? "__key_schema_id" : "__value_schema_id")).Value;
+    private ReadOnlyMemory<byte>? FindHeader(IReadOnlyList<RecordHeader> headers)
+    {
+        var name = isKey ? "__key_schema_id" : "__value_schema_id";
+        var value = headers.Count == 0 ? null : headers.LastOrDefault(header => header.Key == name).Value;
+        return value is { IsEmpty: false } ? value : default;
+    }
 
     private readonly record struct SchemaKey(string Topic, int? Id, Guid? Guid);
 }

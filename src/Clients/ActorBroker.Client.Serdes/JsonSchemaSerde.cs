@@ -2,6 +2,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.Client.Serdes;
@@ -26,7 +28,7 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
 
     /// <summary>
     /// Gets the schema to register or look up. The default, null, derives it from <typeparamref name="T"/> and forbids
-    /// unknown properties, which makes adding an optional property backward compatible.
+    /// unknown properties, which makes adding a nullable or optional property backward compatible.
     /// </summary>
     /// <exception cref="ArgumentException">The schema is not a JSON Schema.</exception>
     public SchemaDefinition? Schema
@@ -57,10 +59,21 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
 
     private protected override T? Read(FramedPayload payload) => JsonSerializer.Deserialize<T>(payload.Bytes.Span, JsonOptions);
 
-    private static JsonNode CloseObject(JsonSchemaExporterContext context, JsonNode node)
+    private static JsonNode AdjustObject(JsonSchemaExporterContext context, JsonNode node)
     {
-        if (node is JsonObject schema && schema.ContainsKey("properties")
-            && !context.TypeInfo.Properties.Any(static property => property.IsExtensionData))
+        if (node is not JsonObject schema || !schema.ContainsKey("properties"))
+        {
+            return node;
+        }
+
+        // The exporter requires every constructor parameter without a default, although the serializer does not.
+        var optional = context.TypeInfo.Properties.Where(MayBeAbsent).Select(static property => property.Name).ToHashSet();
+        if (schema["required"] is JsonArray required && required.RemoveAll(name => optional.Contains($"{name}")) > 0 && required.Count == 0)
+        {
+            schema.Remove("required");
+        }
+
+        if (!context.TypeInfo.Properties.Any(static property => property.IsExtensionData))
         {
             schema.TryAdd("additionalProperties", false);
         }
@@ -68,10 +81,14 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
         return node;
     }
 
+    private static bool MayBeAbsent(JsonPropertyInfo property) => !property.IsRequired
+        && (property.IsGetNullable || property.ShouldSerialize is not null
+            || property.Options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault);
+
     private string DeriveSchema()
     {
         JsonOptions.MakeReadOnly(populateMissingResolver: true);
-        var derived = JsonOptions.GetJsonSchemaAsNode(typeof(T), new JsonSchemaExporterOptions { TransformSchemaNode = CloseObject });
+        var derived = JsonOptions.GetJsonSchemaAsNode(typeof(T), new JsonSchemaExporterOptions { TransformSchemaNode = AdjustObject });
         var schema = derived as JsonObject ?? [];
         if (schema["type"] is JsonArray and [var type, var other] && $"{other}" == "null")
         {

@@ -67,6 +67,10 @@ public abstract class SchemaSerde<T>
         return ReadAsync(topic, data, null, cancellation);
     }
 
+    /// <summary>Returns the object in bytes that start with a schema id, or the default of <typeparamref name="T"/> for null.</summary>
+    public ValueTask<T?> DeserializeAsync(string topic, byte[]? data, CancellationToken cancellation = default) =>
+        DeserializeAsync(topic, data is null ? default(ReadOnlyMemory<byte>?) : new ReadOnlyMemory<byte>(data), cancellation);
+
     private protected abstract LocalSchema SchemaOf(T value);
 
     /// <summary>Returns a function that encodes and frames values of the local schema.</summary>

@@ -102,7 +102,7 @@ public sealed class SchemaRecordTests(SchemaRecordTests.MaskingNode node) : ICla
     public async Task A_schema_is_visible_only_with_permission_on_its_subject()
     {
         var (_, _, stored) = await FillAsync("secret", "AVRO");
-        await ProduceAsync(node.Kafka, "bobs", stored);
+        await ProduceAsync(node.Kafka, "bobs", stored, new RecordHeader("__value_schema_id", Array.Empty<byte>()));
 
         Assert.Equal(Porto, TextOf(Assert.Single(await ValuesAsync("bobs", ""))));
         Assert.Equal("hex", $"{Assert.Single(await ValuesAsync("bobs", "", "bob:b"))["format"]}");

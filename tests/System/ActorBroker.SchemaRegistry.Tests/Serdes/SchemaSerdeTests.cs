@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Runtime.Serialization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorBroker.Client;
 using ActorBroker.Client.Serdes;
 using ActorBroker.SchemaRegistry.Tests;
@@ -67,6 +68,43 @@ public sealed class SchemaSerdeTests(RegistryClusters clusters) : SerdeTest(clus
         Assert.Contains("is Json, not Avro", await FailAsync(serde.DeserializeAsync(Topic, json)));
         Assert.Null(await serde.SerializeAsync(Topic, null));
         Assert.Null(await serde.DeserializeAsync(Topic, null));
+        Assert.Null(await serde.DeserializeAsync(Topic, default(byte[])));
+        Assert.Null(await serde.DeserializeAsync(Topic, default(ReadOnlyMemory<byte>?)));
+    }
+
+    [Fact]
+    public async Task Every_framing_that_the_broker_accepts_can_be_read()
+    {
+        var serde = new AvroSerde<string>(Registry);
+        var byId = await serde.SerializeAsync(Topic, "x");
+        var guid = JsonElement.Parse(await SucceedAsync($"schemas get --subject {Subject} --json")).GetProperty("guid").GetGuid();
+        byte[] byGuid = [1, .. guid.ToByteArray(bigEndian: true), .. byId!.Value.Span[5..]];
+        var emptyHeader = new ConsumeResult(new(Topic, 0), 0, 0, null, byId, [new("__value_schema_id", Array.Empty<byte>())], 0);
+
+        Assert.Equal("x", await serde.DeserializeAsync(emptyHeader));
+        Assert.Equal("x", await serde.DeserializeAsync(Topic, byGuid));
+    }
+
+    [Theory]
+    [InlineData(JsonIgnoreCondition.Never)]
+    [InlineData(JsonIgnoreCondition.WhenWritingNull)]
+    [InlineData(JsonIgnoreCondition.WhenWritingDefault)]
+    public async Task Nullable_properties_can_be_added_to_a_derived_schema_and_omitted(JsonIgnoreCondition condition)
+    {
+        var options = new JsonSerializerOptions { DefaultIgnoreCondition = condition };
+        var old = await new JsonSchemaSerde<Tally>(Registry) { JsonOptions = options }.SerializeAsync(Topic, new(0));
+        var (serde, value) = (new JsonSchemaSerde<NamedTally>(Registry) { JsonOptions = options }, new NamedTally(0, null, null));
+
+        Assert.Equal(value, await serde.DeserializeAsync(Topic, await serde.SerializeAsync(Topic, value)));
+        Assert.Equal(value, await serde.DeserializeAsync(Topic, old));
+    }
+
+    [Fact]
+    public async Task A_number_that_is_too_large_to_validate_is_explained()
+    {
+        var serde = new JsonSchemaSerde<double[]>(Registry) { Schema = new(SchemaType.Json, """{"items":{"minimum":0}}""") };
+
+        Assert.Contains("the number at byte 3", await FailAsync(serde.SerializeAsync(Topic, [1, 1e300])));
     }
 
     [Fact]
@@ -187,6 +225,10 @@ public sealed class SchemaSerdeTests(RegistryClusters clusters) : SerdeTest(clus
 
     private static async Task<string> FailAsync<T>(ValueTask<T> call) =>
         (await Assert.ThrowsAsync<SerializationException>(call.AsTask)).Message;
+
+    public sealed record Tally(int Count);
+
+    public sealed record NamedTally(int Count, string? Name, int? Limit);
 
     public sealed record Tree(string Name, List<Tree> Children, Tree? Next = null);
 }

@@ -22,7 +22,7 @@ internal static class RecordPointers
         {
             if (headers[i].Key == name)
             {
-                return headers[i].Value;
+                return headers[i].Value is { IsEmpty: false } ? headers[i].Value : default;
             }
         }
 
