@@ -35,7 +35,7 @@ internal static class RegistryConnection
 
     public static string Describe(SchemaRegistryException error) => error.StatusCode == HttpStatusCode.Unauthorized
         ? $"{error.Message} Set basic.auth.user.info=USER:PASSWORD in the client settings."
-        : error.Message;
+        : ViolationText.Expand(error.Message);
 
     /// <summary>Connects to the given registry, or else to that of the cluster.</summary>
     /// <param name="given">Registry settings that take precedence over the client settings.</param>

@@ -186,11 +186,9 @@ internal sealed class SchemasCommand(CommandContext context)
             context.Warn($"{name} has no versions, so any valid schema is compatible.");
         }
 
-        var details = messages.Where(static message => !message.StartsWith("{oldSchema:", StringComparison.Ordinal));
         Print(
             arguments, new { Compatible = isCompatible, Messages = messages },
-            details.Select(static message => $"  {message}")
-                .Prepend($"The schema is {(isCompatible ? "" : "not ")}compatible with {name}."));
+            ViolationText.Lines(messages).Prepend($"The schema is {(isCompatible ? "" : "not ")}compatible with {name}."));
         return isCompatible ? ExitCode.Ok : ExitCode.Failed;
     }
 

@@ -15,8 +15,10 @@ public sealed class SchemaCommandTests(RegistryClusters clusters) : SerdeTest(cl
         Assert.Contains("version 1", await SucceedAsync($"{schemas} register --file {Save("order.avsc", Order(Id))}"));
 
         var check = await RunAsync($"{schemas} check --file {breaking}");
-        Assert.Equal((1, true), (check.Code, check.Out.Contains("price")));
-        Assert.Equal(1, (await RunAsync($"{schemas} register --file {breaking}")).Code);
+        var register = await RunAsync($"{schemas} register --file {breaking}");
+        Assert.Equal((1, 1), (check.Code, register.Code));
+        Assert.All([check.Out, register.Error], static text =>
+            Assert.Matches(@"^[^{]*\n  At path .*'price'.*\n    .*default.*\n  Compared with version 1\.\s+The .* is BACKWARD", text));
         await SucceedAsync($"{schemas} alter --compatibility forward_transitive");
         Assert.Contains("\"version\": 2", await SucceedAsync($"{schemas} register --file {breaking} --json"));
         await SucceedAsync($"{schemas} delete --version latest");
@@ -61,6 +63,15 @@ public sealed class SchemaCommandTests(RegistryClusters clusters) : SerdeTest(cl
         Assert.Contains("line 4: the value does not match", produce.Error);
         Assert.Equal($"5\t{value}\n6\tnull", await SucceedAsync(
             $"consume --topic {Topic} --from-beginning --max-messages 2 --key-format avro --value-format auto --property print.key=true"));
+    }
+
+    [Fact]
+    public async Task The_auto_format_does_not_mistake_a_64_bit_number_for_a_schema_id()
+    {
+        await using var producer = new KafkaProducer(new() { BootstrapServers = Kafka.BootstrapServers });
+        await producer.ProduceAsync(new ProducerRecord(Topic, null, "\0\0\0\0\0\0\0A") { Partition = 0 });
+
+        Assert.EndsWith("A", await SucceedAsync($"consume --topic {Topic} --partition 0 --offset 0 --max-messages 1 --value-format auto"));
     }
 
     [Theory]
