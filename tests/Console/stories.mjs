@@ -91,7 +91,9 @@ export async function losesNode({ browser, base, cluster, check, eventually, get
     await page.getByRole("table", { name: "Nodes" }).waitFor();
     cluster.kill(3);
     await page.getByRole("table", { name: "Nodes" }).getByText("offline").waitFor({ timeout: 60_000 });
-    check("an open overview shows that a node is lost", !(await page.locator(".health").getAttribute("class")).endsWith("ok"));
+    // The health is sampled before the list of nodes, so it can be one update behind.
+    const isReported = await page.locator(".health:not(.ok)").waitFor().then(() => true, () => false);
+    check("an open overview shows that a node is lost", isReported);
     for (const view of views.filter((one) => routes.has(one.route))) {
         await page.goto(view.path);
         const shown = await page.locator(view.shows).first().waitFor({ timeout: 45_000 }).then(() => true, () => false);

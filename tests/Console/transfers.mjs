@@ -28,7 +28,7 @@ export async function transfers({ browser, base, check, get }) {
     };
     const exported = async (scope, format) => {
         await click("Export");
-        await dialog.getByLabel("Records").selectOption(scope);
+        await dialog.getByRole("combobox", { name: "Records" }).selectOption(scope);
         await dialog.getByLabel("File format").selectOption(format);
         const [download] = await Promise.all([page.waitForEvent("download"), submit("Export")]);
         return readFileSync(await download.path(), "utf8");
