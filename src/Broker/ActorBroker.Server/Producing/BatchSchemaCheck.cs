@@ -57,9 +57,14 @@ internal readonly struct BatchSchemaCheck(ISchemaValidator? validator, string to
             throw new InvalidOperationException($"Failed to read a validated batch for topic {topic}.");
         }
 
+        // If the id alone decides and all records have the same one, the first record stands for the batch.
+        var isUniform = pass == CheckPass.NetworkThread
+            && (keys is null || (rules.Key == SubjectNaming.Topic && UniformBatch.HasOneId(view, inKeys: true)))
+            && (values is null || (rules.Value == SubjectNaming.Topic && UniformBatch.HasOneId(view, inKeys: false)));
+        var count = isUniform ? 1 : view.RecordCount;
         using var records = opened;
         List<RecordError> errors = [];
-        for (var index = 0; errors.Count < BatchValidator.MaximumRecordErrors && records.MoveNext(); index++)
+        for (var index = 0; index < count && errors.Count < BatchValidator.MaximumRecordErrors && records.MoveNext(); index++)
         {
             cancellation.ThrowIfCancellationRequested();
             var record = records.Current;
