@@ -5,7 +5,7 @@ namespace ActorBroker.SchemaRegistry.State;
 /// <summary>A version of a subject.</summary>
 internal sealed record StoredVersion(SubjectName Name, int Version, int Id, SchemaContent Content, Guid Guid)
 {
-    public string Subject { get; } = Name.Full;
+    public string Subject { get; init; } = Name.Full;
 
     public int Sketch { get; } = SchemaSketch.Of(Content.Format, Content.Text);
 

@@ -1,10 +1,14 @@
 using System.Collections.Immutable;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.SchemaRegistry.State;
 
 /// <summary>Range queries on sorted sets of versions. Every order ends with the subject and the version number.</summary>
 internal static class VersionIndex
 {
+    /// <summary>A search key. Its version number sorts before every stored one.</summary>
+    private static readonly StoredVersion Probe = new(new("", ""), 0, 0, new(SchemaFormat.Avro, "", [], null, null), Guid.Empty);
+
     public static ImmutableSortedSet<StoredVersion> OrderedBy(Comparison<StoredVersion> first) => ImmutableSortedSet.Create<StoredVersion>(
         Comparer<StoredVersion>.Create((a, b) => first(a, b) is not 0 and var order ? order : Compare(a, b.Subject, b.Version)));
 
@@ -25,6 +29,16 @@ internal static class VersionIndex
 
     public static IEnumerable<StoredVersion> Range(this ImmutableSortedSet<StoredVersion>.Builder set, Func<StoredVersion, int> compare) =>
         Range(set.Count, index => set[index], compare);
+
+    /// <summary>Searches a set in id order. It descends the tree once, while a general range descends it for each comparison.</summary>
+    public static IEnumerable<StoredVersion> RangeOfId(this ImmutableSortedSet<StoredVersion> set, int id, string? context, string? subject)
+    {
+        var index = ~set.IndexOf(Probe with { Id = id, Name = new(context ?? "", ""), Subject = subject ?? "" });
+        while (index < set.Count && set[index++] is var version && Compare(version, id, context, subject) == 0)
+        {
+            yield return version;
+        }
+    }
 
     private static IEnumerable<StoredVersion> Range(int count, Func<int, StoredVersion> at, Func<StoredVersion, int> compare)
     {
