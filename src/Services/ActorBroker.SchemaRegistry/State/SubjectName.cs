@@ -19,13 +19,21 @@ internal readonly record struct SubjectName(string Context, string Name, bool Is
             return new(context ?? DefaultContext, text, context is not null);
         }
 
-        var end = text.IndexOf(':', 1);
-        return end < 0 ? new(text[1..], "") : new(text[1..end], text[(end + 1)..]);
+        // The stored form omits the default context, so ":.::.a:orders" is ":.a:orders" and must get its ACLs and mode.
+        var rest = text.AsSpan();
+        while (rest.StartsWith(":.::."))
+        {
+            rest = rest[3..];
+        }
+
+        rest = rest[1..];
+        var end = rest.IndexOf(':');
+        return end < 0 ? new(rest.ToString(), "") : new(rest[..end].ToString(), rest[(end + 1)..].ToString());
     }
 
     /// <summary>Returns whether a setting of this subject or context applies to the other subject.</summary>
     public bool Covers(SubjectName other) =>
-        Context == GlobalContext || (Context == other.Context && (Name == "" || Name == other.Name));
+        (Context == GlobalContext && Name == "") || (Context == other.Context && (Name == "" || Name == other.Name));
 
     public bool IsPrefixOf(SubjectName other) =>
         (Context == AnyContext || Context == other.Context) && other.Name.StartsWith(Name, StringComparison.Ordinal);
