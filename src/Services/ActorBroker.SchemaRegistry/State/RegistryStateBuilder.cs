@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Schemas;
 
@@ -26,6 +27,8 @@ internal sealed class RegistryStateBuilder(RegistryState start)
 
     public void Apply(RegistryRecord record)
     {
+        // Karapace writes an empty value instead of a tombstone.
+        record = record.Value is [] ? record with { Value = null } : record;
         try
         {
             shadowed.Remove(record.Key);
@@ -93,10 +96,39 @@ internal sealed class RegistryStateBuilder(RegistryState start)
         }
         catch (FormatException)
         {
-            return false;
+            return HaveSameSyntax(one, other);
         }
 
         static string Canonicalize(SchemaContent content) => ParsedSchema.Parse(content.Format, new(content.Text)).Canonicalize(true);
+    }
+
+    /// <summary>Ignores only layout and key order. References cannot be resolved yet, because their targets may come later.</summary>
+    private static bool HaveSameSyntax(SchemaContent one, SchemaContent other)
+    {
+        if (one.Format == SchemaFormat.Protobuf)
+        {
+            ReadOnlySpan<char> left = one.Text, right = other.Text;
+            while (!left.IsEmpty || !right.IsEmpty)
+            {
+                if (!SchemaSketch.NextToken(ref left).SequenceEqual(SchemaSketch.NextToken(ref right)))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+
+        try
+        {
+            return WorkBudget.Run("schema", budget => JsonNode.DeepEquals(
+                SchemaJson.Parse(one.Text, JsonCommentHandling.Skip, budget),
+                SchemaJson.Parse(other.Text, JsonCommentHandling.Skip, budget)));
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
     }
 
     private StoredVersion ReadVersion(RegistryRecordKey key, RegistryRecord record)
@@ -158,7 +190,8 @@ internal sealed class RegistryStateBuilder(RegistryState start)
                 VersionsOf(subject.Full, Required(key.Version, "version")).ForEach(Remove);
                 break;
             case RegistryRecord.DeleteSubjectKey when record.Value is not null:
-                var last = Required(Read(record.Value, Json.SchemaRecordValue).Version, "version");
+                // Redpanda omits the version.
+                var last = Read(record.Value, Json.SchemaRecordValue).Version ?? int.MaxValue;
                 foreach (var version in VersionsOf(subject.Full, null).Where(version => version.Version <= last && !version.Deleted))
                 {
                     Remove(version);
