@@ -8,6 +8,7 @@ namespace ActorBroker.SchemaRegistry.Decisions;
 internal static class CompatibilityCheck
 {
     private const string ReservedProperty = "confluent:reserved";
+    private const int MaxComparedCharacters = 32 * 1024 * 1024;
 
     /// <param name="only">The version to compare with; null for those that the level selects.</param>
     /// <returns>The messages for the newest incompatible version; empty if there is none.</returns>
@@ -18,6 +19,7 @@ internal static class CompatibilityCheck
             .Where(version => !version.Deleted && (config.CompatibilityGroup is not { Length: > 0 } group
                 || version.Content.Metadata?.Find(group) == candidate.Merged.Metadata?.Find(group)))
             .Take(level == "NONE" ? 0 : level.EndsWith("_TRANSITIVE", StringComparison.Ordinal) ? int.MaxValue : 1).ToList();
+        RequireAffordable(candidate.State, earlier);
         var settings = $"{{validateFields: '{(config.ValidateFields == true ? "true" : "false")}', compatibility: '{level}'}}";
         List<string> messages = config.ValidateFields == true
             ? [.. CheckReserved(candidate, earlier.FirstOrDefault()).Select(Describe)]
@@ -33,6 +35,32 @@ internal static class CompatibilityCheck
         }
 
         return messages is [] ? messages : [.. messages, settings];
+    }
+
+    /// <summary>Stored schemas are parsed outside the request's budget, so that a verdict does not depend on what is cached.</summary>
+    private static void RequireAffordable(RegistryState state, List<StoredVersion> versions)
+    {
+        var characters = 0L;
+        if (versions.Exists(version => (characters += SizeOf(version)) > MaxComparedCharacters))
+        {
+            throw RegistryRejection.Invalid(
+                $"the {versions.Count} versions to compare it with exceed {MaxComparedCharacters} characters, counting their references. "
+                + "Delete old versions, or use a level that is not transitive");
+        }
+
+        long SizeOf(StoredVersion version)
+        {
+            try
+            {
+                var source = StoredSchemaParser.SourceOf(state, version.Name.Context, version.Content);
+                return source.Text.Length + source.References.Sum(static reference => (long)reference.Text.Length);
+            }
+            catch (FormatException)
+            {
+                // The comparison reports it.
+                return 0;
+            }
+        }
     }
 
     private static List<SchemaViolation> Compare(SchemaCandidate candidate, StoredVersion version, string level)

@@ -6,6 +6,7 @@ namespace ActorBroker.SchemaRegistry.Decisions;
 internal static class RegistryGuards
 {
     private const int MaxSubjectLength = 2048;
+    private const int MaxContractEntries = 10_000;
 
     public static void RequireWritable(RegistryState state, SubjectName scope)
     {
@@ -34,8 +35,19 @@ internal static class RegistryGuards
         }
     }
 
-    public static void RequireValid(SchemaRuleSet? rules)
+    public static void RequireValid(SchemaMetadata? metadata, SchemaRuleSet? rules)
     {
+        int?[] entries =
+        [
+            metadata?.Properties?.Count, metadata?.Sensitive?.Length, metadata?.Tags?.Sum(static tags => 1 + (tags.Value?.Length ?? 0)),
+            rules?.AllRules().Sum(static rule => 1 + (rule?.Tags?.Length ?? 0) + (rule?.Params?.Count ?? 0)),
+        ];
+        if (entries.Sum() > MaxContractEntries)
+        {
+            throw new RegistryRejection(
+                RegistryCode.TooLarge, $"The request is too large: its metadata and rules have more than {MaxContractEntries} entries.");
+        }
+
         if (rules?.FindProblem() is { } problem)
         {
             throw new RegistryRejection(RegistryCode.InvalidRuleSet, $"Invalid rule set: {problem}.");

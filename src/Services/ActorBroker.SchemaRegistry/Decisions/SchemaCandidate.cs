@@ -20,7 +20,8 @@ internal sealed class SchemaCandidate
 
     private readonly SchemaRequestBudget budget = new();
     private readonly int sketch;
-    private string? normalized;
+    private readonly string digest;
+    private string? normalizedDigest;
 
     /// <param name="allowDeleted">Whether references may name soft-deleted versions.</param>
     /// <exception cref="RegistryRejection">The submission is invalid.</exception>
@@ -28,7 +29,7 @@ internal sealed class SchemaCandidate
         RegistryState state, StoredSchemaParser parser, SubjectName subject, SchemaSubmission request, bool normalize, bool allowDeleted)
     {
         (State, Parser, Subject, Request, Config) = (state, parser, subject, request, state.ConfigOf(subject));
-        RegistryGuards.RequireValid(request.RuleSet);
+        RegistryGuards.RequireValid(request.Metadata, request.RuleSet);
         Versions = [.. state.VersionsOf(subject.Full, deleted: true)];
         IsImport = state.ModeOf(subject) == SubjectMode.Import && request.Id >= 0;
         normalize = !IsImport && (normalize || Config.Normalize == true);
@@ -55,6 +56,7 @@ internal sealed class SchemaCandidate
             RuleSet = SchemaRuleSet.Merge(Config.DefaultRuleSet, request.RuleSet ?? latest?.RuleSet, Config.OverrideRuleSet),
         };
         sketch = SchemaSketch.Of(Submitted.Format, Submitted.Text);
+        digest = StoredSchemaParser.DigestOf(Submitted.Text);
     }
 
     public RegistryState State { get; }
@@ -118,8 +120,8 @@ internal sealed class SchemaCandidate
             .Where((version, age) => age < AlwaysCompared || version.Sketch == sketch || IsInlined(version))
             .OrderBy(version => (version.Deleted, number != $"{version.Version}", version.Content.Text != Submitted.Text)).ToList();
         SchemaContent[] contracts = string.IsNullOrEmpty(Request.Schema) ? [Merged] : [Submitted, Merged];
-        return contracts.Select(static contract => contract.WithoutVersion()).Distinct().SelectMany(
-            contract => versions.Where(version => version.Content.WithoutVersion().HasContractOf(contract) && IsEquivalent(version)));
+        return contracts.Select(Parser.ContractOf).Distinct().SelectMany(
+            contract => versions.Where(version => Parser.ContractOf(version.Content) == contract && IsEquivalent(version)));
     }
 
     /// <summary>Returns a version in the subject's context that has the content, and therefore the id to use.</summary>
@@ -134,12 +136,13 @@ internal sealed class SchemaCandidate
 
     /// <summary>Returns whether a version has exactly the content, in any spelling.</summary>
     public bool Has(StoredVersion version, SchemaContent content) =>
-        version.Content.HasContractOf(content) && HasSameReferences(version) && HasSameText(version);
+        Parser.ContractOf(version.Content) == Parser.ContractOf(content) && version.Content.HasContractOf(content)
+        && HasSameReferences(version) && HasSameText(version);
 
     private bool HasSameReferences(StoredVersion version) => version.Content.References.SequenceEqual(Submitted.References);
 
     private bool HasSameText(StoredVersion version) =>
-        version.Content.Text == Submitted.Text || Parser.Spell(State, version, SchemaSpelling.Canonical) == Submitted.Text;
+        version.Content.Text == Submitted.Text || Parser.DigestOf(State, version, SchemaSpelling.Canonical) == digest;
 
     private bool IsInlined(StoredVersion version) =>
         Submitted is { Format: SchemaFormat.Avro, References: [] } && version.Content.References.Length > 0;
@@ -147,9 +150,10 @@ internal sealed class SchemaCandidate
     /// <summary>Within a subject, the order of Avro properties is irrelevant, and Avro references may be inlined.</summary>
     /// <remarks>A Protobuf descriptor does not record how its source was written, so it matches every spelling.</remarks>
     private bool IsEquivalent(StoredVersion version) => IsInlined(version)
-        ? Parser.Spell(State, version, SchemaSpelling.Resolved) == Submitted.Text
+        ? Parser.DigestOf(State, version, SchemaSpelling.Resolved) == digest
         : HasSameReferences(version) && (HasSameText(version) || (Parsed is AvroSchema or ProtobufSchema { IsDescriptor: true }
-            && Parser.Spell(State, version, SchemaSpelling.Normalized) == (normalized ??= Run(() => Parsed.Canonicalize(true)))));
+            && Parser.DigestOf(State, version, SchemaSpelling.Normalized)
+                == (normalizedDigest ??= StoredSchemaParser.DigestOf(Run(() => Parsed.Canonicalize(true))))));
 
     private VersionReference[] Resolve(bool allowDeleted, bool normalize)
     {

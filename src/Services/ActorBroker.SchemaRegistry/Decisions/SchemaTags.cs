@@ -13,8 +13,10 @@ internal sealed class SchemaTags
 {
     private const string RecordEntity = "sr_record";
     private const string FieldEntity = "sr_field";
+    private const int MaxPathCharacters = 8 * 1024 * 1024;
 
     private readonly List<(TaggedEntity Entity, string Tag)> found = [];
+    private long pathCharacters;
 
     /// <param name="wanted">The tags to report; <c>*</c> selects all.</param>
     public static EntityTags[] Find(ParsedSchema schema, IReadOnlyCollection<string?> wanted)
@@ -50,8 +52,25 @@ internal sealed class SchemaTags
         _ => [node],
     };
 
-    private void Collect(JsonElement node, string path, string type) =>
-        found.AddRange(Items(Member(node, "confluent:tags")).Select(tag => (new TaggedEntity(path.TrimStart('.'), type), tag.ToString())));
+    /// <summary>A path repeats the names of its parents, so the paths can be far larger than the schema.</summary>
+    private string Charge(string path) => (pathCharacters += path.Length) <= MaxPathCharacters
+        ? path
+        : throw new FormatException($"the paths of its fields exceed {MaxPathCharacters} characters; read it without findTags");
+
+    private void Collect(JsonElement node, string path, string type)
+    {
+        var entity = new TaggedEntity(Charge(path).TrimStart('.'), type);
+        foreach (var tag in Items(Member(node, "confluent:tags")))
+        {
+            Add(entity, tag.ToString());
+        }
+    }
+
+    private void Add(TaggedEntity entity, string tag)
+    {
+        Charge(entity.EntityPath);
+        found.Add((entity, tag));
+    }
 
     private void VisitAvro(JsonElement union, string outerNamespace)
     {
@@ -106,7 +125,7 @@ internal sealed class SchemaTags
             switch (token)
             {
                 case "{":
-                    blocks.Push(beforePrevious == "message" ? $"{blocks.Peek()}.{previous}".TrimStart('.') : blocks.Peek());
+                    blocks.Push(beforePrevious == "message" ? Charge($"{blocks.Peek()}.{previous}").TrimStart('.') : blocks.Peek());
                     break;
                 case "}":
                     blocks.Pop();
@@ -119,10 +138,10 @@ internal sealed class SchemaTags
                     break;
                 case ")":
                     entity = previous == "message_meta" ? new(blocks.Peek(), RecordEntity)
-                        : previous == "field_meta" ? new($"{blocks.Peek()}.{field}", FieldEntity) : null;
+                        : previous == "field_meta" ? new(Charge($"{blocks.Peek()}.{field}"), FieldEntity) : null;
                     break;
                 case ['"', .. var tag, '"'] when isInTags && entity is not null:
-                    found.Add((entity, tag));
+                    Add(entity, tag);
                     break;
             }
 

@@ -8,8 +8,8 @@ internal static class ScopeSettings
     public static RegistryDecision<SubjectConfig> UpdateConfig(RegistryState state, SubjectName scope, SubjectConfig request)
     {
         RegistryGuards.RequireValidName(scope, allowContext: true);
-        RegistryGuards.RequireValid(request.DefaultRuleSet);
-        RegistryGuards.RequireValid(request.OverrideRuleSet);
+        RegistryGuards.RequireValid(request.DefaultMetadata, request.DefaultRuleSet);
+        RegistryGuards.RequireValid(request.OverrideMetadata, request.OverrideRuleSet);
         if (request.Alias is { Length: > 0 } alias)
         {
             RegistryGuards.RequireValidName(SubjectName.Parse(alias), allowContext: false);

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using ActorBroker.SchemaRegistry.State;
 using ActorBroker.Schemas;
 
@@ -16,6 +18,7 @@ internal sealed class StoredSchemaParser
 
     private readonly ConcurrentDictionary<SchemaContent, ParsedSchema> parsed = new(ReferenceEqualityComparer.Instance);
     private readonly ConditionalWeakTable<SchemaContent, string?[]> spellings = [];
+    private readonly ConditionalWeakTable<SchemaContent, string> contracts = [];
     private long cachedCharacters;
 
     /// <summary>Collects the transitive references, dependencies first.</summary>
@@ -53,6 +56,8 @@ internal sealed class StoredSchemaParser
         }
     }
 
+    public static string DigestOf(string text) => Convert.ToBase64String(SHA256.HashData(MemoryMarshal.AsBytes(text.AsSpan())));
+
     /// <exception cref="FormatException">The schema is invalid.</exception>
     public ParsedSchema Parse(RegistryState state, StoredVersion version)
     {
@@ -73,22 +78,29 @@ internal sealed class StoredSchemaParser
         return parsed[version.Content] = schema;
     }
 
-    /// <summary>Returns a spelling of a stored schema, or its stored text if it is invalid.</summary>
-    public string Spell(RegistryState state, StoredVersion version, SchemaSpelling spelling)
+    /// <summary>Returns the digest of a stored schema's spelling, or of its stored text if it is invalid.</summary>
+    /// <remarks>The spelling itself is not kept: with its references inlined, it can be far larger than the schema.</remarks>
+    public string DigestOf(RegistryState state, StoredVersion version, SchemaSpelling spelling)
     {
-        var (known, stored) = (spellings.GetValue(version.Content, static _ => new string?[3]), version.Content.Text);
+        var known = spellings.GetValue(version.Content, static _ => new string?[3]);
         try
         {
-            var text = known[(int)spelling] ?? (spelling == SchemaSpelling.Resolved
+            return known[(int)spelling] ??= DigestOf(spelling == SchemaSpelling.Resolved
                 ? Parse(state, version).Render("resolved")!
                 : Parse(state, version).Canonicalize(spelling == SchemaSpelling.Normalized));
-            return known[(int)spelling] = text == stored ? stored : text;
         }
         catch (FormatException)
         {
-            return stored;
+            return DigestOf(version.Content.Text);
         }
     }
+
+    /// <summary>Identifies the format, the rules and the metadata other than the version property.</summary>
+    public string ContractOf(SchemaContent content) => content is { Metadata: null, RuleSet: null }
+        ? content.TypeName
+        : contracts.GetValue(content, static one => one.WithoutVersion() is not { Metadata: null, RuleSet: null } and var rest
+            ? one.TypeName + DigestOf(rest.SerializeContract())
+            : one.TypeName);
 }
 
 internal enum SchemaSpelling

@@ -27,6 +27,9 @@ internal sealed record SchemaContent(
     public bool HasContractOf(SchemaContent other) => Format == other.Format
         && ((Metadata, RuleSet) == (other.Metadata, other.RuleSet) || SerializeContract() == other.SerializeContract());
 
+    public string SerializeContract() =>
+        JsonSerializer.Serialize(new SchemaRecordValue(Metadata: Metadata, RuleSet: RuleSet), RegistryRecordJson.Compact.SchemaRecordValue);
+
     public SchemaContent WithoutVersion() => Metadata is null ? this : this with { Metadata = Metadata.WithoutVersion() };
 
     /// <summary>Returns Confluent's GUID. It is an MD5 hash, so equal GUIDs do not prove equal content.</summary>
@@ -71,7 +74,4 @@ internal sealed record SchemaContent(
 
     private static IEnumerable<string> Flatten(IReadOnlyDictionary<string, string>? map) =>
         map?.SelectMany(static entry => new[] { entry.Key, entry.Value }) ?? [];
-
-    private string SerializeContract() =>
-        JsonSerializer.Serialize(new SchemaRecordValue(Metadata: Metadata, RuleSet: RuleSet), RegistryRecordJson.Compact.SchemaRecordValue);
 }
