@@ -19,6 +19,9 @@ internal sealed class RegistryStateBuilder(RegistryState start)
     private readonly ImmutableDictionary<(string, string), StoredSetting>.Builder settings = start.Settings.ToBuilder();
     private readonly ImmutableDictionary<string, int>.Builder maxIds = start.MaxIds.ToBuilder();
     private readonly ImmutableDictionary<RawKey, ShadowedRecord>.Builder shadowed = start.Shadowed.ToBuilder();
+
+    /// <summary>A full load builds the hash-ordered indexes at its end: one sort is much cheaper than random inserts.</summary>
+    private readonly bool isFullLoad = start.BySubject.IsEmpty;
     private ImmutableList<(long, string)> skipped = start.Skipped;
     private int skippedCount = start.SkippedCount;
     private RedpandaSequence sequence = start.Sequence;
@@ -62,8 +65,8 @@ internal sealed class RegistryStateBuilder(RegistryState start)
         Position = position,
         BySubject = bySubject.ToImmutable(),
         ById = byId.ToImmutable(),
-        ByGuid = byGuid.ToImmutable(),
-        BySketch = bySketch.ToImmutable(),
+        ByGuid = isFullLoad ? start.ByGuid.Union(bySubject) : byGuid.ToImmutable(),
+        BySketch = isFullLoad ? start.BySketch.Union(bySubject) : bySketch.ToImmutable(),
         Referrers = referrers.ToImmutable(),
         Settings = settings.ToImmutable(),
         MaxIds = maxIds.ToImmutable(),
@@ -252,8 +255,12 @@ internal sealed class RegistryStateBuilder(RegistryState start)
     {
         bySubject.Add(version);
         byId.Add(version);
-        byGuid.Add(version);
-        bySketch.Add(version);
+        if (!isFullLoad)
+        {
+            byGuid.Add(version);
+            bySketch.Add(version);
+        }
+
         if (version.Content.References.Length > 0)
         {
             referrers.Add(version);

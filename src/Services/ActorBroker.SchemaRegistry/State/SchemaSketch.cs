@@ -9,6 +9,11 @@ internal static class SchemaSketch
 {
     public static int Of(SchemaFormat format, ReadOnlySpan<char> text)
     {
+        if (format == SchemaFormat.Avro)
+        {
+            return OfAvro(text);
+        }
+
         var sum = (int)format;
         var isInOptions = false;
         ReadOnlySpan<char> previous = [], beforePrevious = [];
@@ -18,7 +23,6 @@ internal static class SchemaSketch
             isInOptions = token is "option" or "[" || (isInOptions && token is not ";");
             sum += Hash(format switch
             {
-                SchemaFormat.Avro when beforePrevious is "\"name\"" && previous is ":" => token[(token.LastIndexOf('.') + 1)..].Trim('"'),
                 SchemaFormat.Json when token is ":" && !previous.Contains('\\') && Ascii.IsValid(previous) => previous,
                 SchemaFormat.Protobuf when token is "{" && beforePrevious is "message" && !previous.EndsWith("Entry") => previous,
                 SchemaFormat.Protobuf when previous is "=" && char.IsAsciiDigit(token[0]) && !isInOptions
@@ -62,6 +66,22 @@ internal static class SchemaSketch
         var token = text[..Math.Min(Math.Max(length, 1), text.Length)];
         text = text[token.Length..];
         return token;
+    }
+
+    private static int OfAvro(ReadOnlySpan<char> text)
+    {
+        const string attribute = "\"name\"";
+        var sum = 0;
+        while (text.IndexOf(attribute) is >= 0 and var start)
+        {
+            text = text[(start + attribute.Length)..];
+            if (NextToken(ref text) is ":" && NextToken(ref text) is ['"', .. var name, '"'])
+            {
+                sum += Hash(name[(name.LastIndexOf('.') + 1)..]);
+            }
+        }
+
+        return sum;
     }
 
     private static int Hash(ReadOnlySpan<char> name) => name.IsEmpty ? 0 : string.GetHashCode(name);
