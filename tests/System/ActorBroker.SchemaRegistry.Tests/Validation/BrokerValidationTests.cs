@@ -43,6 +43,27 @@ public sealed class BrokerValidationTests(RegistryClusters clusters)
     }
 
     [Fact]
+    public async Task One_different_record_is_found_among_many_with_the_same_id()
+    {
+        await CreateAsync("confluent.key.schema.validation=true");
+        await node.RegisterAsync($"{topic}-key", "\"int\"");
+        var (id, _) = await node.RegisterAsync($"{topic}-value", "\"int\"");
+        var (known, unknown) = (Frame(id, []), Frame(id | (1 << 30), []));
+        Row[] same = [.. Enumerable.Range(0, 100).Select(size => new Row(Frame(id, new byte[size * size]), Key: known))];
+        Assert.Empty(await InvalidAsync(same));
+
+        Row[] different =
+        [
+            new(unknown, Key: known), new(known, Key: unknown), new(known, Header: unknown, Key: known), new(known[..4], Key: known),
+            new([2, .. known[1..]], Key: known),
+        ];
+        foreach (var row in different)
+        {
+            Assert.Equal([100], await InvalidAsync([.. same, row]));
+        }
+    }
+
+    [Fact]
     public async Task Keys_are_validated_separately()
     {
         await CreateAsync($"{Values}=false", "confluent.key.schema.validation=true");
