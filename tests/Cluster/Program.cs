@@ -24,7 +24,8 @@ return new Suite(options, args.Contains("--short")).Run((minutes, args.Contains(
     _ when args.Contains("--progress") => [.. progress.Where(static scenario => !scenario.InShort)],
     (0, true, _) => TransactionScenarios.All,
     (0, _, true) => ShareScenarios.All,
-    (0, _, _) => [.. RuntimeScenarios.All, .. BrokerScenarios.All, .. TransactionScenarios.All, .. ShareScenarios.All, .. progress, registry],
+    (0, _, _) =>
+        [.. RuntimeScenarios.All, .. BrokerScenarios.All, .. TransactionScenarios.All, .. ShareScenarios.All, .. progress, registry],
     (_, true, _) => [TransactionScenarios.Random(time)],
     (_, _, true) => [ShareScenarios.Random(time)],
     _ => [BrokerScenarios.Random(time)],

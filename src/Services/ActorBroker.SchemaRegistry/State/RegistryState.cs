@@ -69,7 +69,8 @@ internal sealed record RegistryState
         ? VersionsOf(subject, deleted).LastOrDefault()
         : BySubject.Range(version => VersionIndex.Compare(version, subject, number)).FirstOrDefault(version => deleted || !version.Deleted);
 
-    public IEnumerable<StoredVersion> WithId(int id, string? context = null, string? subject = null) => ById.RangeOfId(id, context, subject);
+    public IEnumerable<StoredVersion> WithId(int id, string? context = null, string? subject = null) =>
+        ById.RangeOfId(id, context, subject);
 
     public IEnumerable<StoredVersion> WithGuid(Guid guid, string? subject = null) =>
         ByGuid.Range(version => version.Guid != guid ? version.Guid.CompareTo(guid) : VersionIndex.Compare(version, subject, null));
