@@ -17,11 +17,17 @@ internal sealed class RegistryRouteTable(Func<RegistryStore> store)
     public IEnumerable<ServiceRoute> Routes => routes.Concat(routes.Where(static route => route.Pattern != ContextPrefix)
         .Select(static route => route with { Pattern = ContextPrefix + route.Pattern }));
 
-    public void Read<T>(string signature, string summary, Func<RegistryCall, ValueTask<T>> read, Type? body = null) =>
+    /// <param name="cached">Returns a ready response, or null to call <paramref name="read"/>.</param>
+    public void Read<T>(
+        string signature, string summary, Func<RegistryCall, ValueTask<T>> read, Type? body = null,
+        Func<RegistryCall, byte[]?>? cached = null) =>
         routes.Add(Create(signature, summary, typeof(T), body, async call =>
         {
-            var result = await read(call).ConfigureAwait(false);
-            var bytes = result is string text ? Encoding.UTF8.GetBytes(text) : RegistryApiJson.Serialize(result);
+            var bytes = cached?.Invoke(call) ?? await read(call).ConfigureAwait(false) switch
+            {
+                string text => Encoding.UTF8.GetBytes(text),
+                var result => RegistryApiJson.Serialize(result),
+            };
             await RegistryResponses.WriteAsync(call.Request.Http, bytes).ConfigureAwait(false);
         }) with { Changes = false });
 

@@ -11,8 +11,11 @@ internal static class SchemaIdRoutes
 
     public static void AddTo(RegistryRouteTable table)
     {
+        var cache = new IdResponseCache();
         table.Read("GET /schemas?subjectPrefix,deleted,latestOnly,aliases,ruleType,offset,limit", "Lists schemas.", ListAsync);
-        table.Read("GET /schemas/ids/{id}?subject,format,referenceFormat,findTags,fetchMaxId", "Returns a schema by id.", GetByIdAsync);
+        table.Read(
+            "GET /schemas/ids/{id}?subject,format,referenceFormat,findTags,fetchMaxId", "Returns a schema by id.", GetByIdAsync,
+            cached: call => cache.Find(call, IdOf(call)));
         table.Read<string>(
             "GET /schemas/ids/{id}/schema?subject,format", "Returns a schema's text.",
             static async call => (await GetByIdAsync(call).ConfigureAwait(false)).Schema);

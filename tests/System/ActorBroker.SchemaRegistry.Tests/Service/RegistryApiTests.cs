@@ -81,6 +81,20 @@ public sealed class RegistryApiTests(RegistryClusters clusters)
     }
 
     [Fact]
+    public async Task A_repeated_look_up_by_id_follows_the_context_the_subject_and_deletions()
+    {
+        var (api, other) = (InContext(clusters.Single, "cached"), InContext(clusters.Single, "cached2"));
+        await api.RegisterAsync("a", Int);
+        await api.RegisterAsync("b", Int);
+        await other.RegisterAsync("a", Long);
+        await api.ExpectAsync("GET /schemas/ids/1", "{'subject':':.cached:a','id':null}");
+        await api.ExpectAsync("GET /schemas/ids/1?subject=b", "{'subject':':.cached:b'}");
+        await other.ExpectAsync("GET /schemas/ids/1", "{'subject':':.cached2:a'}");
+        await api.ExpectAsync("DELETE /subjects/a", "[1]");
+        await api.ExpectAsync("GET /schemas/ids/1", "{'subject':':.cached:b'}");
+    }
+
+    [Fact]
     public async Task References_resolve_and_block_deletion()
     {
         var api = In("refs");
