@@ -67,6 +67,14 @@ internal sealed class ServiceRouter : IAsyncDisposable
         var document = documents.GetOrAdd(
             request.Http.Request.PathBase, prefix => new(() => ApiDocument.CreateAsync(name, prefix, routes)));
         request.Http.Response.ContentType = "application/json";
-        await request.Http.Response.WriteAsync(await document.Value.ConfigureAwait(false)).ConfigureAwait(false);
+        try
+        {
+            await request.Http.Response.WriteAsync(await document.Value.ConfigureAwait(false)).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is FileNotFoundException or FileLoadException or TypeLoadException)
+        {
+            throw new HttpProblem(
+                501, "NOT_IMPLEMENTED", "To serve this document, add the latest Microsoft.AspNetCore.OpenApi package to your project.");
+        }
     }
 }
