@@ -1,12 +1,13 @@
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
-using ActorBroker.Model.Configs;
 
 namespace ActorBroker.Cli.Support;
 
 /// <summary>Reports services that have failed or could not open their port.</summary>
 internal static class ServiceChecks
 {
+    private const string EntryName = Model.Configs.ServiceProblemsEntry.Name;
+
     public static Finding Of(int nodeId, string problem) =>
         Finding.Problem(problem, $"Check the log of node {nodeId} for the cause. The broker is not affected");
 
@@ -18,9 +19,9 @@ internal static class ServiceChecks
         foreach (var broker in brokers)
         {
             var described = await admin.DescribeConfigsAsync(
-                [new(ConfigResourceType.Broker, $"{broker.NodeId}")], [ServiceProblemsEntry.Name], cancellation: cancellation);
-            var entry = described.SelectMany(static one => one.Entries).FirstOrDefault(static one => one.Name == ServiceProblemsEntry.Name);
-            found.AddRange(ServiceProblemsEntry.Parse(entry?.Value).Select(problem => Of(broker.NodeId, problem)));
+                [new(ConfigResourceType.Broker, $"{broker.NodeId}")], [EntryName], cancellation: cancellation);
+            var entry = described.SelectMany(static one => one.Entries).FirstOrDefault(static one => one.Name == EntryName);
+            found.AddRange(Model.Configs.ServiceProblemsEntry.Parse(entry?.Value).Select(problem => Of(broker.NodeId, problem)));
         }
 
         return found;
