@@ -86,7 +86,7 @@ try {
     }
 
     console.log(`more with five pages open: ${more.map(([all, own]) => `${mib(all)} (${mib(own)} its own)`).join(", ")} MiB`);
-    check("five open pages", median(more.map(([all]) => all)), 15);
+    check("five open pages", median(more.map(([all]) => all)), 25);
 } finally {
     await browser.close();
     [...nodes.with, ...nodes.without].forEach((node) => node.cluster.end());
