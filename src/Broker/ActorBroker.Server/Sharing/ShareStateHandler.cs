@@ -47,7 +47,10 @@ public abstract class ShareStateHandler<TRequest>(Broker broker, ShareStateCoord
     private async Task<ShareStateAnswer> AskAsync(RequestContext context, SharePartitionKey key, ShareStateRequest request)
     {
         var error = broker.HasShareGroups ? context.Check(AclOperation.ClusterAction, Resource.Cluster) : ErrorCode.UnsupportedVersion;
-        if (error == ErrorCode.None && request is ShareStateRequest.Initialize { StateEpoch: < 0 }
+
+        // ShareGroupAdmin.DescribeStatesAsync reads without a leader epoch, so that it fences no leader.
+        var isInspection = request is ShareStateRequest.Read && context.Connection.ClientSoftwareName == "actorbroker-client";
+        if (error == ErrorCode.None && !isInspection && request is ShareStateRequest.Initialize { StateEpoch: < 0 }
             or ShareStateRequest.Read { LeaderEpoch.Value: < 0 }
             or ShareStateRequest.Write { StateEpoch: < 0 } or ShareStateRequest.Write { LeaderEpoch.Value: < 0 })
         {

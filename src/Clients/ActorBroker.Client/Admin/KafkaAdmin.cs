@@ -39,7 +39,7 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     public FeatureAdmin Features => new(cluster);
 
     /// <summary>Gets the share group offset operations.</summary>
-    public ShareGroupAdmin ShareGroups => new(cluster, this);
+    public ShareGroupAdmin ShareGroups => new(cluster);
 
     /// <summary>Gets the operations that list, describe and abort transactions.</summary>
     public TransactionAdmin Transactions => new(cluster);

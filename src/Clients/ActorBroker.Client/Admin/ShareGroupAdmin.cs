@@ -8,9 +8,8 @@ namespace ActorBroker.Client;
 public sealed class ShareGroupAdmin
 {
     private readonly ClusterClient cluster;
-    private readonly KafkaAdmin admin;
 
-    internal ShareGroupAdmin(ClusterClient cluster, KafkaAdmin admin) => (this.cluster, this.admin) = (cluster, admin);
+    internal ShareGroupAdmin(ClusterClient cluster) => this.cluster = cluster;
 
     /// <summary>Sets the start offsets of an empty share group.</summary>
     public Task<IReadOnlyList<OperationResult<TopicPartition>>> AlterOffsetsAsync(
@@ -57,24 +56,17 @@ public sealed class ShareGroupAdmin
     /// Returns the persisted delivery state of a share group's records (KIP-932). Acquired records are reported as
     /// available.
     /// </summary>
-    public async Task<IReadOnlyList<SharePartitionState>> DescribeStatesAsync(string groupId, IReadOnlyCollection<TopicIdPartition> partitions, CancellationToken cancellation = default)
-    {
-        // Brokers reject a negative leader epoch. The current one fences only former leaders, and the default of 0 fences none.
-        var topicIds = partitions.Select(static partition => partition.TopicId.Value).ToHashSet();
-        var epochs = (from topic in await admin.ListTopicsAsync(includeInternal: true, cancellation).ConfigureAwait(false)
-                      where topicIds.Contains(topic.TopicId)
-                      from partition in topic.Partitions
-                      select (new TopicIdPartition(new TopicId(topic.TopicId), partition.Partition), partition.LeaderEpoch)).ToDictionary();
-        return await Task.WhenAll(partitions.Select(partition => cluster.AtCoordinatorAsync(
+    public async Task<IReadOnlyList<SharePartitionState>> DescribeStatesAsync(string groupId, IReadOnlyCollection<TopicIdPartition> partitions, CancellationToken cancellation = default) =>
+        await Task.WhenAll(partitions.Select(partition => cluster.AtCoordinatorAsync(
             $"{groupId}:{partition.TopicId}:{partition.Partition}",
             CoordinatorKind.Share,
             async (connection, token) =>
             {
-                var epoch = Math.Max(0, epochs.GetValueOrDefault(partition));
+                // Without a leader epoch, so that the partition's leader stays who it is.
                 var request = new ReadShareGroupStateRequest
                 {
                     GroupId = groupId,
-                    Topics = [new() { TopicId = partition.TopicId.Value, Partitions = [new() { Partition = partition.Partition, LeaderEpoch = epoch }] }],
+                    Topics = [new() { TopicId = partition.TopicId.Value, Partitions = [new() { Partition = partition.Partition, LeaderEpoch = -1 }] }],
                 };
                 var response = await connection.SendAsync<ReadShareGroupStateResponse>(request, token).ConfigureAwait(false);
                 var state = response.Results.Single().Partitions.Single();
@@ -83,7 +75,6 @@ public sealed class ShareGroupAdmin
                     new DeliveredRecords(batch.FirstOffset, batch.LastOffset, batch.DeliveryState, batch.DeliveryCount))]);
             },
             cancellation))).ConfigureAwait(false);
-    }
 }
 
 /// <summary>The persisted state of a share group in one partition.</summary>
