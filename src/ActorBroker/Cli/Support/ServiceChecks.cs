@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.Diagnosis;
+using Finding = ActorBroker.Diagnosis.Finding;
 
 namespace ActorBroker.Cli.Support;
 
