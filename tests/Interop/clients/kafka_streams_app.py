@@ -9,6 +9,7 @@ import tempfile
 from collections.abc import Iterator
 
 from checks import BOOTSTRAP, REPLICATION, RUN, await_condition, check, equal
+
 from tools import RELEASE, Tools
 
 APPLICATION = os.path.join(os.path.dirname(os.path.realpath(__file__)), "StreamsCount.java")
@@ -41,7 +42,7 @@ def count_words(protocol: str) -> None:
         with application(name, protocol):
             output = run("console-consumer", "--topic", f"{name}-out", "--from-beginning", "--isolation-level", "read_committed",
                          "--max-messages", str(len(expected)), "--timeout-ms", "120000")
-            equal(sorted(re.findall(r"^word-\S+", output, re.M)), sorted(expected), "counts")
+            equal(sorted(re.findall(r"^word-\S+", output, re.MULTILINE)), sorted(expected), "counts")
             if protocol == "streams":
                 await_condition(lambda: "stores: [counts]" in run(GROUPS, "--describe", "--group", name, "--topology", code=None),
                                 "a stored topology description")
