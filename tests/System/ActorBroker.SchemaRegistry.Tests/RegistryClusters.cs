@@ -19,6 +19,7 @@ public sealed class RegistryClusters : IAsyncLifetime
             options.Config("registry.request-timeout", "2m");
             options.User("admin", "secret").User("writer", "secret").User("reader", "secret")
                 .Acl(new(new(Client.AclResourceType.Topic, "granted"), "User:writer", Client.AclOperation.Write))
+                .Acl(new(new(Client.AclResourceType.Topic, "schemaless"), "User:writer", Client.AclOperation.Write))
                 .Acl(new(new(Client.AclResourceType.Topic, "granted"), "User:reader", Client.AclOperation.Read));
         });
     }

@@ -121,7 +121,7 @@ public sealed class RestSchemaTests(RegistryClusters clusters) : IAsyncLifetime
         var (admin, writer) = (new NodeCalls(kafka.Nodes[0], "admin"), new NodeCalls(kafka.Nodes[0], "writer"));
         var (id, _) = await admin.RegisterAsync($"{topic}-value", SchemaOf("AVRO", "Private"));
         var data = new { n = 7 };
-        topic = "granted";
+        topic = "schemaless"; // No context has its subject, so the id cannot resolve to another schema.
         await kafka.Admin.CreateTopicsAsync([new(topic, 1, 1)]);
         await Eventually.Holds(async () => (await writer.GetAsync($"rest/topics/{topic}/partitions")).ValueKind == JsonValueKind.Array);
         var path = await V3PathAsync(admin);
