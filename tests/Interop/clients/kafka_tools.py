@@ -318,7 +318,7 @@ def transactions():
         raise AssertionError("a terminated transaction could be committed")
     if DATA_DIRS:
         segments = [s for d in DATA_DIRS for s in glob.glob(d + "/__transaction_state-*/*.log") if os.path.getsize(s)]
-        has(run("dump-log", "--files", ",".join(segments), "--transaction-log-decoder", bootstrap=False), r'"transactionalId":"%s".*"transactionStatus":0' % ended)
+        has(run("dump-log", "--files", ",".join(segments), "--transaction-log-decoder", bootstrap=False), r'"transactionalId":"%s".*"transactionStatus":(0|"Empty")' % ended)
 
 
 def write_unknown_transaction(topic, producer_id):
