@@ -41,9 +41,15 @@ internal sealed class BurstMemory : IDisposable
 
     public void Dispose() => timer.Dispose();
 
-    /// <summary>Gives back what is not in use; a large heap keeps its garbage.</summary>
+    /// <summary>Gives back what is not in use; a heap with much live data is not compacted.</summary>
     private static void Release()
     {
+        // A large heap may consist of dead arrays. Sweeping them moves nothing, so its pause depends only on the small survivors.
+        if (GC.GetTotalMemory(forceFullCollection: false) >= LargestHeap)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: SurvivorBytes() < MostSurvivorBytes, compacting: false);
+        }
+
         if (GC.GetTotalMemory(forceFullCollection: false) < LargestHeap && SurvivorBytes() < MostSurvivorBytes)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);

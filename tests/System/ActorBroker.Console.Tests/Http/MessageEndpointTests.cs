@@ -140,10 +140,15 @@ public sealed class MessageEndpointTests(RunningConsole console)
         }
 
         var shown = (await console.GetAsync($"/topics/{topic}/messages"))["records"]![0]!["value"]!;
-        for (var i = 0; i < 6; i++)
+        for (var round = 0; round < 2; round++)
         {
-            using var left = await console.OpenAsync($"/topics/{topic}/messages/0/0/value");
-            Assert.Equal(Size, left.Content.Headers.ContentLength);
+            // The console serves four downloads at a time.
+            var downloads = Enumerable.Range(0, 4).Select(_ => console.OpenAsync($"/topics/{topic}/messages/0/0/value"));
+            foreach (var abandoned in await Task.WhenAll(downloads))
+            {
+                Assert.Equal(Size, abandoned.Content.Headers.ContentLength);
+                abandoned.Dispose();
+            }
         }
 
         using var whole = await console.OpenAsync($"/topics/{topic}/messages/0/0/value");
@@ -156,7 +161,7 @@ public sealed class MessageEndpointTests(RunningConsole console)
 
         Assert.Equal((Size, true, 65_536), (shown["bytes"]!.GetValue<int>(), shown["cut"]!.GetValue<bool>(), shown["text"]!.GetValue<string>().Length));
         Assert.Equal(Size, length);
-        await Eventually.Holds(() => console.ResidentBytes < 700_000_000, details: () => $"{console.ResidentBytes:N0} bytes");
+        await Eventually.Holds(() => console.ResidentBytes < 500_000_000, details: () => $"{console.ResidentBytes:N0} bytes");
     }
 
     /// <summary>Record i has {"i":i}, and a time of its own in this order.</summary>
