@@ -17,7 +17,7 @@ class Node:
         self.cluster = beside_kafka.Cluster(launcher, 1, port, lambda *_: settings)
         self.cluster.__enter__()
         os.environ.pop("ACTORBROKER", None)
-        self.bootstrap, self.clock = self.cluster.bootstrap, ~self.cluster.pid() << 3 | 2  # Linux: the processor time of a process
+        self.bootstrap, self.clock = self.cluster.bootstrap, ~self.cluster.pid() << 3 | 2  # Linux: the CPU clock of a process
 
     def cpu(self):
         return time.clock_gettime(self.clock)

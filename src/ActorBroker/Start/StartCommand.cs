@@ -83,7 +83,8 @@ internal static class StartCommand
         await using var stopping = stop.Token.Register(() => _ = StopAsync(services, node)).ConfigureAwait(false);
         if (options.LogFormat == LogFormat.Plain)
         {
-            _ = node.Ready.ContinueWith(_ => StartBanner.Write(Console.Out, options, node.ClusterId, node.Listeners, services.Url), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+            _ = node.Ready.ContinueWith(_ => StartBanner.Write(Console.Out, options, node.ClusterId, node.Listeners, services.Url),
+                CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         }
 
         await node.Ended.ConfigureAwait(false);

@@ -71,7 +71,8 @@ public sealed class MetricsCollector : IDisposable
 
     private void OnPublished(Instrument instrument, MeterListener listener)
     {
-        var isOurs = instrument.Meter.Name.StartsWith(Ours, StringComparison.Ordinal) && (meters is null || instrument.Meter.Scope is null || instrument.Meter.Scope == meters
+        var isOurs = instrument.Meter.Name.StartsWith(Ours, StringComparison.Ordinal)
+            && (meters is null || instrument.Meter.Scope is null || instrument.Meter.Scope == meters
             || (instrument.Meter.Scope is NodeMeters { Owner: { } owner } && owner == meters.Owner));
         if (isOurs || instrument.Meter.Name == Runtime)
         {

@@ -20,6 +20,7 @@ internal static class AclRecords
     }, 0);
 
     public static AclCreated Read(AccessControlEntryRecord record) => new(record.Id, new Acl(
-        (ResourceType)record.ResourceType, record.ResourceName, (AclPatternType)record.PatternType, record.Principal, record.Host, (AclOperation)record.Operation, (AclPermission)record.PermissionType)
+        (ResourceType)record.ResourceType, record.ResourceName, (AclPatternType)record.PatternType, record.Principal, record.Host,
+        (AclOperation)record.Operation, (AclPermission)record.PermissionType)
     { DecimalRange = record.DecimalRange is "" ? null : record.DecimalRange });
 }

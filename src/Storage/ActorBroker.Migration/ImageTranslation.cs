@@ -16,7 +16,9 @@ internal static class ImageTranslation
 
     public static ClusterImage ToActorBroker(ClusterImage image, List<string> notes)
     {
-        notes.AddRange(image.Configs.Where(static resource => resource.Key.Type == ConfigResourceType.Topic && resource.Value.GetValueOrDefault(TopicConfigNames.RemoteStorageEnable) == "true")
+        notes.AddRange(image.Configs.Where(static resource =>
+            resource.Key.Type == ConfigResourceType.Topic
+                && resource.Value.GetValueOrDefault(TopicConfigNames.RemoteStorageEnable) == "true")
             .Select(static resource =>
                 $"topic {resource.Key.Name}: records that are only in remote storage (remote.storage.enable) are not migrated and "
                 + "cannot be read here"));

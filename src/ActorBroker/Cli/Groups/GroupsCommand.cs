@@ -127,7 +127,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             throw CommandException.Usage("either --group or --all-groups is required.");
         }
 
-        return named.Length > 0 ? named : [.. (await admin.ListGroupsAsync(types: ofType is null ? null : [ofType], cancellation: cancellation)).Select(group => group.GroupId)];
+        return named.Length > 0 ? named : [.. (await admin.ListGroupsAsync(types: ofType is null ? null : [ofType],
+            cancellation: cancellation)).Select(group => group.GroupId)];
     }
 
     private async Task ListAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)

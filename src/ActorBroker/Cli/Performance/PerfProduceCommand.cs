@@ -45,7 +45,8 @@ internal sealed class PerfProduceCommand(CommandContext context)
         var self = new PerfProduceCommand(context);
         var command = new Command("perf-produce", "Measure producer throughput and latency.")
         {
-            self.topic, self.records, self.size, self.payloads, self.delimiter, self.monotonic, self.throughput, self.warmup, self.interval, self.transactionalId, self.transactionMs,
+            self.topic, self.records, self.size, self.payloads, self.delimiter, self.monotonic, self.throughput, self.warmup, self.interval,
+            self.transactionalId, self.transactionMs,
             self.keyDistribution, self.keyRange, self.seed, self.access, self.json,
         };
         command.SetAction(self.RunAsync);

@@ -38,7 +38,8 @@ internal sealed class VerifyConsumerCommand(CommandContext context)
         var self = new VerifyConsumerCommand(context);
         var command = new Command("verify-consumer", "Consume as a group member, and print consumer events as JSON lines.")
         {
-            self.topic, self.group, self.protocol, self.remoteAssignor, self.instanceId, self.maxMessages, self.sessionTimeout, self.verbose, self.autoCommit, self.resetPolicy, self.strategy,
+            self.topic, self.group, self.protocol, self.remoteAssignor, self.instanceId, self.maxMessages, self.sessionTimeout,
+            self.verbose, self.autoCommit, self.resetPolicy, self.strategy,
             self.closeTimeout, self.access,
         };
         command.SetAction(self.RunAsync);

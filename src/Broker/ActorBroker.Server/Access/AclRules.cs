@@ -38,7 +38,9 @@ internal static class AclRules
     /// <param name="acls">Those that name the principal, or everybody.</param>
     public static bool AllowsOnAny(IEnumerable<Acl> acls, IPAddress host, AclOperation operation, ResourceType type)
     {
-        var matching = acls.Where(acl => acl.ResourceType == type && (acl.Operation == operation || acl.Operation == AclOperation.All) && HostRange.Contains(acl.EffectiveHost, host)).ToList();
+        var matching = acls.Where(acl =>
+            acl.ResourceType == type && (acl.Operation == operation || acl.Operation == AclOperation.All)
+                && HostRange.Contains(acl.EffectiveHost, host)).ToList();
         var denied = matching.Where(static acl => acl.Permission == AclPermission.Deny).Select(static acl => acl.Pattern).ToHashSet();
         return !denied.Contains(new AclPattern(type, AclPatternType.Literal, AclPattern.AnyName))
             && matching.Exists(acl => acl.Permission == AclPermission.Allow && !IsDenied(acl.Pattern));

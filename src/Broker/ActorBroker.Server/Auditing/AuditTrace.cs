@@ -9,7 +9,8 @@ internal static partial class AuditTrace
     [LoggerMessage(1600, LogLevel.Information,
         "{Principal} at {Host} (client id {ClientId}) may not {Operation} {Resource}, requested through {Api}: {Reason}. To allow "
         + "it: {Command}")]
-    public static partial void Refused(ILogger logger, string principal, string host, string? clientId, AclOperation operation, string resource, string api, string reason, string command);
+    public static partial void Refused(ILogger logger, string principal, string host, string? clientId, AclOperation operation,
+        string resource, string api, string reason, string command);
 
     [LoggerMessage(1601, LogLevel.Information,
         "{Principal} at {Host} was denied {Operation} on {Resource} {Count} more times within {Seconds:F0} s")]

@@ -66,7 +66,8 @@ internal static class StreamsRequests
         .FirstOrDefault();
 
     private static string? Unsupported(Request request) =>
-        request.Topology?.Subtopologies.Exists(static part => part.SourceTopicRegex.Count > 0) is true ? "Regular expressions for source topics are not supported yet."
+        request.Topology?.Subtopologies.Exists(static part =>
+            part.SourceTopicRegex.Count > 0) is true ? "Regular expressions for source topics are not supported yet."
         : null;
 
     private static StreamsTopic ToTopic(Request.TopicInfo topic) =>

@@ -25,7 +25,8 @@ public static class ClientPropertyNames
         "enable.auto.commit", "enable.idempotence", "fetch.max.bytes", "fetch.max.wait.ms", "fetch.min.bytes", "group.id", "group.instance.id", "group.protocol", "group.remote.assignor", "heartbeat.interval.ms",
         "isolation.level", "linger.ms", "max.block.ms", "max.in.flight.requests.per.connection", "max.partition.fetch.bytes", "max.poll.interval.ms", "max.poll.records", "max.request.size",
         "partition.assignment.strategy", "partitioner", "partitioner.ignore.keys", "partitioner.rack.aware",
-        "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode", "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
+        "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode",
+        "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
     };
 
     /// <summary>

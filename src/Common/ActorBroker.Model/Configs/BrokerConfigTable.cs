@@ -30,7 +30,8 @@ internal static class BrokerConfigTable
         new("queued.max.request.bytes", ConfigType.Long,
             "The number of queued request bytes above which the broker stops reading requests.",
             options => Format(options.Limits.QueuedRequestMaxBytes)),
-        new("connections.max.idle.ms", ConfigType.Long, "Milliseconds after which an idle connection is closed.", options => Format(options.Limits.ConnectionsMaxIdleMs)),
+        new("connections.max.idle.ms", ConfigType.Long, "Milliseconds after which an idle connection is closed.",
+            options => Format(options.Limits.ConnectionsMaxIdleMs)),
         new("max.connections", ConfigType.Int, "The maximum number of connections to this node.", options =>
             Format(options.Limits.MaxConnections)),
         new(ConnectionsPerIp, ConfigType.Int, "The maximum number of connections from one IP address.", options =>
@@ -65,7 +66,8 @@ internal static class BrokerConfigTable
             options => Format(options.Groups.MinSessionTimeoutMs)),
         new("group.max.session.timeout.ms", ConfigType.Int, "The maximum session timeout of a classic group member, in milliseconds.",
             options => Format(options.Groups.MaxSessionTimeoutMs)),
-        new("group.initial.rebalance.delay.ms", ConfigType.Int, "Milliseconds that an empty group waits for more members.", options => Format(options.Groups.InitialRebalanceDelayMs)),
+        new("group.initial.rebalance.delay.ms", ConfigType.Int, "Milliseconds that an empty group waits for more members.",
+            options => Format(options.Groups.InitialRebalanceDelayMs)),
         new("group.max.size", ConfigType.Int, "The maximum number of members in a group.", options => Format(options.Groups.MaxSize)),
         new("group.consumer.session.timeout.ms", ConfigType.Int, "The session timeout of a consumer group member, in milliseconds.",
             options => Format(options.Groups.Consumer.SessionTimeoutMs)),
@@ -123,7 +125,8 @@ internal static class BrokerConfigTable
         new("group.streams.max.assignment.interval.ms", ConfigType.Int,
             "The maximum assignment interval of a streams group, in milliseconds.",
             options => Format(options.Groups.Streams.MaxAssignmentIntervalMs)),
-        new("group.streams.initial.rebalance.delay.ms", ConfigType.Int, "Milliseconds that an empty streams group waits for more members.", options => Format(options.Groups.Streams.InitialRebalanceDelayMs)),
+        new("group.streams.initial.rebalance.delay.ms", ConfigType.Int, "Milliseconds that an empty streams group waits for more members.",
+            options => Format(options.Groups.Streams.InitialRebalanceDelayMs)),
         new("group.streams.num.standby.replicas", ConfigType.Int, "The number of standby replicas for each stateful task.", options =>
             Format(options.Groups.Streams.StandbyReplicas)),
         new("group.streams.max.standby.replicas", ConfigType.Int, "The maximum number of standby replicas that a streams group may set.",
@@ -199,7 +202,8 @@ internal static class BrokerConfigTable
             Format(options.Transactions.StateTopicPartitions)),
         new("transaction.state.log.replication.factor", ConfigType.Short, "The replication factor of __transaction_state.", options =>
             Format(options.Transactions.StateTopicReplicationFactor)),
-        new("transaction.state.log.min.isr", ConfigType.Int, "Replicas of __transaction_state that must be in sync for a write.", options => Format(options.Transactions.StateTopicMinInSyncReplicas)),
+        new("transaction.state.log.min.isr", ConfigType.Int, "Replicas of __transaction_state that must be in sync for a write.",
+            options => Format(options.Transactions.StateTopicMinInSyncReplicas)),
         new("transaction.state.log.segment.bytes", ConfigType.Int, "The segment size in bytes of __transaction_state.", options =>
             Format(options.Transactions.StateTopicSegmentBytes)),
         new("group.share.session.timeout.ms", ConfigType.Int, "The session timeout of a share group member, in milliseconds.", options =>
@@ -274,7 +278,8 @@ internal static class BrokerConfigTable
             Format(options.ShareGroups.StateTopicPartitions)),
         new("share.coordinator.state.topic.replication.factor", ConfigType.Short, "The replication factor of __share_group_state.",
             options => Format(options.ShareGroups.StateTopicReplicationFactor)),
-        new("share.coordinator.state.topic.min.isr", ConfigType.Short, "Replicas of __share_group_state that must be in sync for a write.", options => Format(options.ShareGroups.StateTopicMinInSyncReplicas)),
+        new("share.coordinator.state.topic.min.isr", ConfigType.Short, "Replicas of __share_group_state that must be in sync for a write.",
+            options => Format(options.ShareGroups.StateTopicMinInSyncReplicas)),
         new("share.coordinator.state.topic.segment.bytes", ConfigType.Int, "The segment size in bytes of __share_group_state.", options =>
             Format(options.ShareGroups.StateTopicSegmentBytes)),
         new("num.recovery.threads.per.data.dir", ConfigType.Int, "The number of partitions recovered concurrently per log directory.",
@@ -293,7 +298,8 @@ internal static class BrokerConfigTable
             Format(options.Storage.Cleaner.Enabled)),
         new("log.cleaner.dedupe.buffer.size", ConfigType.Long, "The maximum memory used to deduplicate the keys of one log, in bytes.",
             options => Format(options.Storage.Cleaner.OffsetMapBytes)),
-        new("log.cleaner.backoff.ms", ConfigType.Long, "Milliseconds to wait when no log needs compaction.", options => Format(options.Storage.Cleaner.BackoffMs)),
+        new("log.cleaner.backoff.ms", ConfigType.Long, "Milliseconds to wait when no log needs compaction.",
+            options => Format(options.Storage.Cleaner.BackoffMs)),
         new("log.cleaner.io.max.bytes.per.second", ConfigType.Double, "The I/O limit of log compaction, in bytes per second.", options =>
             CleanerRate(options.Storage.Cleaner.MaxBytesPerSecond)),
         new("num.replica.alter.log.dirs.threads", ConfigType.Int,
@@ -319,7 +325,8 @@ internal static class BrokerConfigTable
     /// <summary>The setting that supplies a topic setting's default, and its older names in other units: what those say is read as the first one.</summary>
     private static IEnumerable<Entry> OfTopics(ConfigDefinition topic)
     {
-        yield return new Entry(topic.Synonyms[0].Name, topic.Type, topic.Documentation, options => options.Topics.Defaults.GetValueOrDefault(topic.Name, topic.Default!))
+        yield return new Entry(topic.Synonyms[0].Name, topic.Type, topic.Documentation,
+            options => options.Topics.Defaults.GetValueOrDefault(topic.Name, topic.Default!))
         {
             DefaultSynonym = topic.Synonyms.Length > 1 ? topic.DefaultSynonym : null,
         };

@@ -36,7 +36,8 @@ public static partial class BrokerConfigs
     private static IEnumerable<Entry> ListenerEntries(BrokerOptions options, IEnumerable<string> names) =>
         from limit in ListenerLimits
         from name in limit.Of(options.Limits).Keys.Select(limit.NameFor).Union(names.Where(limit.Matches))
-        select new Entry(name, ConfigType.Int, limit.Documentation, set => limit.Of(set.Limits).TryGetValue(limit.ListenerOf(name), out var count) ? Format(count) : null)
+        select new Entry(name, ConfigType.Int, limit.Documentation,
+            set => limit.Of(set.Limits).TryGetValue(limit.ListenerOf(name), out var count) ? Format(count) : null)
         {
             DefaultSynonym = (limit.End[1..], ValueOf(Defaults, limit.End[1..])),
         };

@@ -29,7 +29,9 @@ internal static class HistoryEndpoints
     private static readonly long[] Steps = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_800_000, 3_600_000];
 
     public static void Map(RouteTable routes) => routes.Get(
-        "/history?subject&minutes", "Returns rate, size and lag history. The subject is cluster, node/ID, topic/NAME or group/NAME, and can be repeated.", static () => ClusterJson.Default.IReadOnlyListHistory, ReadAsync);
+        "/history?subject&minutes",
+        "Returns rate, size and lag history. The subject is cluster, node/ID, topic/NAME or group/NAME, and can be repeated.",
+        static () => ClusterJson.Default.IReadOnlyListHistory, ReadAsync);
 
     private static async Task<IReadOnlyList<History>> ReadAsync(ConsoleRequest request)
     {

@@ -28,7 +28,8 @@ internal static class NodeEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/nodes", "Lists nodes with their disks and resource usage.", static () => ClusterJson.Default.IReadOnlyListNode, static request => ReadAsync(request, null));
+        routes.Get("/nodes", "Lists nodes with their disks and resource usage.", static () => ClusterJson.Default.IReadOnlyListNode,
+            static request => ReadAsync(request, null));
         routes.Get("/nodes/{id}", "Describes a node, including its actors and mailbox sizes.", static () => ClusterJson.Default.Node, ReadOneAsync);
     }
 

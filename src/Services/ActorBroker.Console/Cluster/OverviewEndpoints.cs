@@ -10,7 +10,8 @@ internal static class OverviewEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/overview", "Returns the cluster's health and recommended actions.", static () => ClusterJson.Default.Overview, static request => request.Overview().GetAsync());
+        routes.Get("/overview", "Returns the cluster's health and recommended actions.", static () => ClusterJson.Default.Overview,
+            static request => request.Overview().GetAsync());
         routes.Events("/events", "Streams server-sent events: overview on every change, and rates about every two seconds.", SendAsync,
             static () => ClusterJson.Default.Rates);
     }
@@ -57,6 +58,7 @@ internal static class OverviewEndpoints
         var topics = traffic.Topics.Values.Where(topic => request.MayDescribe(AclResourceType.Topic, topic.Topic)).ToArray();
         return new Rates(
             traffic.AtMs, topics.Sum(static topic => topic.BytesIn), topics.Sum(static topic => topic.BytesOut), topics.Sum(static topic => topic.RecordsIn),
-            traffic.Groups.Values.Where(group => request.MayDescribe(AclResourceType.Group, group.Group)).ToDictionary(static group => group.Group, static group => group.Lag));
+            traffic.Groups.Values.Where(group => request.MayDescribe(AclResourceType.Group, group.Group)).ToDictionary(static group =>
+                group.Group, static group => group.Lag));
     }
 }

@@ -12,11 +12,13 @@ internal static class GroupEndpoints
     public static void Map(RouteTable routes)
     {
         routes.Get("/groups", "Lists groups.", static () => GroupJson.Default.IReadOnlyListGroupRow, ListAsync);
-        routes.Get("/groups/{group}", "Describes a group's members, offsets, uncommitted partitions and recent rebalances.", static () => GroupJson.Default.GroupDetails, DescribeAsync);
+        routes.Get("/groups/{group}", "Describes a group's members, offsets, uncommitted partitions and recent rebalances.",
+            static () => GroupJson.Default.GroupDetails, DescribeAsync);
         routes.Get("/groups/{group}/topology", "The processors of a streams group. The lists are empty if no description is stored.",
             static () => GroupJson.Default.TopologyDescription, TopologyAsync);
         routes.Change("DELETE", "/groups/{group}", "Deletes an empty group and its offsets.", static () => GroupJson.Default.DeletedGroup, DeleteAsync);
-        routes.Ask("/groups/{group}/reset", "Resets the offsets of an empty group. Set dryRun to preview the result.", static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
+        routes.Ask("/groups/{group}/reset", "Resets the offsets of an empty group. Set dryRun to preview the result.",
+            static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
     }
 
     /// <summary>A group with its offsets.</summary>

@@ -38,7 +38,8 @@ internal static class GroupTable
         var owners = group.Group.Description.Members.SelectMany(static member => member.Assignment.Select(partition => (partition, member.MemberId)))
             .GroupBy(static one => one.partition).ToDictionary(static one => one.Key, static one => string.Join(", ", one.Select(static member => member.MemberId)));
         var known = group.Group.Offsets.ToDictionary(static one => one.Partition);
-        return [.. known.Keys.Union(owners.Keys).Union(group.Uncommitted.Keys).OrderBy(static one => one.Topic, StringComparer.Ordinal).ThenBy(static one => one.Partition).Select(partition =>
+        return [.. known.Keys.Union(owners.Keys).Union(group.Uncommitted.Keys).OrderBy(static one => one.Topic,
+            StringComparer.Ordinal).ThenBy(static one => one.Partition).Select(partition =>
         {
             var offset = known.GetValueOrDefault(partition);
             long? committed = offset is { Offset: >= 0 } ? offset.Offset : null;

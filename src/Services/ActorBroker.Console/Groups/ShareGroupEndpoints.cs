@@ -16,8 +16,10 @@ internal static class ShareGroupEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/share-groups/{group}", "Describes a share group and the delivery state of its records.", static () => ShareGroupJson.Default.ShareGroupDetails, DescribeAsync);
-        routes.Change("POST", "/share-groups/{group}/resend", "Resends a dead letter to its original topic.", static () => ShareGroupJson.Default.ResendBody, static () => ShareGroupJson.Default.ResentMessage, DeadLetterReturn.SendAsync);
+        routes.Get("/share-groups/{group}", "Describes a share group and the delivery state of its records.",
+            static () => ShareGroupJson.Default.ShareGroupDetails, DescribeAsync);
+        routes.Change("POST", "/share-groups/{group}/resend", "Resends a dead letter to its original topic.",
+            static () => ShareGroupJson.Default.ResendBody, static () => ShareGroupJson.Default.ResentMessage, DeadLetterReturn.SendAsync);
     }
 
     private static async Task<ShareGroupDetails> DescribeAsync(ConsoleRequest request)

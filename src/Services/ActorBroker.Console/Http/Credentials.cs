@@ -72,7 +72,9 @@ internal static class Credentials
     public static async Task<ConsoleUser> LogInAsync(IConsoleNode node, ConsoleAccess access, string principal, long lifetimeMs, CancellationToken cancellation)
     {
         var (id, password) = await node.MakeTokenAsync(principal, lifetimeMs).ConfigureAwait(false)
-            ?? throw new ProblemException(400, "DELEGATION_TOKEN_AUTH_DISABLED", "Certificate login requires delegation tokens, which are disabled.", "Set delegation-tokens.secret-key to the same value on all nodes.");
+            ?? throw new ProblemException(400, "DELEGATION_TOKEN_AUTH_DISABLED",
+                "Certificate login requires delegation tokens, which are disabled.",
+                "Set delegation-tokens.secret-key to the same value on all nodes.");
         var mechanism = PasswordMechanisms.Intersect(access.Mechanisms).First(static name => name != "PLAIN");
         var sasl = new ClientSasl { Mechanism = mechanism, UserName = id, Password = password, IsDelegationToken = true };
         for (var tries = 0; tries < TokenTries; tries++)

@@ -47,7 +47,8 @@ public sealed record Login(string? User = null, string? Password = null, string?
 /// <param name="Csrf">Goes into the header <c>X-CSRF-Token</c> of each request that changes something.</param>
 /// <param name="Notice">What users should know of the console's safety; null for nothing.</param>
 /// <param name="Routes">What the API has, as <c>GET /topics</c>.</param>
-public sealed record SessionInfo(string? Principal, IReadOnlyList<string> MayLogIn, bool LoginRequired, bool ReadOnly, string Csrf, string Version, string ClusterId, int NodeId, string? Notice, IReadOnlyList<string> Routes)
+public sealed record SessionInfo(string? Principal, IReadOnlyList<string> MayLogIn, bool LoginRequired, bool ReadOnly, string Csrf,
+    string Version, string ClusterId, int NodeId, string? Notice, IReadOnlyList<string> Routes)
 {
     /// <summary>Gets whether records use <c>console.schema-registry</c> instead of the built-in registry.</summary>
     public bool ExternalSchemaRegistry { get; init; }

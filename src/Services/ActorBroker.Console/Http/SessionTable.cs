@@ -81,7 +81,9 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
     {
         var access = Access();
         var mechanisms = access.Mechanisms;
-        string[] ways = [.. Credentials.HasPasswords(mechanisms) ? ["password"] : Array.Empty<string>(), .. Credentials.HasTokens(mechanisms) ? ["token"] : Array.Empty<string>(), .. asksForCertificates && (UsesTransport || access.TakesDelegationTokens) ? ["certificate"] : Array.Empty<string>()];
+        string[] ways = [.. Credentials.HasPasswords(mechanisms) ? ["password"] : Array.Empty<string>(),
+            .. Credentials.HasTokens(mechanisms) ? ["token"] : Array.Empty<string>(),
+            .. asksForCertificates && (UsesTransport || access.TakesDelegationTokens) ? ["certificate"] : Array.Empty<string>()];
         var isRequired = mechanisms.Count > 0 || HttpAuthenticator.IsRequiredBy(host.ClientListener);
         return new SessionInfo(
             session?.Credential.Principal, ways, isRequired, options.ReadOnly, session?.Csrf ?? openCsrf, node.Version, node.ClusterId, node.NodeId,

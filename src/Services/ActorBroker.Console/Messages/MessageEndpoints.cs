@@ -24,14 +24,19 @@ internal sealed class MessageEndpoints(RecordRegistries registries)
     public static void Map(RouteTable routes, RecordRegistries registries)
     {
         var self = new MessageEndpoints(registries);
-        routes.Get("/topics/{topic}/messages" + Query, "Returns a page of records. Set from to beginning, end, offset:N, time:UNIX_MS or the cursor of a previous response.", static () => MessageJson.Default.MessagePage, self.ReadAsync);
+        routes.Get("/topics/{topic}/messages" + Query,
+            "Returns a page of records. Set from to beginning, end, offset:N, time:UNIX_MS or the cursor of a previous response.",
+            static () => MessageJson.Default.MessagePage, self.ReadAsync);
         routes.Raw("/topics/{topic}/messages/{partition}/{offset}/value", "Downloads the complete value of a record.", self.DownloadAsync);
-        routes.Events("/topics/{topic}/tail" + Query, "Streams new records as server-sent events: record, dropped (over the rate limit) and problem (ends the stream).", self.FollowAsync);
+        routes.Events("/topics/{topic}/tail" + Query,
+            "Streams new records as server-sent events: record, dropped (over the rate limit) and problem (ends the stream).",
+            self.FollowAsync);
         routes.Change(
             "POST", "/topics/{topic}/messages", "Produces a record. A key or value with a subject is JSON, encoded with that schema.",
             static () => MessageJson.Default.NewMessage, static () => MessageJson.Default.StoredMessage,
             (request, message) => MessageWriter.WriteAsync(request, message, registries.For(request)));
-        routes.Ask("/filter/check", "Validates a record filter.", static () => MessageJson.Default.FilterText, static () => MessageJson.Default.FilterCheck, static (_, body) => Task.FromResult(Check(body.Filter)));
+        routes.Ask("/filter/check", "Validates a record filter.", static () => MessageJson.Default.FilterText,
+            static () => MessageJson.Default.FilterCheck, static (_, body) => Task.FromResult(Check(body.Filter)));
     }
 
     private async Task<MessagePage> ReadAsync(ConsoleRequest request)

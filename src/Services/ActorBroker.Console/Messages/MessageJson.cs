@@ -21,7 +21,8 @@ internal sealed partial class MessageJson : JsonSerializerContext;
 /// <param name="Partition">Null lets the key decide, or chance.</param>
 /// <param name="Key">Null for none; it is not the same as an empty one.</param>
 /// <param name="Encoding">Of key and value: <c>text</c>, <c>hex</c> or <c>base64</c>. Headers are text.</param>
-public sealed record NewMessage(int? Partition = null, string? Key = null, string? Value = null, string Encoding = "text", IReadOnlyList<NewHeader>? Headers = null)
+public sealed record NewMessage(int? Partition = null, string? Key = null, string? Value = null, string Encoding = "text",
+    IReadOnlyList<NewHeader>? Headers = null)
 {
     /// <summary>Gets the subject whose schema encodes the key. The key is then JSON, regardless of the encoding.</summary>
     public string? KeySubject { get; init; }

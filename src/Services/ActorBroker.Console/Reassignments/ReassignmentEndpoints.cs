@@ -10,11 +10,18 @@ internal static class ReassignmentEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/reassignments", "Lists ongoing reassignments and their progress.", static () => ReassignmentJson.Default.IReadOnlyListReassignmentRow, ListAsync);
-        routes.Ask("/reassignments/plan", "Proposes an even replica assignment and estimates the bytes to copy. Makes no changes.", static () => ReassignmentJson.Default.PlanBody, static () => ReassignmentJson.Default.Plan, PlanAsync);
-        routes.Change("POST", "/reassignments", "Starts reassignments. Any throttle is removed when they complete.", static () => ReassignmentJson.Default.MovesBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, StartAsync);
-        routes.Change("DELETE", "/reassignments", "Cancels reassignments and keeps the original replicas.", static () => ReassignmentJson.Default.PartitionsBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, CancelAsync);
-        routes.Change("POST", "/elections", "Elects preferred leaders.", static () => ReassignmentJson.Default.PartitionsBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, ElectAsync);
+        routes.Get("/reassignments", "Lists ongoing reassignments and their progress.",
+            static () => ReassignmentJson.Default.IReadOnlyListReassignmentRow, ListAsync);
+        routes.Ask("/reassignments/plan", "Proposes an even replica assignment and estimates the bytes to copy. Makes no changes.",
+            static () => ReassignmentJson.Default.PlanBody, static () => ReassignmentJson.Default.Plan, PlanAsync);
+        routes.Change("POST", "/reassignments", "Starts reassignments. Any throttle is removed when they complete.",
+            static () => ReassignmentJson.Default.MovesBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult,
+            StartAsync);
+        routes.Change("DELETE", "/reassignments", "Cancels reassignments and keeps the original replicas.",
+            static () => ReassignmentJson.Default.PartitionsBody, static () => ReassignmentJson.Default.IReadOnlyListPartitionResult,
+            CancelAsync);
+        routes.Change("POST", "/elections", "Elects preferred leaders.", static () => ReassignmentJson.Default.PartitionsBody,
+            static () => ReassignmentJson.Default.IReadOnlyListPartitionResult, ElectAsync);
     }
 
     private static async Task<IReadOnlyList<ReassignmentRow>> ListAsync(ConsoleRequest request)

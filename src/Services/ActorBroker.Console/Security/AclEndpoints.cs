@@ -14,9 +14,12 @@ internal static class AclEndpoints
     public static void Map(RouteTable routes)
     {
         routes.Get("/acls", "Lists ACLs.", static () => SecurityJson.Default.IReadOnlyListAclRow, ListAsync);
-        routes.Change("POST", "/acls", "Creates an ACL if it does not already exist.", static () => SecurityJson.Default.AclRow, static () => SecurityJson.Default.AclRow, AddAsync);
+        routes.Change("POST", "/acls", "Creates an ACL if it does not already exist.", static () => SecurityJson.Default.AclRow,
+            static () => SecurityJson.Default.AclRow, AddAsync);
         routes.Change("DELETE", "/acls", "Deletes an ACL.", static () => SecurityJson.Default.AclRow, static () => SecurityJson.Default.AclRow, RemoveAsync);
-        routes.Get("/acls/why?principal&host&operation&resourceType&resourceName", "Checks whether a principal is authorized for an operation, and returns the deciding ACL.", static () => SecurityJson.Default.Why, ExplainAsync);
+        routes.Get("/acls/why?principal&host&operation&resourceType&resourceName",
+            "Checks whether a principal is authorized for an operation, and returns the deciding ACL.",
+            static () => SecurityJson.Default.Why, ExplainAsync);
     }
 
     private static async Task<IReadOnlyList<AclRow>> ListAsync(ConsoleRequest request) =>

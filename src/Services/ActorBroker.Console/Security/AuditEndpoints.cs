@@ -19,12 +19,16 @@ internal static class AuditEndpoints
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    public static void Map(RouteTable routes) => routes.Get("/audit?limit", "Lists recent changes and denied requests, newest first.", static () => SecurityJson.Default.IReadOnlyListAuditRow, ReadAsync);
+    public static void Map(RouteTable routes) =>
+        routes.Get("/audit?limit", "Lists recent changes and denied requests, newest first.",
+            static () => SecurityJson.Default.IReadOnlyListAuditRow, ReadAsync);
 
     private static async Task<IReadOnlyList<AuditRow>> ReadAsync(ConsoleRequest request)
     {
         var limit = request.QueryNumber("limit", 200, 1, Most);
-        var topic = request.Services.Node.AuditTopic ?? throw new ProblemException(404, "NO_AUDIT", "No audit topic is configured.", "Set audit.topic = audit on all nodes to enable it.");
+        var topic = request.Services.Node.AuditTopic
+            ?? throw new ProblemException(404, "NO_AUDIT", "No audit topic is configured.",
+                "Set audit.topic = audit on all nodes to enable it.");
         var described = (await request.User.Admin.DescribeTopicsAsync([topic], request.Cancellation).ConfigureAwait(false))[0];
         if (described.Error == ErrorCode.UnknownTopicOrPartition)
         {

@@ -20,7 +20,8 @@ internal static class QuotaEndpoints
     public static void Map(RouteTable routes)
     {
         routes.Get("/quotas", "Lists quotas.", static () => SecurityJson.Default.IReadOnlyListQuotaRow, ListAsync);
-        routes.Change("PUT", "/quotas", "Changes the quotas of a user, a client ID, a user and client ID pair, or an IP address.", static () => SecurityJson.Default.NewQuotas, static () => SecurityJson.Default.QuotaRow, ChangeAsync);
+        routes.Change("PUT", "/quotas", "Changes the quotas of a user, a client ID, a user and client ID pair, or an IP address.",
+            static () => SecurityJson.Default.NewQuotas, static () => SecurityJson.Default.QuotaRow, ChangeAsync);
     }
 
     private static async Task<IReadOnlyList<QuotaRow>> ListAsync(ConsoleRequest request) =>

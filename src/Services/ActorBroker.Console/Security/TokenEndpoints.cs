@@ -10,7 +10,9 @@ public sealed record TokenRow(string Id, string Owner, IReadOnlyList<string> Ren
 /// <summary>Delegation tokens.</summary>
 internal static class TokenEndpoints
 {
-    public static void Map(RouteTable routes) => routes.Get("/tokens", "Lists the delegation tokens that the user is authorized to describe.", static () => SecurityJson.Default.IReadOnlyListTokenRow, ListAsync);
+    public static void Map(RouteTable routes) =>
+        routes.Get("/tokens", "Lists the delegation tokens that the user is authorized to describe.",
+            static () => SecurityJson.Default.IReadOnlyListTokenRow, ListAsync);
 
     private static async Task<IReadOnlyList<TokenRow>> ListAsync(ConsoleRequest request) =>
         [.. (await request.User.Admin.Tokens.DescribeAsync(cancellation: request.Cancellation).ConfigureAwait(false)).Select(Of)];

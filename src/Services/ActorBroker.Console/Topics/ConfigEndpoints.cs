@@ -36,7 +36,8 @@ internal static class ConfigEndpoints
     {
         routes.Get(Template, "Lists the settings of a topic, broker, group, client-metrics or broker-logger. Use type=broker without a name for cluster defaults.", static () => ConfigJson.Default.IReadOnlyListConfigRow, request =>
             DescribeAsync(request, ResourceOf(request)));
-        routes.Change("PATCH", Template, "Changes settings. Returns 409 if a setting no longer has its value in ifUnchanged.", static () => ConfigJson.Default.ConfigChanges, static () => ConfigJson.Default.IReadOnlyListConfigRow, ChangeAsync);
+        routes.Change("PATCH", Template, "Changes settings. Returns 409 if a setting no longer has its value in ifUnchanged.",
+            static () => ConfigJson.Default.ConfigChanges, static () => ConfigJson.Default.IReadOnlyListConfigRow, ChangeAsync);
     }
 
     private static ConfigResource ResourceOf(ConsoleRequest request)

@@ -12,13 +12,20 @@ internal static class TopicEndpoints
 {
     public static void Map(RouteTable routes)
     {
-        routes.Get("/topics", "Lists topics. Sizes, rates and lag can be null until they have been collected.", static () => TopicJson.Default.IReadOnlyListTopicRow, ListAsync);
-        routes.Change("POST", "/topics?validateOnly", "Creates a topic. Set validateOnly=true to validate the request without creating it.", static () => TopicJson.Default.NewTopicBody, static () => TopicJson.Default.CreatedTopicRow, CreateAsync);
-        routes.Get("/topics/{topic}", "Describes a topic, its partitions and the groups that consume it.", static () => TopicJson.Default.TopicDetails, DescribeAsync);
+        routes.Get("/topics", "Lists topics. Sizes, rates and lag can be null until they have been collected.",
+            static () => TopicJson.Default.IReadOnlyListTopicRow, ListAsync);
+        routes.Change("POST", "/topics?validateOnly", "Creates a topic. Set validateOnly=true to validate the request without creating it.",
+            static () => TopicJson.Default.NewTopicBody, static () => TopicJson.Default.CreatedTopicRow, CreateAsync);
+        routes.Get("/topics/{topic}", "Describes a topic, its partitions and the groups that consume it.",
+            static () => TopicJson.Default.TopicDetails, DescribeAsync);
         routes.Change("DELETE", "/topics/{topic}", "Deletes a topic and all its records.", static () => TopicJson.Default.Done, DeleteAsync);
-        routes.Get("/topics/{topic}/producers?partition", "Lists the active idempotent and transactional producers of a topic.", static () => TopicJson.Default.IReadOnlyListProducerRow, ProducersAsync);
-        routes.Change("POST", "/topics/{topic}/partitions", "Increases the partition count.", static () => TopicJson.Default.PartitionCount, static () => TopicJson.Default.PartitionCount, GrowAsync);
-        routes.Change("POST", "/topics/{topic}/delete-records", "Deletes the records before the given offsets.", static () => TopicJson.Default.DeleteRecordsBody, static () => TopicJson.Default.IReadOnlyListRecordDeletion, DeleteRecordsAsync);
+        routes.Get("/topics/{topic}/producers?partition", "Lists the active idempotent and transactional producers of a topic.",
+            static () => TopicJson.Default.IReadOnlyListProducerRow, ProducersAsync);
+        routes.Change("POST", "/topics/{topic}/partitions", "Increases the partition count.", static () => TopicJson.Default.PartitionCount,
+            static () => TopicJson.Default.PartitionCount, GrowAsync);
+        routes.Change("POST", "/topics/{topic}/delete-records", "Deletes the records before the given offsets.",
+            static () => TopicJson.Default.DeleteRecordsBody, static () => TopicJson.Default.IReadOnlyListRecordDeletion,
+            DeleteRecordsAsync);
     }
 
     /// <exception cref="ProblemException">There is none, or the user may not see it.</exception>

@@ -42,8 +42,11 @@ internal static class TransactionEndpoints
 
     public static void Map(RouteTable routes)
     {
-        routes.Get("/transactions", "Lists open transactions, including hanging transactions that no coordinator tracks.", static () => TransactionJson.Default.IReadOnlyListTransactionRow, ListAsync);
-        routes.Change("POST", "/transactions/abort", "Aborts a transaction through its coordinator, or a hanging transaction in one partition.", static () => TransactionJson.Default.AbortBody, static () => TransactionJson.Default.Aborted, AbortAsync);
+        routes.Get("/transactions", "Lists open transactions, including hanging transactions that no coordinator tracks.",
+            static () => TransactionJson.Default.IReadOnlyListTransactionRow, ListAsync);
+        routes.Change("POST", "/transactions/abort",
+            "Aborts a transaction through its coordinator, or a hanging transaction in one partition.",
+            static () => TransactionJson.Default.AbortBody, static () => TransactionJson.Default.Aborted, AbortAsync);
     }
 
     private static async Task<IReadOnlyList<TransactionRow>> ListAsync(ConsoleRequest request)

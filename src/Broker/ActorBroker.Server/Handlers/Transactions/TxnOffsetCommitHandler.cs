@@ -46,7 +46,8 @@ public sealed class TxnOffsetCommitHandler(Broker broker, GroupCoordinators grou
             var partitions = new List<TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition>(topic.Partitions.Count);
             foreach (var partition in topic.Partitions)
             {
-                var error = refusal == ErrorCode.None && broker.PartitionOf(name!, partition.PartitionIndex) is null ? ErrorCode.UnknownTopicOrPartition : refusal;
+                var error = refusal == ErrorCode.None
+                    && broker.PartitionOf(name!, partition.PartitionIndex) is null ? ErrorCode.UnknownTopicOrPartition : refusal;
                 partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = error });
                 if (error == ErrorCode.None)
                 {
