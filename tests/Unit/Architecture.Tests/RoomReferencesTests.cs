@@ -33,7 +33,21 @@ public sealed class RoomReferencesTests
         ["Http"] = ["Schemas", "Client", "Model", "Protocol"],
         ["Rest"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["SchemaRegistry"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
-        ["Services"] = ["SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
+        ["Connect.Abstractions"] = [],
+        ["Connect.Data"] = ["Connect.Abstractions"],
+        ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Records"],
+        ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Jdbc"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Queues"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas"],
+        ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connect"] =
+        [
+            "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
+            "Http", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
+        ],
+        ["Services"] = ["Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
         ["Console"] = ["Http", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Client", "Model", "Protocol"],
         ["Configuration"] = ["Hocon", "Model"],
@@ -44,7 +58,8 @@ public sealed class RoomReferencesTests
         ["Testing"] = ["Model", "Network", "Protocol", "Metadata", "Membership", "Engine", "Storage", "Server", "Configuration", "Node", "Client", "Services", "Akka"],
         ["Testing.Xunit"] = ["Testing"],
         ["Testing.Xunit3"] = ["Testing"],
-        [""] = ["Client.Serdes", "Schemas", "Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
+        [""] = ["Connect", "Connectors.Postgres", "Connectors.Jdbc", "Connectors.Queues", "Connectors.Storage",
+            "Client.Serdes", "Schemas", "Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
     };
 
     public static TheoryData<string> Rooms => new(Allowed.Keys);
