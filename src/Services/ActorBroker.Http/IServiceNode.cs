@@ -21,4 +21,10 @@ internal interface IServiceNode
 
     /// <summary>Gets the in-process transport; null until the node has opened its logs.</summary>
     INodeGateway? Gateway { get; }
+
+    /// <summary>Gets the ids of the cluster's members that have the worker role, in ascending order.</summary>
+    IReadOnlyList<int> LiveWorkers => [Options.Node.Id.Value];
+
+    /// <summary>Joins the workers of one kind. On a node without the worker role, the group runs nothing.</summary>
+    IWorkGroup JoinWorkers(WorkKind kind) => new LocalWorkGroup(kind);
 }
