@@ -100,23 +100,7 @@ internal sealed class ConfigProviders(IEnumerable<Property> properties, IDiction
             : throw new FormatException($"{path} is outside {setting}.");
 
         static string AsDirectory(string path) =>
-            ResolveLinks(Path.GetFullPath(path)).TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
-    }
-
-    /// <summary>Resolves the symbolic links in every part of an absolute path, in the order that the OS does.</summary>
-    private static string ResolveLinks(string path, int depth = 0)
-    {
-        const int MaxDepth = 40;
-        var resolved = Path.GetPathRoot(path)!;
-        foreach (var part in path[resolved.Length..].Split(Path.DirectorySeparatorChar, StringSplitOptions.RemoveEmptyEntries))
-        {
-            var next = Path.GetFullPath(Path.Combine(resolved, part));
-            resolved = new FileInfo(next).LinkTarget is not { } target ? next
-                : depth < MaxDepth ? ResolveLinks(Path.Combine(resolved, target), depth + 1)
-                : throw new IOException($"{next} has too many levels of symbolic links.");
-        }
-
-        return resolved;
+            RealPath.Of(path).TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
     }
 
     private string? Declared(string name) => declarations.FindLast(property => property.Name == name)?.Value;

@@ -38,6 +38,7 @@ internal static class OptionsBinder
             Console = ConsoleBinder.Bind(read),
             Rest = RestBinder.Bind(read),
             Registry = RegistryBinder.Bind(read),
+            Connect = ConnectBinder.Bind(read),
             Http = HttpBinder.Bind(read),
             ClientMetrics = ClientMetricsBinder.Bind(read),
             Topics = Topics(read),

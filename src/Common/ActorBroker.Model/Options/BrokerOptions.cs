@@ -37,6 +37,8 @@ public sealed record BrokerOptions
 
     internal RegistryOptions Registry { get; init; } = new();
 
+    internal ConnectOptions Connect { get; init; } = new();
+
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
 
     public TopicOptions Topics { get; init; } = new();
