@@ -1,0 +1,66 @@
+using System.Collections.ObjectModel;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Connect;
+
+/// <summary>The part of a record that a converter handles.</summary>
+public enum ConverterRole
+{
+    /// <summary>The value.</summary>
+    Value,
+
+    /// <summary>The key.</summary>
+    Key,
+
+    /// <summary>Header values.</summary>
+    Header,
+}
+
+/// <summary>What the worker provides to every plug-in. The defaults suit tests.</summary>
+public sealed record PluginContext
+{
+    /// <summary>The name of the connector that the plug-in is, or belongs to.</summary>
+    public string ConnectorName { get; init; } = "test";
+
+    /// <summary>All of the connector's settings, including the worker's own, such as <c>topics</c>.</summary>
+    public IReadOnlyDictionary<string, string?> ConnectorSettings { get; init; } = ReadOnlyDictionary<string, string?>.Empty;
+
+    /// <summary>Writes to the worker's log, with the connector's secrets masked.</summary>
+    public ILogger Logger { get; init; } = NullLogger.Instance;
+
+    /// <summary>The clock.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>For a converter, what it converts.</summary>
+    public ConverterRole Role { get; init; }
+
+    /// <summary>How many bytes a task may buffer.</summary>
+    public long BufferLimitBytes { get; init; } = 64 << 20;
+
+    /// <summary>Whether the operator lets connectors use the worker's own credentials, such as an instance profile.</summary>
+    public bool AllowsAmbientCredentials { get; init; }
+
+    /// <summary>Whether a task may use the standard input and output of the process, as in a standalone worker.</summary>
+    internal bool AllowsStandardStreams { get; init; }
+
+    /// <summary>Services for built-in plug-ins, such as the node's schema registry.</summary>
+    internal IServiceProvider? Services { get; init; }
+
+    /// <summary>Returns the real path, or throws <see cref="UnauthorizedAccessException"/>.</summary>
+    internal Func<string, string> PathResolver { get; init; } = Path.GetFullPath;
+
+    /// <summary>Returns the real path of a file that a setting names. Call it each time before opening the file.</summary>
+    /// <exception cref="PluginSettingsException">The path is outside the directories that the operator allows.</exception>
+    public string ResolvePath(string setting, string path)
+    {
+        try
+        {
+            return PathResolver(path);
+        }
+        catch (Exception error) when (error is UnauthorizedAccessException or ArgumentException)
+        {
+            throw new PluginSettingsException(setting, error.Message);
+        }
+    }
+}

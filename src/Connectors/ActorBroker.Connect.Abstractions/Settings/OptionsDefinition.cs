@@ -1,0 +1,142 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+
+namespace ActorBroker.Connect;
+
+/// <summary>Describes an options class, and binds settings to it.</summary>
+internal sealed class OptionsDefinition
+{
+    private static readonly ConcurrentDictionary<Type, OptionsDefinition> Cache = new();
+
+    private readonly Type _type;
+    private readonly Dictionary<string, OptionDefinition> _byName = [];
+    private readonly Dictionary<string, FixedSettingAttribute> _fixed;
+
+    private OptionsDefinition(Type type)
+    {
+        _type = type;
+        _fixed = type.GetCustomAttributes<FixedSettingAttribute>().DistinctBy(static setting => setting.Name)
+            .ToDictionary(static setting => setting.Name);
+        var defaults = Activator.CreateInstance(type)!;
+        Settings =
+        [
+            .. from property in type.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+               let attribute = property.GetCustomAttribute<SettingAttribute>()
+               where attribute is not null
+               select new OptionDefinition(property, attribute, defaults),
+        ];
+        foreach (var setting in Settings)
+        {
+            foreach (var name in setting.Attribute.Aliases.Prepend(setting.Name))
+            {
+                if (!_byName.TryAdd(name, setting))
+                {
+                    throw new NotSupportedException($"{type} declares the setting {name} twice.");
+                }
+            }
+        }
+    }
+
+    /// <summary>In the order of declaration.</summary>
+    public IReadOnlyList<OptionDefinition> Settings { get; }
+
+    public static OptionsDefinition Of(Type options) => Cache.GetOrAdd(options, static type => new OptionsDefinition(type));
+
+    public static OptionsDefinition OfPlugin(Type plugin)
+    {
+        while (plugin.Assembly != typeof(Plugin).Assembly)
+        {
+            plugin = plugin.BaseType!;
+        }
+
+        return Of(plugin.IsGenericType ? plugin.GenericTypeArguments[0] : typeof(object));
+    }
+
+    /// <summary>Finds a setting by its name, an alias or its prefix.</summary>
+    public OptionDefinition? Find(string name) => _byName.GetValueOrDefault(name)
+        ?? Settings.FirstOrDefault(setting => setting.IsPrefix && name.StartsWith(setting.Name, StringComparison.Ordinal));
+
+    /// <summary>Creates the options. A null value counts as not set.</summary>
+    /// <exception cref="PluginSettingsException">Lists every missing, invalid or unknown setting.</exception>
+    public object Bind(IReadOnlyDictionary<string, string?> settings)
+    {
+        var options = Activator.CreateInstance(_type)!;
+        var errors = new List<PluginSettingError>();
+        var given = settings.Where(static entry => entry.Value is not null).ToLookup(entry => Find(entry.Key));
+        foreach (var setting in Settings)
+        {
+            if (Assign(options, setting, [.. given[setting]]) is { } error)
+            {
+                errors.Add(error);
+            }
+        }
+
+        foreach (var (name, value) in given[null])
+        {
+            if (CheckUndeclared(name, value!) is { } message)
+            {
+                errors.Add(new(name, message));
+            }
+        }
+
+        return errors.Count == 0 ? options : throw new PluginSettingsException(errors);
+    }
+
+    private static PluginSettingError? Assign(object options, OptionDefinition setting, KeyValuePair<string, string?>[] given)
+    {
+        if (setting.IsPrefix)
+        {
+            setting.Property.SetValue(options, given.ToDictionary(entry => entry.Key[setting.Name.Length..], static entry => entry.Value));
+            return null;
+        }
+
+        if (given is not [var (name, value), ..])
+        {
+            return setting.IsRequired ? new(setting.Name, $"Missing required configuration \"{setting.Name}\".") : null;
+        }
+
+        if (Array.Find(given, other => other.Value != value).Key is { } alias)
+        {
+            return new(name, $"{name} and {alias} are the same setting, but have different values. Remove one.");
+        }
+
+        try
+        {
+            setting.Property.SetValue(options, setting.Parse(value!));
+            return null;
+        }
+        catch (FormatException error)
+        {
+            return new(name, $"Invalid value for configuration {name}: {error.Message}");
+        }
+    }
+
+    private string? CheckUndeclared(string name, string value)
+    {
+        if (!_fixed.TryGetValue(name, out var setting))
+        {
+            return $"The setting {name} is not supported. "
+                + (FindSimilar(name) is { } similar ? $"Did you mean {similar}?" : "Remove it, or check its spelling.");
+        }
+
+        if (setting.Values.Contains(value.Trim(), StringComparer.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        var support = setting.Values.Length == 0 ? "is not supported" : $"supports only \"{string.Join("\" or \"", setting.Values)}\"";
+        return $"The setting {name} {support}. {setting.Advice ?? "Remove it."}";
+    }
+
+    /// <summary>Finds a name that differs only in case, in separators, and in up to two adjacent characters.</summary>
+    private string? FindSimilar(string name)
+    {
+        name = name.ToLowerInvariant().Replace('_', '.').Replace('-', '.');
+        return _byName.Keys.FirstOrDefault(known =>
+        {
+            var head = known.AsSpan().CommonPrefixLength(name);
+            var tail = known[head..].Reverse().Zip(name[head..].Reverse()).TakeWhile(static pair => pair.First == pair.Second).Count();
+            return Math.Max(known.Length, name.Length) - head - tail <= 2;
+        });
+    }
+}

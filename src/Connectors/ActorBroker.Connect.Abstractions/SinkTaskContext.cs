@@ -1,0 +1,51 @@
+namespace ActorBroker.Connect;
+
+/// <summary>A Kafka partition that a sink reads.</summary>
+/// <param name="Topic">The topic, before any transform.</param>
+/// <param name="Partition">The partition number.</param>
+public readonly record struct SinkPartition(string Topic, int Partition)
+{
+    /// <summary>The usual form, such as <c>orders-0</c>.</summary>
+    public override string ToString() => $"{Topic}-{Partition}";
+}
+
+/// <summary>A record for a sink, and its place in Kafka.</summary>
+/// <param name="Record">The record after the converters and transforms, which can change its topic.</param>
+/// <param name="Origin">The partition that it was read from.</param>
+/// <param name="Offset">Its offset there.</param>
+public readonly record struct SinkRecord(ConnectRecord Record, SinkPartition Origin, long Offset)
+{
+    /// <summary>The consumed record, kept for the dead-letter topic.</summary>
+    internal object? Consumed { get; init; }
+}
+
+/// <summary>An offset in the connector's consumer group.</summary>
+/// <param name="Offset">The next offset to read.</param>
+/// <param name="Metadata">Text for the partition's next owner. Brokers allow 4,096 characters by default.</param>
+public readonly record struct SinkCheckpoint(long Offset, string Metadata);
+
+/// <summary>What the worker provides to a sink task. Use it only during a call from the worker.</summary>
+public abstract class SinkTaskContext : ConnectorTaskContext
+{
+    internal SinkTaskContext()
+    {
+    }
+
+    /// <summary>Makes the next batch of a partition start at an offset.</summary>
+    public abstract void Seek(SinkPartition partition, long offset);
+
+    /// <summary>Asks for a flush and a commit after the current call.</summary>
+    public abstract void RequestCommit();
+
+    /// <summary>
+    /// Reports a record that can never be written (KIP-610). With <c>errors.tolerance=all</c>, it is skipped, and sent to the
+    /// dead-letter topic if there is one. Otherwise this method throws; let that exception fail the task.
+    /// </summary>
+    public abstract ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken);
+
+    /// <summary>Returns a partition's committed offset, or null.</summary>
+    public abstract ValueTask<SinkCheckpoint?> GetCheckpointAsync(SinkPartition partition, CancellationToken cancellationToken);
+
+    /// <summary>Commits an offset now. It throws if the group has replaced this task, so it can fence an external write.</summary>
+    public abstract ValueTask CommitAsync(SinkPartition partition, SinkCheckpoint checkpoint, CancellationToken cancellationToken);
+}

@@ -1,0 +1,43 @@
+namespace ActorBroker.Connect;
+
+/// <summary>A place in the external system. Both maps are flat, hold strings, numbers or booleans, and must not change later.</summary>
+/// <param name="Partition">What is read, such as a file or a table.</param>
+/// <param name="Offset">Where to resume, or null to forget the partition.</param>
+public sealed record SourcePosition(IReadOnlyDictionary<string, object?> Partition, IReadOnlyDictionary<string, object?>? Offset);
+
+/// <summary>What happens to the open transaction after a batch, with <c>transaction.boundary=connector</c>.</summary>
+public enum SourceTransactionAction
+{
+    /// <summary>It stays open.</summary>
+    Continue,
+
+    /// <summary>It is committed.</summary>
+    Commit,
+
+    /// <summary>It is aborted, with its positions.</summary>
+    Abort,
+}
+
+/// <summary>
+/// Records, and where to resume after them. A position is stored only when this batch and all earlier ones are delivered,
+/// and a batch is never split between transactions. The lists belong to the worker once the batch is yielded.
+/// </summary>
+/// <param name="records">May be empty, to store a position alone.</param>
+/// <param name="positions">One for each source partition that advanced.</param>
+public sealed class SourceBatch(IReadOnlyList<ConnectRecord> records, params IReadOnlyList<SourcePosition> positions)
+{
+    /// <summary>The records, in order.</summary>
+    public IReadOnlyList<ConnectRecord> Records { get; } = records;
+
+    /// <summary>Where to resume after the records.</summary>
+    public IReadOnlyList<SourcePosition> Positions { get; } = positions;
+
+    /// <summary>Ends the transaction, if the connector defines the boundaries.</summary>
+    public SourceTransactionAction Transaction { get; init; }
+
+    /// <summary>
+    /// Runs in batch order once every record is acknowledged (or committed, in a transaction), filtered out or skipped.
+    /// Acknowledge queue messages here. It can run concurrently with the source's <c>ReadAsync</c>.
+    /// </summary>
+    public Func<CancellationToken, ValueTask>? OnDelivered { get; init; }
+}

@@ -1,0 +1,57 @@
+namespace ActorBroker.Connect;
+
+/// <summary>Derive from <see cref="SourceConnector{TOptions}"/>.</summary>
+public abstract class SourceConnector : Connector
+{
+    private protected SourceConnector()
+    {
+    }
+
+    /// <summary>Whether each source partition has one task, which can resume from the stored offset alone (KIP-618).</summary>
+    public virtual bool SupportsExactlyOnce => false;
+
+    /// <summary>Whether batches set <see cref="SourceBatch.Transaction"/>, as <c>transaction.boundary=connector</c> requires.</summary>
+    public virtual bool DefinesTransactions => false;
+
+    /// <summary>
+    /// Reads until cancelled. The worker stops asking for batches while the task is paused or Kafka is slow. If the stream
+    /// ends, the offsets are committed and the task stays idle. An exception fails the task, which restarts with backoff.
+    /// </summary>
+    public abstract IAsyncEnumerable<SourceBatch> ReadAsync(SourceTaskContext task, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Reports the newest durable offset of each partition that advanced, with the objects that the task yielded. It can run
+    /// concurrently with <see cref="ReadAsync"/>, and after that has ended.
+    /// </summary>
+    public virtual ValueTask OnCommittedAsync(IReadOnlyList<SourcePosition> positions, CancellationToken cancellationToken) => default;
+
+    /// <summary>Checks offsets that an operator sets while the connector is stopped. A null offset is a reset.</summary>
+    /// <returns>Whether the connector took care of any offsets that it keeps outside Kafka.</returns>
+    /// <exception cref="ArgumentException">A partition or offset is invalid.</exception>
+    public virtual Task<bool> AlterOffsetsAsync(IReadOnlyList<SourcePosition> positions, CancellationToken cancellationToken) =>
+        Task.FromResult(false);
+}
+
+/// <summary>Copies data from another system to Kafka.</summary>
+/// <typeparam name="TOptions">A class whose properties have a <see cref="SettingAttribute"/>.</typeparam>
+public abstract class SourceConnector<TOptions> : SourceConnector
+    where TOptions : class
+{
+    /// <summary>The validated settings.</summary>
+    public TOptions Options => (TOptions)BoundOptions;
+}
+
+/// <summary>What the worker provides to a source task.</summary>
+public abstract class SourceTaskContext : ConnectorTaskContext
+{
+    internal SourceTaskContext()
+    {
+    }
+
+    /// <summary>Whether records and offsets are written in transactions.</summary>
+    public bool IsExactlyOnce { get; internal init; }
+
+    /// <summary>Returns a partition's stored offset, or null. Integers are <see cref="long"/>, other numbers <see cref="double"/>.</summary>
+    public abstract ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(
+        IReadOnlyDictionary<string, object?> partition, CancellationToken cancellationToken);
+}

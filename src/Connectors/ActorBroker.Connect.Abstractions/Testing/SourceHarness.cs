@@ -1,0 +1,132 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+
+namespace ActorBroker.Connect.Testing;
+
+/// <summary>Runs one source task without Kafka. The task starts at the first read.</summary>
+/// <param name="create">Creates a configured connector, usually with <see cref="PluginHarness.Create"/>.</param>
+public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposable
+{
+    private readonly ConcurrentDictionary<string, string> _offsets = new();
+    private readonly List<SourceBatch> _uncommitted = [];
+    private CancellationTokenSource _stopping = new();
+    private SourceConnector? _connector;
+    private IAsyncEnumerator<SourceBatch>? _batches;
+    private Task<bool>? _next;
+
+    /// <summary>How long a read waits before it throws a <see cref="TimeoutException"/>. The default is one minute.</summary>
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>What the task sees in <see cref="SourceTaskContext.IsExactlyOnce"/>.</summary>
+    public bool IsExactlyOnce { get; init; }
+
+    /// <summary>Returns the next batch, or null if the stream has ended. The task's exceptions propagate.</summary>
+    public async Task<SourceBatch?> ReadBatchAsync()
+    {
+        _next ??= Task.Run(MoveNextAsync);
+        var more = await _next.WaitAsync(Timeout);
+        _next = null;
+        if (!more)
+        {
+            return null;
+        }
+
+        _uncommitted.Add(_batches!.Current);
+        return _batches.Current;
+    }
+
+    /// <summary>Reads whole batches until there are at least <paramref name="count"/> records, or the stream ends.</summary>
+    public async Task<IReadOnlyList<ConnectRecord>> ReadAsync(int count)
+    {
+        var started = TimeProvider.System.GetTimestamp();
+        var records = new List<ConnectRecord>();
+        while (records.Count < count && await ReadBatchAsync() is { } batch)
+        {
+            records.AddRange(batch.Records);
+            if (records.Count < count && TimeProvider.System.GetElapsedTime(started) > Timeout)
+            {
+                throw new TimeoutException($"The source returned {records.Count} of {count} records within {Timeout}.");
+            }
+        }
+
+        return records;
+    }
+
+    /// <summary>Acknowledges the batches read so far, stores their positions, and tells the task.</summary>
+    public async Task CommitAsync()
+    {
+        var newest = new Dictionary<string, SourcePosition>();
+        foreach (var batch in _uncommitted)
+        {
+            await (batch.OnDelivered?.Invoke(_stopping.Token) ?? default);
+            foreach (var position in batch.Positions)
+            {
+                SetOffset(position);
+                newest[KeyOf(position.Partition)] = position;
+            }
+        }
+
+        _uncommitted.Clear();
+        if (newest.Count > 0)
+        {
+            await _connector!.OnCommittedAsync([.. newest.Values], _stopping.Token);
+        }
+    }
+
+    /// <summary>Stores an offset without telling the task.</summary>
+    public void SetOffset(SourcePosition position) => _offsets[KeyOf(position.Partition)] = JsonSerializer.Serialize(position.Offset);
+
+    /// <summary>Returns a stored offset as a task would read it, after a round trip through JSON.</summary>
+    public IReadOnlyDictionary<string, object?>? GetOffset(IReadOnlyDictionary<string, object?> partition) =>
+        JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(_offsets.GetValueOrDefault(KeyOf(partition), "null"))
+            ?.ToDictionary(static member => member.Key, static member => ToPrimitive(member.Value));
+
+    /// <summary>Stops the task without a commit. The next read starts a new instance at the stored offsets.</summary>
+    public async Task StopAsync()
+    {
+        await _stopping.CancelAsync();
+        if (_next is not null)
+        {
+            // A read has already reported the task's failure, if the test waited for it.
+            await Task.WhenAny(_next).WaitAsync(TimeSpan.FromMinutes(1));
+        }
+
+        await (_batches?.DisposeAsync() ?? default);
+        await (_connector?.DisposeAsync() ?? default);
+        (_next, _batches, _connector, _stopping) = (null, null, null, new());
+        _uncommitted.Clear();
+    }
+
+    /// <summary>Stops the task.</summary>
+    public async ValueTask DisposeAsync() => await StopAsync();
+
+    private static string KeyOf(IReadOnlyDictionary<string, object?> partition) =>
+        JsonSerializer.Serialize(partition.OrderBy(static member => member.Key, StringComparer.Ordinal));
+
+    private static object? ToPrimitive(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Number => value.TryGetInt64(out var integer) ? (object)integer : value.GetDouble(),
+        JsonValueKind.True or JsonValueKind.False => value.GetBoolean(),
+        JsonValueKind.String or JsonValueKind.Null => value.GetString(),
+        _ => throw new InvalidOperationException($"An offset may hold only strings, numbers and booleans, not {value}."),
+    };
+
+    private async Task<bool> MoveNextAsync()
+    {
+        if (_batches is null)
+        {
+            var assignment = await PluginHarness.PlanOneTaskAsync(create, _stopping.Token);
+            _connector = create();
+            var task = new StoredOffsetContext(this) { Assignment = assignment, IsExactlyOnce = IsExactlyOnce };
+            _batches = _connector.ReadAsync(task, _stopping.Token).GetAsyncEnumerator(_stopping.Token);
+        }
+
+        return await _batches.MoveNextAsync();
+    }
+
+    private sealed class StoredOffsetContext(SourceHarness harness) : SourceTaskContext
+    {
+        public override ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(
+            IReadOnlyDictionary<string, object?> partition, CancellationToken cancellationToken) => new(harness.GetOffset(partition));
+    }
+}
