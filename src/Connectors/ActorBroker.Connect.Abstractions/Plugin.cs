@@ -8,17 +8,17 @@ public abstract class Plugin : IAsyncDisposable
 {
     private const string NotConfigured = "A plug-in has no options or context in its constructor. Override Configure instead.";
 
-    private PluginContext? _context;
-    private object? _options;
+    private PluginContext? boundContext;
+    private object? options;
 
     private protected Plugin()
     {
     }
 
     /// <summary>What the worker provides to the plug-in.</summary>
-    public PluginContext Context => _context ?? throw new InvalidOperationException(NotConfigured);
+    public PluginContext Context => boundContext ?? throw new InvalidOperationException(NotConfigured);
 
-    private protected object BoundOptions => _options ?? throw new InvalidOperationException(NotConfigured);
+    private protected object BoundOptions => options ?? throw new InvalidOperationException(NotConfigured);
 
     /// <summary>Releases what the instance holds, also after a failure. It must not write buffered records.</summary>
     public virtual ValueTask DisposeAsync()
@@ -37,8 +37,8 @@ public abstract class Plugin : IAsyncDisposable
     /// <exception cref="PluginSettingsException">A setting is missing, invalid or unknown.</exception>
     internal void Initialize(IReadOnlyDictionary<string, string?> settings, PluginContext context)
     {
-        _options = OptionsDefinition.OfPlugin(GetType()).Bind(settings);
-        _context = context;
+        options = OptionsDefinition.OfPlugin(GetType()).Bind(settings);
+        boundContext = context;
         Configure();
     }
 }

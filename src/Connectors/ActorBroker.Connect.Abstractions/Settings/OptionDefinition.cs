@@ -21,12 +21,12 @@ internal sealed class OptionDefinition
         [typeof(IReadOnlyDictionary<string, string>)] = "STRING",
     };
 
-    private readonly Type _type;
+    private readonly Type type;
 
     public OptionDefinition(PropertyInfo property, SettingAttribute attribute, object defaults)
     {
-        _type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
-        if (!property.CanWrite || !TypeNames.TryGetValue(_type.IsEnum ? typeof(string) : _type, out var typeName))
+        type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+        if (!property.CanWrite || !TypeNames.TryGetValue(type.IsEnum ? typeof(string) : type, out var typeName))
         {
             throw new NotSupportedException(
                 $"{property.DeclaringType}.{property.Name} cannot be a setting. It needs an init accessor, and its type must be string, "
@@ -38,7 +38,7 @@ internal sealed class OptionDefinition
         TypeName = attribute.Secret ? "PASSWORD" : typeName;
         IsRequired = property.IsDefined(typeof(RequiredMemberAttribute));
         Default = IsRequired || IsPrefix ? null : Format(property.GetValue(defaults));
-        AllowedValues = _type.IsEnum ? [.. Enum.GetNames(_type).Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)] : attribute.OneOf;
+        AllowedValues = type.IsEnum ? [.. Enum.GetNames(type).Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)] : attribute.OneOf;
     }
 
     public PropertyInfo Property { get; }
@@ -52,7 +52,7 @@ internal sealed class OptionDefinition
 
     public bool IsRequired { get; }
 
-    public bool IsPrefix => _type == typeof(IReadOnlyDictionary<string, string>);
+    public bool IsPrefix => type == typeof(IReadOnlyDictionary<string, string>);
 
     public string? Default { get; }
 
@@ -63,19 +63,19 @@ internal sealed class OptionDefinition
     public object Parse(string text)
     {
         text = text.Trim();
-        if (_type.IsEnum)
+        if (type.IsEnum)
         {
-            var name = Array.Find(Enum.GetNames(_type), name => Same(name, string.Concat(text.Where(char.IsLetterOrDigit))));
-            return Enum.Parse(_type, name ?? throw NotAllowed());
+            var name = Array.Find(Enum.GetNames(type), name => Same(name, string.Concat(text.Where(char.IsLetterOrDigit))));
+            return Enum.Parse(type, name ?? throw NotAllowed());
         }
 
-        if (_type == typeof(IReadOnlyList<string>))
+        if (type == typeof(IReadOnlyList<string>))
         {
             return Array.ConvertAll(text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries), Choose);
         }
 
         text = Choose(text);
-        return Type.GetTypeCode(_type) switch
+        return Type.GetTypeCode(type) switch
         {
             TypeCode.String => text,
             TypeCode.Boolean => bool.TryParse(text, out var flag) ? flag : throw new FormatException("Expected true or false."),
@@ -109,7 +109,7 @@ internal sealed class OptionDefinition
     {
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
         {
-            throw new FormatException(_type == typeof(TimeSpan) ? "Expected a number of milliseconds." : "Expected an integer.");
+            throw new FormatException(type == typeof(TimeSpan) ? "Expected a number of milliseconds." : "Expected an integer.");
         }
 
         CheckRange(number, Math.Max(min, Attribute.Min), Math.Min(max, Attribute.Max));

@@ -8,14 +8,14 @@ internal sealed class OptionsDefinition
 {
     private static readonly ConcurrentDictionary<Type, OptionsDefinition> Cache = new();
 
-    private readonly Type _type;
-    private readonly Dictionary<string, OptionDefinition> _byName = [];
-    private readonly Dictionary<string, FixedSettingAttribute> _fixed;
+    private readonly Type optionsType;
+    private readonly Dictionary<string, OptionDefinition> byName = [];
+    private readonly Dictionary<string, FixedSettingAttribute> fixedSettings;
 
     private OptionsDefinition(Type type)
     {
-        _type = type;
-        _fixed = type.GetCustomAttributes<FixedSettingAttribute>().DistinctBy(static setting => setting.Name)
+        optionsType = type;
+        fixedSettings = type.GetCustomAttributes<FixedSettingAttribute>().DistinctBy(static setting => setting.Name)
             .ToDictionary(static setting => setting.Name);
         var defaults = Activator.CreateInstance(type)!;
         Settings =
@@ -29,7 +29,7 @@ internal sealed class OptionsDefinition
         {
             foreach (var name in setting.Attribute.Aliases.Prepend(setting.Name))
             {
-                if (!_byName.TryAdd(name, setting))
+                if (!byName.TryAdd(name, setting))
                 {
                     throw new NotSupportedException($"{type} declares the setting {name} twice.");
                 }
@@ -53,14 +53,14 @@ internal sealed class OptionsDefinition
     }
 
     /// <summary>Finds a setting by its name, an alias or its prefix.</summary>
-    public OptionDefinition? Find(string name) => _byName.GetValueOrDefault(name)
+    public OptionDefinition? Find(string name) => byName.GetValueOrDefault(name)
         ?? Settings.FirstOrDefault(setting => setting.IsPrefix && name.StartsWith(setting.Name, StringComparison.Ordinal));
 
     /// <summary>Creates the options. A null value counts as not set.</summary>
     /// <exception cref="PluginSettingsException">Lists every missing, invalid or unknown setting.</exception>
     public object Bind(IReadOnlyDictionary<string, string?> settings)
     {
-        var options = Activator.CreateInstance(_type)!;
+        var options = Activator.CreateInstance(optionsType)!;
         var errors = new List<PluginSettingError>();
         var given = settings.Where(static entry => entry.Value is not null).ToLookup(entry => Find(entry.Key));
         foreach (var setting in Settings)
@@ -113,7 +113,7 @@ internal sealed class OptionsDefinition
 
     private string? CheckUndeclared(string name, string value)
     {
-        if (!_fixed.TryGetValue(name, out var setting))
+        if (!fixedSettings.TryGetValue(name, out var setting))
         {
             return $"The setting {name} is not supported. "
                 + (FindSimilar(name) is { } similar ? $"Did you mean {similar}?" : "Remove it, or check its spelling.");
@@ -132,7 +132,7 @@ internal sealed class OptionsDefinition
     private string? FindSimilar(string name)
     {
         name = name.ToLowerInvariant().Replace('_', '.').Replace('-', '.');
-        return _byName.Keys.FirstOrDefault(known =>
+        return byName.Keys.FirstOrDefault(known =>
         {
             var head = known.AsSpan().CommonPrefixLength(name);
             var tail = known[head..].Reverse().Zip(name[head..].Reverse()).TakeWhile(static pair => pair.First == pair.Second).Count();

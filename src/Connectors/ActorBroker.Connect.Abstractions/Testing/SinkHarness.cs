@@ -4,14 +4,14 @@ namespace ActorBroker.Connect.Testing;
 /// <param name="create">Creates a configured connector, usually with <see cref="PluginHarness.Create"/>.</param>
 public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
 {
-    private readonly List<SinkRecord> _log = [];
-    private readonly Dictionary<SinkPartition, long> _ends = [];
-    private readonly Dictionary<SinkPartition, long> _positions = [];
-    private readonly Dictionary<SinkPartition, long> _seeks = [];
-    private readonly Dictionary<SinkPartition, SinkCheckpoint> _committed = [];
-    private readonly List<(SinkRecord, Exception)> _deadLetters = [];
-    private SinkConnector? _connector;
-    private bool _commitRequested;
+    private readonly List<SinkRecord> log = [];
+    private readonly Dictionary<SinkPartition, long> ends = [];
+    private readonly Dictionary<SinkPartition, long> positions = [];
+    private readonly Dictionary<SinkPartition, long> seeks = [];
+    private readonly Dictionary<SinkPartition, SinkCheckpoint> committed = [];
+    private readonly List<(SinkRecord, Exception)> deadLetters = [];
+    private SinkConnector? running;
+    private bool commitRequested;
 
     /// <summary>When the token of a write or commit is cancelled. The default is one minute.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromMinutes(1);
@@ -20,10 +20,10 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
     public bool ToleratesErrors { get; init; }
 
     /// <summary>The records that the task has reported.</summary>
-    public IReadOnlyList<(SinkRecord Record, Exception Cause)> DeadLetters => _deadLetters;
+    public IReadOnlyList<(SinkRecord Record, Exception Cause)> DeadLetters => deadLetters;
 
     /// <summary>The committed offsets.</summary>
-    public IReadOnlyDictionary<SinkPartition, SinkCheckpoint> Committed => _committed;
+    public IReadOnlyDictionary<SinkPartition, SinkCheckpoint> Committed => committed;
 
     /// <summary>
     /// Appends records, and delivers all that the task has not accepted yet as one batch. The task's exceptions propagate, so
@@ -34,19 +34,19 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
         foreach (var record in records)
         {
             var origin = new SinkPartition(record.Topic, record.Partition ?? 0);
-            var offset = record.Offset ?? _ends.GetValueOrDefault(origin);
-            _log.Add(new(record with { Partition = origin.Partition, Offset = offset }, origin, offset));
-            _ends[origin] = offset + 1;
+            var offset = record.Offset ?? ends.GetValueOrDefault(origin);
+            log.Add(new(record with { Partition = origin.Partition, Offset = offset }, origin, offset));
+            ends[origin] = offset + 1;
         }
 
         using var deadline = new CancellationTokenSource(Timeout);
         var connector = await AssignAsync(deadline.Token);
         ApplySeeks();
-        var batch = _log.FindAll(record => record.Offset >= _positions[record.Origin]);
+        var batch = log.FindAll(record => record.Offset >= positions[record.Origin]);
         await connector.WriteAsync(batch, deadline.Token);
-        batch.ForEach(record => _positions[record.Origin] = record.Offset + 1);
+        batch.ForEach(record => positions[record.Origin] = record.Offset + 1);
         ApplySeeks();
-        if (_commitRequested)
+        if (commitRequested)
         {
             await CommitAsync();
         }
@@ -56,23 +56,23 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
     public async Task CommitAsync()
     {
         using var deadline = new CancellationTokenSource(Timeout);
-        _commitRequested = false;
-        var offsets = new Dictionary<SinkPartition, long>(_positions);
-        await (_connector?.FlushAsync(offsets, deadline.Token) ?? default);
+        commitRequested = false;
+        var offsets = new Dictionary<SinkPartition, long>(positions);
+        await (running?.FlushAsync(offsets, deadline.Token) ?? default);
         foreach (var (partition, offset) in offsets)
         {
-            _committed[partition] = new(offset, "");
+            committed[partition] = new(offset, "");
         }
     }
 
     /// <summary>Stops the task without a flush. The next write starts a new instance at the committed offsets.</summary>
     public async Task StopAsync()
     {
-        await using var connector = _connector;
-        SinkPartition[] partitions = [.. _positions.Keys];
-        _connector = null;
-        _positions.Clear();
-        _seeks.Clear();
+        await using var connector = running;
+        SinkPartition[] partitions = [.. positions.Keys];
+        running = null;
+        positions.Clear();
+        seeks.Clear();
         using var deadline = new CancellationTokenSource(Timeout);
         await (connector?.CloseAsync(partitions, deadline.Token) ?? default);
     }
@@ -82,38 +82,38 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
 
     private async Task<SinkConnector> AssignAsync(CancellationToken cancellationToken)
     {
-        if (_connector is null)
+        if (running is null)
         {
             var task = new InMemorySinkContext(this) { Assignment = await PluginHarness.PlanOneTaskAsync(create, cancellationToken) };
-            _connector = create();
-            await _connector.StartAsync(task, cancellationToken);
+            running = create();
+            await running.StartAsync(task, cancellationToken);
         }
 
-        var added = _ends.Keys.Except(_positions.Keys).ToList();
+        var added = ends.Keys.Except(positions.Keys).ToList();
         if (added.Count > 0)
         {
-            await _connector.OpenAsync(added, cancellationToken);
-            added.ForEach(partition => _positions[partition] = _committed.GetValueOrDefault(partition).Offset);
+            await running.OpenAsync(added, cancellationToken);
+            added.ForEach(partition => positions[partition] = committed.GetValueOrDefault(partition).Offset);
         }
 
-        return _connector;
+        return running;
     }
 
     private void ApplySeeks()
     {
-        foreach (var (partition, offset) in _seeks)
+        foreach (var (partition, offset) in seeks)
         {
-            _positions[partition] = offset;
+            positions[partition] = offset;
         }
 
-        _seeks.Clear();
+        seeks.Clear();
     }
 
     private sealed class InMemorySinkContext(SinkHarness harness) : SinkTaskContext
     {
-        public override void Seek(SinkPartition partition, long offset) => harness._seeks[partition] = offset;
+        public override void Seek(SinkPartition partition, long offset) => harness.seeks[partition] = offset;
 
-        public override void RequestCommit() => harness._commitRequested = true;
+        public override void RequestCommit() => harness.commitRequested = true;
 
         public override ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken)
         {
@@ -122,16 +122,16 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
                 return ValueTask.FromException(cause);
             }
 
-            harness._deadLetters.Add((record, cause));
+            harness.deadLetters.Add((record, cause));
             return default;
         }
 
         public override ValueTask<SinkCheckpoint?> GetCheckpointAsync(SinkPartition partition, CancellationToken cancellationToken) =>
-            new(harness._committed.TryGetValue(partition, out var checkpoint) ? checkpoint : (SinkCheckpoint?)null);
+            new(harness.committed.TryGetValue(partition, out var checkpoint) ? checkpoint : (SinkCheckpoint?)null);
 
         public override ValueTask CommitAsync(SinkPartition partition, SinkCheckpoint checkpoint, CancellationToken cancellationToken)
         {
-            harness._committed[partition] = checkpoint;
+            harness.committed[partition] = checkpoint;
             return default;
         }
     }

@@ -7,12 +7,12 @@ namespace ActorBroker.Connect.Testing;
 /// <param name="create">Creates a configured connector, usually with <see cref="PluginHarness.Create"/>.</param>
 public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<string, string> _offsets = new();
-    private readonly List<SourceBatch> _uncommitted = [];
-    private CancellationTokenSource _stopping = new();
-    private SourceConnector? _connector;
-    private IAsyncEnumerator<SourceBatch>? _batches;
-    private Task<bool>? _next;
+    private readonly ConcurrentDictionary<string, string> offsets = new();
+    private readonly List<SourceBatch> uncommitted = [];
+    private CancellationTokenSource stopping = new();
+    private SourceConnector? connector;
+    private IAsyncEnumerator<SourceBatch>? batches;
+    private Task<bool>? next;
 
     /// <summary>How long a read waits before it throws a <see cref="TimeoutException"/>. The default is one minute.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromMinutes(1);
@@ -23,16 +23,16 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
     /// <summary>Returns the next batch, or null if the stream has ended. The task's exceptions propagate.</summary>
     public async Task<SourceBatch?> ReadBatchAsync()
     {
-        _next ??= Task.Run(MoveNextAsync);
-        var more = await _next.WaitAsync(Timeout);
-        _next = null;
+        next ??= Task.Run(MoveNextAsync);
+        var more = await next.WaitAsync(Timeout);
+        next = null;
         if (!more)
         {
             return null;
         }
 
-        _uncommitted.Add(_batches!.Current);
-        return _batches.Current;
+        uncommitted.Add(batches!.Current);
+        return batches.Current;
     }
 
     /// <summary>Reads whole batches until there are at least <paramref name="count"/> records, or the stream ends.</summary>
@@ -56,9 +56,9 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
     public async Task CommitAsync()
     {
         var newest = new Dictionary<string, SourcePosition>();
-        foreach (var batch in _uncommitted)
+        foreach (var batch in uncommitted)
         {
-            await (batch.OnDelivered?.Invoke(_stopping.Token) ?? default);
+            await (batch.OnDelivered?.Invoke(stopping.Token) ?? default);
             foreach (var position in batch.Positions)
             {
                 SetOffset(position);
@@ -66,35 +66,35 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
             }
         }
 
-        _uncommitted.Clear();
+        uncommitted.Clear();
         if (newest.Count > 0)
         {
-            await _connector!.OnCommittedAsync([.. newest.Values], _stopping.Token);
+            await connector!.OnCommittedAsync([.. newest.Values], stopping.Token);
         }
     }
 
     /// <summary>Stores an offset without telling the task.</summary>
-    public void SetOffset(SourcePosition position) => _offsets[KeyOf(position.Partition)] = JsonSerializer.Serialize(position.Offset);
+    public void SetOffset(SourcePosition position) => offsets[KeyOf(position.Partition)] = JsonSerializer.Serialize(position.Offset);
 
     /// <summary>Returns a stored offset as a task would read it, after a round trip through JSON.</summary>
     public IReadOnlyDictionary<string, object?>? GetOffset(IReadOnlyDictionary<string, object?> partition) =>
-        JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(_offsets.GetValueOrDefault(KeyOf(partition), "null"))
+        JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(offsets.GetValueOrDefault(KeyOf(partition), "null"))
             ?.ToDictionary(static member => member.Key, static member => ToPrimitive(member.Value));
 
     /// <summary>Stops the task without a commit. The next read starts a new instance at the stored offsets.</summary>
     public async Task StopAsync()
     {
-        await _stopping.CancelAsync();
-        if (_next is not null)
+        await stopping.CancelAsync();
+        if (next is not null)
         {
             // A read has already reported the task's failure, if the test waited for it.
-            await Task.WhenAny(_next).WaitAsync(TimeSpan.FromMinutes(1));
+            await Task.WhenAny(next).WaitAsync(TimeSpan.FromMinutes(1));
         }
 
-        await (_batches?.DisposeAsync() ?? default);
-        await (_connector?.DisposeAsync() ?? default);
-        (_next, _batches, _connector, _stopping) = (null, null, null, new());
-        _uncommitted.Clear();
+        await (batches?.DisposeAsync() ?? default);
+        await (connector?.DisposeAsync() ?? default);
+        (next, batches, connector, stopping) = (null, null, null, new());
+        uncommitted.Clear();
     }
 
     /// <summary>Stops the task.</summary>
@@ -113,15 +113,15 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
 
     private async Task<bool> MoveNextAsync()
     {
-        if (_batches is null)
+        if (batches is null)
         {
-            var assignment = await PluginHarness.PlanOneTaskAsync(create, _stopping.Token);
-            _connector = create();
+            var assignment = await PluginHarness.PlanOneTaskAsync(create, stopping.Token);
+            connector = create();
             var task = new StoredOffsetContext(this) { Assignment = assignment, IsExactlyOnce = IsExactlyOnce };
-            _batches = _connector.ReadAsync(task, _stopping.Token).GetAsyncEnumerator(_stopping.Token);
+            batches = connector.ReadAsync(task, stopping.Token).GetAsyncEnumerator(stopping.Token);
         }
 
-        return await _batches.MoveNextAsync();
+        return await batches.MoveNextAsync();
     }
 
     private sealed class StoredOffsetContext(SourceHarness harness) : SourceTaskContext

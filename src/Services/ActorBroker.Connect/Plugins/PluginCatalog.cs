@@ -5,13 +5,13 @@ namespace ActorBroker.Connect.Plugins;
 /// <summary>The installed plug-ins: those under <c>plugin.path</c>, then the built-in ones.</summary>
 internal sealed partial class PluginCatalog
 {
-    private readonly List<string> _failed = [];
+    private readonly List<string> failed = [];
 
     public PluginCatalog(IEnumerable<string> pluginPath, ILogger logger)
     {
         var scanner = new PluginPathScanner((path, reason) =>
         {
-            _failed.Add(Path.GetFileName(Path.TrimEndingDirectorySeparator(path)));
+            failed.Add(Path.GetFileName(Path.TrimEndingDirectorySeparator(path)));
             NotLoaded(logger, path, reason);
         });
         foreach (var root in pluginPath)
@@ -48,7 +48,7 @@ internal sealed partial class PluginCatalog
 
         if (named.Count == 0)
         {
-            var failures = _failed.Count == 0 ? "" : $" The worker's log says why it could not load {string.Join(", ", _failed)}.";
+            var failures = failed.Count == 0 ? "" : $" The worker's log says why it could not load {string.Join(", ", failed)}.";
             throw new PluginSettingsException(setting, $"No plug-in named {name} is installed.{failures} Available: {NamesOf(candidates)}.");
         }
 

@@ -19,7 +19,7 @@ internal enum PluginKind
 /// <summary>An installed plug-in. Its assembly loads when its options or an instance are first needed.</summary>
 internal sealed class PluginEntry(IReadOnlyList<string> names, PluginKind kind, string version, Func<Type> load)
 {
-    private readonly Lazy<Type> _type = new(load);
+    private readonly Lazy<Type> type = new(load);
 
     public string Name => Names[0];
 
@@ -30,7 +30,7 @@ internal sealed class PluginEntry(IReadOnlyList<string> names, PluginKind kind, 
 
     public string Version { get; } = version;
 
-    public OptionsDefinition Options => OptionsDefinition.OfPlugin(_type.Value);
+    public OptionsDefinition Options => OptionsDefinition.OfPlugin(type.Value);
 
     /// <summary>The kind of the classes that derive from a base class of this name, with or without type arguments.</summary>
     public static PluginKind? KindOfBase(string name) => name.Split('`')[0] switch
@@ -56,7 +56,7 @@ internal sealed class PluginEntry(IReadOnlyList<string> names, PluginKind kind, 
         where T : Plugin
     {
         const BindingFlags Flags = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DoNotWrapExceptions;
-        var plugin = (T)Activator.CreateInstance(_type.Value, Flags, null, null, null)!;
+        var plugin = (T)Activator.CreateInstance(type.Value, Flags, null, null, null)!;
         plugin.Initialize(settings, context);
         return plugin;
     }

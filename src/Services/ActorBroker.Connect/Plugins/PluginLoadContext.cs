@@ -11,7 +11,7 @@ internal sealed class PluginLoadContext(string directory, IEnumerable<string> as
     private static readonly Assembly[] Shared =
         [typeof(Plugin).Assembly, typeof(ILogger).Assembly, typeof(Microsoft.Extensions.DependencyInjection.IServiceCollection).Assembly];
 
-    private readonly AssemblyDependencyResolver[] _resolvers =
+    private readonly AssemblyDependencyResolver[] resolvers =
     [
         .. assemblies.OrderByDescending(static path => File.Exists(Path.ChangeExtension(path, ".deps.json")))
             .Select(static path => new AssemblyDependencyResolver(path)),
@@ -24,5 +24,5 @@ internal sealed class PluginLoadContext(string directory, IEnumerable<string> as
     protected override nint LoadUnmanagedDll(string unmanagedDllName) =>
         Find(resolver => resolver.ResolveUnmanagedDllToPath(unmanagedDllName)) is { } path ? LoadUnmanagedDllFromPath(path) : 0;
 
-    private string? Find(Func<AssemblyDependencyResolver, string?> resolve) => _resolvers.Select(resolve).OfType<string>().FirstOrDefault();
+    private string? Find(Func<AssemblyDependencyResolver, string?> resolve) => resolvers.Select(resolve).OfType<string>().FirstOrDefault();
 }
