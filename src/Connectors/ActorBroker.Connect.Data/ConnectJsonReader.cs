@@ -1,0 +1,206 @@
+using System.Text;
+using System.Text.Json;
+
+namespace ActorBroker.Connect.Data;
+
+/// <summary>
+/// Reads payloads as Kafka's JsonConverter does: numbers wrap, and a primitive of the wrong JSON type is zero, false or
+/// null. Not thread-safe.
+/// </summary>
+internal sealed class ConnectJsonReader
+{
+    private const int MaxCachedNameBytes = 64;
+
+    private readonly string?[] names = new string?[256];
+
+    public bool ReplaceNullWithDefault { get; init; } = true;
+
+    /// <exception cref="ConnectDataException">The JSON is invalid or does not match the schema.</exception>
+    public object? Payload(ReadOnlySpan<byte> json, ConnectSchema? schema = null)
+    {
+        try
+        {
+            var reader = JacksonInput.Open(json);
+            if (reader.TokenType >= JsonTokenType.Number && json[(int)reader.BytesConsumed..] is [> (byte)' ' and var next, ..]
+                && (reader.TokenType == JsonTokenType.Number || next == '_' || char.IsLetterOrDigit((char)next)))
+            {
+                throw new ConnectDataException($"The data is not valid JSON at byte {reader.BytesConsumed + 1}.");
+            }
+
+            return Read(ref reader, schema);
+        }
+        catch (JsonException error)
+        {
+            return Payload(JacksonInput.Repair(json, error), schema);
+        }
+    }
+
+    /// <summary>Reads the value that starts at the current token, and leaves the reader on its last token.</summary>
+    public object? Read(ref Utf8JsonReader reader, ConnectSchema? schema)
+    {
+        var token = reader.TokenType;
+        if (token == JsonTokenType.Null)
+        {
+            return ConnectValues.ResolveNull(schema, ReplaceNullWithDefault, null);
+        }
+
+        if (schema is { LogicalType: not ConnectLogicalType.None })
+        {
+            return ReadLogical(ref reader, schema);
+        }
+
+        var type = schema?.Type ?? Infer(ref reader);
+        return (type, token) switch
+        {
+            (ConnectType.String, JsonTokenType.String) => JacksonInput.ReadString(ref reader),
+            (ConnectType.Bytes, JsonTokenType.String) => JacksonInput.ReadBytes(ref reader),
+
+            // Kafka parses through a decimal, which has no negative zero.
+            (ConnectType.Float64, JsonTokenType.Number) => reader.GetDouble() is not 0 and var number ? number : 0d,
+            (ConnectType.Float32, JsonTokenType.Number) => reader.GetSingle() is not 0 and var number ? number : 0f,
+            ( <= ConnectType.Int64, JsonTokenType.Number) => JavaNumbers.FromInteger(ReadInteger(ref reader), type),
+            ( <= ConnectType.Float64, _) => Skip(ref reader, JavaNumbers.FromInteger(0, type)),
+            (ConnectType.Boolean, _) => Skip(ref reader, ConnectValues.Box(token == JsonTokenType.True)),
+            (ConnectType.Array, _) => ReadArray(ref reader, schema?.ValueSchema),
+            (ConnectType.Map, _) when schema?.KeySchema is { Type: not ConnectType.String } => ReadPairs(ref reader, schema),
+            (ConnectType.Map, JsonTokenType.StartObject) => ReadMap(ref reader, schema?.ValueSchema),
+            (ConnectType.Struct, JsonTokenType.StartObject) => ReadStruct(ref reader, schema!),
+            (ConnectType.Map or ConnectType.Struct, _) => throw new ConnectDataException($"The schema ({schema}) needs a JSON object."),
+            _ => Skip(ref reader, null),
+        };
+    }
+
+    private static ConnectType Infer(ref Utf8JsonReader reader) => reader.TokenType switch
+    {
+        JsonTokenType.StartObject => ConnectType.Map,
+        JsonTokenType.StartArray => ConnectType.Array,
+        JsonTokenType.Number => reader.ValueSpan.ContainsAny(".eE"u8) ? ConnectType.Float64 : ConnectType.Int64,
+        JsonTokenType.True or JsonTokenType.False => ConnectType.Boolean,
+        _ => ConnectType.String,
+    };
+
+    private static object? Skip(ref Utf8JsonReader reader, object? result)
+    {
+        reader.Skip();
+        return result;
+    }
+
+    private static bool Next(ref Utf8JsonReader reader) =>
+        reader.Read() ? reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject) : throw Truncated();
+
+    private static ConnectDataException Truncated() => new("The JSON ends in the middle of a value.");
+
+    private static long ReadInteger(ref Utf8JsonReader reader) =>
+        reader.TryGetInt64(out var number) ? number : JavaNumbers.Truncate(JacksonInput.ReadDecimal(ref reader));
+
+    private static object ReadLogical(ref Utf8JsonReader reader, ConnectSchema schema) => (schema.LogicalType, reader.TokenType) switch
+    {
+        (ConnectLogicalType.Decimal, JsonTokenType.Number) => JacksonInput.ReadDecimal(ref reader),
+        (ConnectLogicalType.Decimal, JsonTokenType.String) => ConnectDecimal.FromBytes(JacksonInput.ReadBytes(ref reader), schema.Scale),
+        (ConnectLogicalType.Decimal, _) => throw new ConnectDataException("A Decimal must be a JSON number or base64."),
+        _ when Infer(ref reader) == ConnectType.Int64 => ConnectValues.Decode(schema, ReadInteger(ref reader)),
+        _ => throw new ConnectDataException($"A {schema.LogicalType} must be a JSON integer."),
+    };
+
+    private List<object?> ReadArray(ref Utf8JsonReader reader, ConnectSchema? items)
+    {
+        var list = new List<object?>();
+        var isContainer = reader.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject;
+        while (isContainer && Next(ref reader))
+        {
+            if (reader.TokenType != JsonTokenType.PropertyName)
+            {
+                list.Add(Read(ref reader, items));
+            }
+        }
+
+        return list;
+    }
+
+    private ConnectMap ReadMap(ref Utf8JsonReader reader, ConnectSchema? values)
+    {
+        var map = new ConnectMap(reader.CurrentDepth == 0 ? 8 : 0);
+        while (Next(ref reader))
+        {
+            var name = ReadName(ref reader);
+            Next(ref reader);
+            map[name] = Read(ref reader, values);
+        }
+
+        return JavaHashOrder.Apply(map);
+    }
+
+    private ConnectMap ReadPairs(ref Utf8JsonReader reader, ConnectSchema schema)
+    {
+        var map = new ConnectMap();
+        Expect(reader.TokenType == JsonTokenType.StartArray);
+        while (Next(ref reader))
+        {
+            Expect(reader.TokenType == JsonTokenType.StartArray && Next(ref reader));
+            var key = Read(ref reader, schema.KeySchema);
+            Expect(Next(ref reader));
+            map[key] = Read(ref reader, schema.ValueSchema);
+            Expect(!Next(ref reader));
+        }
+
+        return JavaHashOrder.Apply(map);
+
+        static void Expect(bool condition)
+        {
+            if (!condition)
+            {
+                throw new ConnectDataException("A map whose keys are not strings must be a JSON array of [key, value] pairs.");
+            }
+        }
+    }
+
+    private ConnectStruct ReadStruct(ref Utf8JsonReader reader, ConnectSchema schema)
+    {
+        var fields = schema.Fields;
+        var values = new object?[fields.Length];
+        var isSet = fields.Length <= 128 ? stackalloc bool[fields.Length] : new bool[fields.Length];
+        for (var index = 0; Next(ref reader); index++)
+        {
+            // Members are usually in the order of the fields.
+            if (index >= fields.Length || reader.ValueIsEscaped || !Ascii.Equals(reader.ValueSpan, fields[index].Name))
+            {
+                index = schema.IndexOf(ReadName(ref reader));
+            }
+
+            Next(ref reader);
+            if (index < 0)
+            {
+                reader.Skip();
+                continue;
+            }
+
+            isSet[index] = reader.TokenType != JsonTokenType.Null;
+            values[index] = isSet[index] ? Read(ref reader, fields[index].Schema) : null;
+        }
+
+        for (var i = 0; i < values.Length; i++)
+        {
+            var (name, field) = fields[i];
+            values[i] ??= ConnectValues.ResolveNull(field, ReplaceNullWithDefault && !isSet[i], name);
+            if (field.Type is ConnectType.Array or ConnectType.Map)
+            {
+                ConnectValidation.Check(field, values[i], name);
+            }
+        }
+
+        return new ConnectStruct(schema, values);
+    }
+
+    /// <summary>Reuses the strings of member names, which repeat in every record.</summary>
+    private string ReadName(ref Utf8JsonReader reader)
+    {
+        var bytes = reader.ValueSpan;
+        if (reader.ValueIsEscaped || bytes.Length is 0 or > MaxCachedNameBytes)
+        {
+            return JacksonInput.ReadString(ref reader);
+        }
+
+        ref var slot = ref names[(byte)((bytes[0] * 31) + (bytes[bytes.Length / 2] * 7) + bytes[^1] + (bytes.Length * 61))];
+        return Ascii.Equals(bytes, slot) ? slot! : slot = JacksonInput.ReadString(ref reader);
+    }
+}

@@ -1,0 +1,57 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+
+namespace ActorBroker.Connect.Data.Converters;
+
+internal sealed class ConnectJsonOptions : PlainConverterOptions
+{
+    [Setting("schemas.enable", "Whether each payload is in an envelope with its schema.", Importance = SettingImportance.High)]
+    public bool HasEnvelope { get; init; } = true;
+
+    [Setting("schemas.cache.size", "The number of schemas to cache.", Min = 0, Importance = SettingImportance.Low)]
+    public int CacheSize { get; init; } = 1000;
+
+    [Setting("schema.content", "The schema with which to read payloads that have no envelope. Needs schemas.enable=true.")]
+    public string? SchemaContent { get; init; }
+
+    [Setting("decimal.format", "How Decimals are written. Both forms are read.", OneOf = ["BASE64", "NUMERIC"])]
+    public string DecimalFormat { get; init; } = "BASE64";
+
+    [Setting("replace.null.with.default", "Whether a null field is replaced with its schema's default.")]
+    public bool ReplaceNullWithDefault { get; init; } = true;
+}
+
+[Plugin("org.apache.kafka.connect.json.JsonConverter")]
+internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
+{
+    private ConnectJsonWriter writer = null!;
+    private ConnectJsonReader payloads = null!;
+    private JsonEnvelopeReader? envelopes;
+    private ConnectSchema? configuredSchema;
+
+    protected override void Configure()
+    {
+        var useDefaults = Options.ReplaceNullWithDefault;
+        writer = new(Options.CacheSize) { NumericDecimals = Options.DecimalFormat == "NUMERIC", ReplaceNullWithDefault = useDefaults };
+        payloads = new() { ReplaceNullWithDefault = useDefaults };
+        envelopes = Options.HasEnvelope ? new(payloads, Options.CacheSize) : null;
+        try
+        {
+            configuredSchema = Options.SchemaContent is { Length: > 0 } json ? envelopes?.ReadSchema(Encoding.UTF8.GetBytes(json)) : null;
+        }
+        catch (Exception error) when (error is JsonException or ConnectDataException)
+        {
+            throw new PluginSettingsException("schema.content", error is JsonException ? "The schema is not valid JSON." : error.Message);
+        }
+    }
+
+    protected override bool IsTombstone(ConnectData data) => data is (null, null);
+
+    protected override void Write(ConnectData data, IBufferWriter<byte> output) =>
+        output.Write(envelopes is null ? writer.Payload(data) : writer.Envelope(data));
+
+    protected override ConnectData Read(ReadOnlySpan<byte> bytes) => envelopes is null || configuredSchema is not null
+        ? new(configuredSchema, payloads.Payload(bytes, configuredSchema))
+        : envelopes.Read(bytes);
+}
