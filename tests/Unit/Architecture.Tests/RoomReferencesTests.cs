@@ -34,7 +34,7 @@ public sealed class RoomReferencesTests
         ["Rest"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["SchemaRegistry"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["Connect.Abstractions"] = [],
-        ["Connect.Data"] = ["Connect.Abstractions"],
+        ["Connect.Data"] = ["Connect.Abstractions", "Model"],
         ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Records"],
         ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data"],
