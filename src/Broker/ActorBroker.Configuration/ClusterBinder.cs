@@ -23,6 +23,7 @@ internal static class ClusterBinder
             {
                 "controller" => NodeRoles.Controller,
                 "broker" => NodeRoles.Broker,
+                "worker" => NodeRoles.Worker,
                 _ => null,
             };
             if (role is { } known)
@@ -31,7 +32,7 @@ internal static class ClusterBinder
             }
             else
             {
-                read.Add(RolesKey, $"expected controller or broker, found \"{text}\".");
+                read.Add(RolesKey, $"expected controller, broker or worker, found \"{text}\".");
             }
         }
 
@@ -137,13 +138,18 @@ internal static class ClusterBinder
         var isController = options.Node.Roles.HasFlag(NodeRoles.Controller);
         if (options.Node.Roles == NodeRoles.None)
         {
-            read.Add(RolesKey, "expected controller, broker or both.");
+            read.Add(RolesKey, "expected one or more of controller, broker and worker.");
         }
-        else if (!cluster.IsClustered && options.Node.Roles != NodeRoles.All)
+        else if (!cluster.IsClustered && !options.Node.Roles.HasFlag(NodeRoles.All))
         {
             read.Add(RolesKey,
                 "a standalone node must be both controller and broker; "
                 + $"list the cluster's controllers in {SettingKey.Root}.{VotersKey} (Kafka: controller.quorum.voters).");
+        }
+        else if (!cluster.IsClustered && !options.Node.IsWorker)
+        {
+            read.Add("node.broker-is-worker",
+                "a standalone node is its own only worker; to run no connectors, set connect.enabled = false.");
         }
         else if (cluster.IsClustered && isVoter && !isController)
         {

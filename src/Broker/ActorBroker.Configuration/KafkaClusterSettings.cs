@@ -32,7 +32,7 @@ internal sealed class KafkaClusterSettings(SettingsDocument document)
 
         // Invalid values are reported when the complete settings are bound.
         var read = new SettingsReader(settings, [], []);
-        var roles = ClusterBinder.Roles(read);
+        var roles = ClusterBinder.Roles(read) & ~NodeRoles.Worker;
         var hasVoters = read.List("cluster.voters").Count > 0;
         UsesBootstrapServers = !hasVoters && servers is not null && AddVoters(servers, roles, read.Int("node.id"));
         if ((hasVoters || UsesBootstrapServers) && roles == NodeRoles.Broker && read.OptionalText("cluster.listener") is null)
@@ -90,7 +90,8 @@ internal sealed class KafkaClusterSettings(SettingsDocument document)
             return false;
         }
 
-        if (roles != NodeRoles.Broker && (addresses.Count > 1 || !IsOwnAddress(HostPort.TryParse(addresses[0])!)))
+        var isController = roles.HasFlag(NodeRoles.Controller);
+        if (isController && (addresses.Count > 1 || !IsOwnAddress(HostPort.TryParse(addresses[0])!)))
         {
             document.Problems.Add($"{servers.Label}: a controller needs the node ids of the other controllers. "
                 + "Set controller.quorum.voters=id@host:port,... on all controllers.");
@@ -98,7 +99,7 @@ internal sealed class KafkaClusterSettings(SettingsDocument document)
         }
 
         // A broker only needs the addresses of the controllers, so it gives them ids that no node has.
-        var voters = addresses.Select((address, i) => $"{(roles == NodeRoles.Broker ? int.MaxValue - i : nodeId)}@{address}");
+        var voters = addresses.Select((address, i) => $"{(isController ? nodeId : int.MaxValue - i)}@{address}");
         document.AddImplied(servers, "cluster.voters", string.Join(',', voters));
         return true;
     }

@@ -95,6 +95,7 @@ internal static class OptionsBinder
             Id = new NodeId(read.Int("node.id")),
             ClusterId = clusterId,
             Roles = ClusterBinder.Roles(read),
+            BrokerIsWorker = read.Bool("node.broker-is-worker"),
             Rack = read.OptionalText("node.rack"),
             ShutdownTimeoutMs = read.Int("node.shutdown-timeout"),
         };

@@ -24,6 +24,7 @@ internal static class SettingKeys
         Int("node.id", 0, int.MaxValue, "node.id", "broker.id"),
         new("node.cluster-id", SettingKind.Text),
         new("node.roles", SettingKind.List) { Kafka = [new("process.roles")] },
+        new("node.broker-is-worker", SettingKind.Boolean),
         new("node.rack", SettingKind.Text) { Kafka = [new("broker.rack")] },
         Time("node.shutdown-timeout", 0, int.MaxValue),
 

@@ -6,6 +6,7 @@ using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Status;
+using ActorBroker.Node.Workers;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
 using ActorBroker.Server.Access;
@@ -34,6 +35,7 @@ public sealed class BrokerNode : IAsyncDisposable
         this.options = options;
         this.environment = environment;
         logger = environment.Loggers.CreateLogger("ActorBroker");
+        Workers = new NodeWorkers(options, environment.WorkTopics);
         Ended = Task.Run(RunAsync);
     }
 
@@ -56,7 +58,14 @@ public sealed class BrokerNode : IAsyncDisposable
     internal NodeParts? Parts => current?.Parts;
 
     /// <summary>Gets the services' access to the cluster. It stays valid when the node rejoins.</summary>
-    internal INodeGateway Gateway => field ??= new NodeGateway(options, () => current?.GatewayTarget);
+    internal INodeGateway Gateway => field ??= options.Node.IsWorkerWithoutBroker
+        ? new WorkerGateway(options.Node.Id, () => current?.WorkerTarget)
+        : new NodeGateway(options, () => current?.GatewayTarget);
+
+    internal NodeWorkers Workers { get; }
+
+    /// <summary>Gets whether services can use <see cref="Gateway"/>.</summary>
+    internal bool IsServing => current is { Listeners.Count: > 0 } or { WorkerTarget: not null };
 
     /// <summary>Serves a client of this process, which needs no socket. Only after <see cref="Ready"/>.</summary>
     internal void Serve(IByteTransport client)
@@ -106,7 +115,7 @@ public sealed class BrokerNode : IAsyncDisposable
     public string DescribeActors() => current?.DescribeActors() ?? "";
 
     /// <summary>The cluster's metadata as this node has them; null until it serves clients.</summary>
-    public ClusterImage? Image => current?.Parts?.Broker.Cluster.Image;
+    public ClusterImage? Image => current?.Parts?.Broker.Cluster.Image ?? current?.WorkerTarget?.Cluster.Image;
 
     /// <summary>Asks the nodes of the cluster for what consoles show. Those that are not alive or do not answer within two seconds are left out, and all before this node serves.</summary>
     /// <param name="node">Only this one; null for all.</param>
@@ -174,7 +183,7 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <returns>False when the cluster went on without this node: it has to start anew.</returns>
     private async Task<bool> RunIncarnation()
     {
-        using var incarnation = NodeIncarnation.Open(options, environment, logger, () => ending);
+        using var incarnation = NodeIncarnation.Open(options, environment, logger, Workers, () => ending);
         current = incarnation;
         opened.TrySetResult(incarnation);
         return await incarnation.RunAsync(() => ready.TrySetResult(), stop.Token).ConfigureAwait(false);

@@ -13,6 +13,7 @@ using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Node.Figures;
+using ActorBroker.Node.Workers;
 using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Hosting;
 using Akka.Cluster.Sharding;
@@ -33,12 +34,16 @@ internal static class ClusterHocon
     public const string SystemName = "actorbroker";
 
     /// <summary>All settings of the node's actor system: what must be, then the user's.</summary>
-    public static Config ConfigOf(BrokerOptions options)
+    public static Config ConfigOf(BrokerOptions options, IEnumerable<string> workKinds)
     {
         var config = ConfigurationFactory.ParseString(string.Join('\n', AkkaLogActor.Hocon, HeapScheduler.Hocon, RingMailbox.Hocon, ControllerPersistence.Hocon, ReplicaDispatcher.Configuration));
         if (options.Cluster.IsClustered)
         {
-            string[] needed = [RemotingHocon.Text, RemotingHocon.OfMembers, Of(options), ControllerHocon.Text, BootstrapSerializer.Hocon, TransactionMessageSerializer.Hocon, ShareStateSerializer.Hocon, FiguresSerializer.Hocon];
+            string[] needed =
+            [
+                RemotingHocon.Text, RemotingHocon.OfMembers, Of(options, workKinds), ControllerHocon.Text, BootstrapSerializer.Hocon,
+                TransactionMessageSerializer.Hocon, ShareStateSerializer.Hocon, FiguresSerializer.Hocon,
+            ];
             config = needed.Aggregate(config, (all, text) => all.WithFallback(ConfigurationFactory.ParseString(text)));
             config = config.WithFallback(DowningOf(options.Cluster));
         }
@@ -60,9 +65,10 @@ internal static class ClusterHocon
     private static Config DowningOf(ClusterOptions cluster) => PromptDowningProvider.ConfigOf(cluster);
 
     /// <summary>The settings that follow from the broker's.</summary>
-    private static string Of(BrokerOptions options)
+    private static string Of(BrokerOptions options, IEnumerable<string> workKinds)
     {
         var cluster = options.Cluster;
+        var roles = Roles(options.Node).Concat(WorkerRoles.Of(options, workKinds));
         return string.Create(CultureInfo.InvariantCulture, $$"""
             akka.actor.provider = cluster
             # Each node connects to the others itself: one that they cannot reach under the address that it advertises does not become a member.
@@ -74,7 +80,7 @@ internal static class ClusterHocon
               public-port = {{cluster.Advertised.Port}}
               maximum-frame-size = {{RemotingHocon.MaxFrameBytes}}b
             }
-            akka.cluster.roles = [{{string.Join(", ", Roles(options.Node).Select(HoconPrinter.Quote))}}]
+            akka.cluster.roles = [{{string.Join(", ", roles.Select(HoconPrinter.Quote))}}]
             """);
     }
 

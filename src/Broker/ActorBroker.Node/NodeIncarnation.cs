@@ -11,7 +11,9 @@ using ActorBroker.Node.Figures;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
+using ActorBroker.Node.Workers;
 using ActorBroker.Server;
+using ActorBroker.Server.Access;
 using ActorBroker.Server.Handlers;
 using ActorBroker.Server.Logins;
 using ActorBroker.Server.Network;
@@ -39,14 +41,17 @@ internal sealed class NodeIncarnation : IDisposable
     private readonly NodeMonitoring? monitoring;
     private readonly StorageMetrics metrics;
     private readonly LogManager logs;
+    private readonly NodeWorkers workers;
     private readonly Func<NodeEnding> ending;
     private volatile ActorSystem? actors;
 
     /// <summary>Null until the broker has registered.</summary>
     private BrokerEpoch? registration;
 
-    private NodeIncarnation(BrokerOptions options, NodeEnvironment environment, ILogger logger, Func<NodeEnding> ending)
+    private NodeIncarnation(
+        BrokerOptions options, NodeEnvironment environment, ILogger logger, NodeWorkers workers, Func<NodeEnding> ending)
     {
+        this.workers = workers;
         this.ending = ending;
         this.options = options;
         this.environment = environment;
@@ -96,6 +101,9 @@ internal sealed class NodeIncarnation : IDisposable
     /// <summary>Gets what services connect to; null until the node serves.</summary>
     public GatewayTarget? GatewayTarget { get; private set; }
 
+    /// <summary>Gets the same for a worker that is not a broker.</summary>
+    public WorkerTarget? WorkerTarget { get; private set; }
+
     /// <summary>What the console is told; null until the node serves, and where there is no console.</summary>
     public NodeFigures? Figures { get; private set; }
 
@@ -105,7 +113,9 @@ internal sealed class NodeIncarnation : IDisposable
     /// <summary>Opens the logs: after an unclean stop they are recovered here.</summary>
     /// <param name="ending">How the node is to end; asked when it is stopped.</param>
     /// <exception cref="LogDirectoryException">A directory cannot be used.</exception>
-    public static NodeIncarnation Open(BrokerOptions options, NodeEnvironment environment, ILogger logger, Func<NodeEnding> ending) => new(options, environment, logger, ending);
+    public static NodeIncarnation Open(
+        BrokerOptions options, NodeEnvironment environment, ILogger logger, NodeWorkers workers, Func<NodeEnding> ending) =>
+        new(options, environment, logger, workers, ending);
 
     public string DescribeActors() => actors is { } system ? ActorTree.Print(system) : "";
 
@@ -125,7 +135,7 @@ internal sealed class NodeIncarnation : IDisposable
         using var tls = resolved.Cluster is { IsClustered: true, Tls: { } encryption } ? NodeTls.Open(resolved.Cluster.Encryption, encryption, logger, environment.Clocks.Waits) : null;
         var links = NodeLinks.Start(resolved, logs.ClusterId, environment.Clocks.Waits, tls, environment.Wires, logger);
         await using var network = links?.Network;
-        var system = StartActors(resolved, tls);
+        var system = StartActors(links?.Advertise(resolved) ?? resolved, tls);
         actors = system;
         OwnStart.Begin(system);
         AkkaLog.Start(system, environment.Loggers.CreateLogger("ActorBroker.Actors"), environment.LogLevels);
@@ -207,6 +217,11 @@ internal sealed class NodeIncarnation : IDisposable
     {
         var metadata = await MetadataParts.StartAsync(start, () => new ControllerCore(NodeParts.RulesOf(options, logs.ClusterId)), stop).ConfigureAwait(false);
         status.Follow(() => metadata.Cluster.Image);
+        if (options.Cluster.IsClustered)
+        {
+            workers.Attach(start.System, metadata.Cluster);
+        }
+
         if (options.FirstUsers.Count > 0)
         {
             await FirstUsers.CreateAsync(options, metadata, logger, stop).ConfigureAwait(false);
@@ -218,8 +233,22 @@ internal sealed class NodeIncarnation : IDisposable
             return;
         }
 
+        if (options.Node.IsWorker)
+        {
+            ServeWork(start.Links!, metadata.Cluster);
+        }
+
         OnReady(ready);
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private void ServeWork(NodeLinks links, ClusterState cluster)
+    {
+        var authorizer = options.Authorizer.Enabled ? new StandardAuthorizer(options.Authorizer, () => cluster.Image.Acls) : null;
+        var peers = new PeerTunnels(links.Network, cluster, workers.TunnelAddressOf);
+        WorkerTarget = new WorkerTarget(cluster, peers, authorizer, environment.AcceptServiceChannel);
+        links.Network.Tunnels.Handler = WorkerTarget.Accept;
+        status.Explain(DescribeActors);
     }
 
     /// <summary>From the registration of the broker until it is asked to stop.</summary>
@@ -269,7 +298,8 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         host.Start();
-        GatewayTarget = new GatewayTarget(node.Broker, host, start.Links?.Network, environment.AcceptServiceChannel);
+        var peers = new PeerTunnels(start.Links?.Network, metadata.Cluster, workers.TunnelAddressOf);
+        GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel);
         start.Links?.AcceptTunnels(GatewayTarget);
         await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
         Figures = figures;
@@ -340,7 +370,7 @@ internal sealed class NodeIncarnation : IDisposable
     {
         try
         {
-            var config = ClusterHocon.ConfigOf(resolved);
+            var config = ClusterHocon.ConfigOf(resolved, environment.WorkTopics.Keys);
             // With a setup Akka.NET also looks for an app.config, and loads the XML library for it.
             return resolved.Cluster.IsClustered
                 ? ActorSystem.Create(ClusterHocon.SystemName, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new PeerSetup(resolved.Node.Id, logs.ClusterId, resolved.Cluster.Cookie) { Tls = tls?.Peers }))

@@ -17,11 +17,11 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
 
     /// <param name="tls">What links are encrypted with; null for none.</param>
     /// <param name="wires">What keeps other nodes away in tests; null for nothing.</param>
-    /// <returns>Null for a node that replicates nothing with others.</returns>
+    /// <returns>Null for a standalone node, and for one that is only a controller.</returns>
     /// <exception cref="ListenerException">The node cannot listen for links; the message says what to do.</exception>
     public static NodeLinks? Start(BrokerOptions options, string clusterId, TimeProvider time, NodeTls? tls, IWires? wires, ILogger logger)
     {
-        if (!options.Cluster.IsClustered || !options.Node.Roles.HasFlag(NodeRoles.Broker))
+        if (!options.Cluster.IsClustered || options.Node.Roles == NodeRoles.Controller)
         {
             return null;
         }

@@ -25,6 +25,9 @@ internal interface IServiceNode
     /// <summary>Gets the ids of the cluster's members that have the worker role, in ascending order.</summary>
     IReadOnlyList<int> LiveWorkers => [Options.Node.Id.Value];
 
+    /// <summary>Returns whether a broker or worker can respond to a forwarded request.</summary>
+    bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId);
+
     /// <summary>Joins the workers of one kind. On a node without the worker role, the group runs nothing.</summary>
     IWorkGroup JoinWorkers(WorkKind kind) => new LocalWorkGroup(kind);
 }

@@ -44,7 +44,7 @@ internal sealed class ConsoleNode(BrokerOptions options, Func<BrokerNode?> find)
         ? [.. ConsoleNodes.Of(image, options.Cluster.Voters).Where(known => KnowsVoterIds || image.Brokers.ContainsKey(new(known.Id)))]
         : [];
 
-    private bool KnowsVoterIds => options.Node is not { UsesBootstrapServers: true, Roles: NodeRoles.Broker };
+    private bool KnowsVoterIds => !options.Node.UsesBootstrapServers || options.Node.Roles.HasFlag(NodeRoles.Controller);
 
     public Task<IReadOnlyList<NodeAnswer>> AskNodesAsync(NodeQuestion question, int? node = null) =>
         Started is { } self ? self.AskNodesAsync(question, node) : Task.FromResult<IReadOnlyList<NodeAnswer>>([]);

@@ -29,7 +29,7 @@ internal sealed class NodeServices : IAsyncDisposable
     {
         (this.options, this.loggers, logger) = (options, loggers, loggers.CreateLogger("ActorBroker.Console"));
         var isBroker = options.Node.Roles.HasFlag(NodeRoles.Broker);
-        services = Array.FindAll(catalog, service => service.IsEnabled && isBroker);
+        services = Array.FindAll(catalog, service => service.IsEnabled && (isBroker || options.Node.IsWorker));
         if (isBroker && options.Console.Enabled && Open(options.Console.Listener, null) is { } reason)
         {
             WebTrace.NoConsole(logger, ConsoleListener.AddressOf(options), reason);
@@ -37,7 +37,7 @@ internal sealed class NodeServices : IAsyncDisposable
 
         foreach (var service in services)
         {
-            if (service.Listener is { } address && Open(address, service.Name) is { } failure)
+            if (isBroker && service.Listener is { } address && Open(address, service.Name) is { } failure)
             {
                 WebTrace.NoServicePort(logger, service.Name, address, failure);
                 portProblems = [.. portProblems, $"failed to listen on {address} ({service.Name}.listener): {failure}"];
@@ -52,6 +52,8 @@ internal sealed class NodeServices : IAsyncDisposable
     public NodeEnvironment Attach(NodeEnvironment environment) => environment with
     {
         HasConsole = options.Console.Enabled,
+        WorkTopics = services.Where(static service => service.ActivationTopic is not null)
+            .ToDictionary(static service => service.Name, static service => service.ActivationTopic!),
         AcceptServiceChannel = channel => _ = UseHostAsync(loaded => loaded.Serve(channel), channel),
         SchemaValidator = options.Registry.Enabled ? new LazySchemaValidator(use => UseHostAsync(use, null)) : null,
         ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded

@@ -23,11 +23,17 @@ internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find)
 
     public INodeGateway? Gateway => find()?.Gateway;
 
+    public IReadOnlyList<int> LiveWorkers => find()?.Workers.Live ?? [];
+
+    public bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId) || find()?.Workers.TunnelAddressOf(new(nodeId)) is not null;
+
+    public IWorkGroup JoinWorkers(WorkKind kind) => find()!.Workers.Join(kind);
+
     public static (bool IsReady, string Text) HealthOf(BrokerNode? node) => node switch
     {
         null => (false, "the node is starting: opening logs"),
         { Ended.IsCompleted: true } => (false, "the node has stopped"),
-        { Listeners.Count: 0 } => (false, "the node is starting: joining the cluster"),
+        { IsServing: false } => (false, "the node is starting: joining the cluster"),
         _ => (true, "the node is ready"),
     };
 }

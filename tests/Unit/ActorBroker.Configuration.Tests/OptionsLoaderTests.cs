@@ -289,7 +289,9 @@ public sealed class OptionsLoaderTests : IDisposable
 
     [Theory]
     [InlineData("process.roles=broker", "actorbroker.node.roles: a standalone node must be both controller and broker")]
-    [InlineData("process.roles=zookeeper", "actorbroker.node.roles: expected controller or broker, found \"zookeeper\".")]
+    [InlineData("process.roles=worker", "actorbroker.node.roles: a standalone node must be both controller and broker")]
+    [InlineData("node.broker-is-worker=false", "actorbroker.node.broker-is-worker: a standalone node is its own only worker")]
+    [InlineData("process.roles=zookeeper", "actorbroker.node.roles: expected controller, broker or worker, found \"zookeeper\".")]
     [InlineData("controller.quorum.voters=1:9093", "actorbroker.cluster.voters: expected id@host:port, found \"1:9093\".")]
     [InlineData("controller.quorum.voters=1@a:1,1@b:1",
         "actorbroker.cluster.voters: \"1@b:1\" has the same id or address as another voter.")]

@@ -9,7 +9,7 @@ using ActorBroker.Server.Network;
 namespace ActorBroker.Node.Gateway;
 
 /// <summary>The parts of a serving node that local services and other nodes' tunnels connect to.</summary>
-internal sealed record GatewayTarget(Broker Broker, ListenerHost Host, LinkNetwork? Links, Action<Stream>? AcceptChannel)
+internal sealed record GatewayTarget(Broker Broker, ListenerHost Host, PeerTunnels Peers, Action<Stream>? AcceptChannel)
 {
     /// <exception cref="IOException">The node is stopping, or a connection limit is reached.</exception>
     public Stream Connect(CallerIdentity caller)

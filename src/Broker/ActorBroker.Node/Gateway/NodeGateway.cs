@@ -99,21 +99,6 @@ internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> cu
             ? only.Id
             : throw new IOException($"{host}:{port} does not identify one live broker on listener {listener}");
 
-    private Task<Stream> OpenTunnelAsync(NodeId node, byte[] header, CancellationToken cancellation)
-    {
-        if (Target.Links is not { } links || Image?.Brokers.GetValueOrDefault(node) is not { } broker)
-        {
-            throw new IOException($"node {node} is not a broker of this cluster");
-        }
-
-        if (broker.EndpointOf(InternalListeners.Tunnels) is not { } endpoint)
-        {
-            var reason = $"node {node} does not accept requests from the services of other nodes: "
-                + "set cluster.cookie or cluster.tls on all nodes, and upgrade any that run an earlier release";
-            links.TellRefused(node, reason);
-            throw new IOException(reason);
-        }
-
-        return links.Tunnels.OpenAsync(node, new HostPort(endpoint.Host, endpoint.Port), header, cancellation);
-    }
+    private Task<Stream> OpenTunnelAsync(NodeId node, byte[] header, CancellationToken cancellation) =>
+        Target.Peers.OpenAsync(node, header, cancellation);
 }

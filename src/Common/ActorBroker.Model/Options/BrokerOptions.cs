@@ -107,6 +107,9 @@ public enum NodeRoles
     /// <summary>It holds partitions and serves clients.</summary>
     Broker = 2,
     All = Controller | Broker,
+
+    /// <summary>It runs connectors' tasks. By default a broker does so too, without this role.</summary>
+    Worker = 4,
 }
 
 /// <summary>Who the node is.</summary>
@@ -120,6 +123,13 @@ public sealed record NodeOptions
 
     /// <summary>Kafka: process.roles.</summary>
     public NodeRoles Roles { get; init; } = NodeRoles.All;
+
+    /// <summary>Gets whether the broker role implies the worker role.</summary>
+    internal bool BrokerIsWorker { get; init; } = true;
+
+    internal bool IsWorker => Roles.HasFlag(NodeRoles.Worker) || (BrokerIsWorker && Roles.HasFlag(NodeRoles.Broker));
+
+    internal bool IsWorkerWithoutBroker => IsWorker && !Roles.HasFlag(NodeRoles.Broker);
 
     /// <summary>
     /// Gets whether the voters come from Kafka's controller.quorum.bootstrap.servers, which has no node ids. On a node

@@ -16,7 +16,6 @@ internal sealed class HttpHost : IServiceDirectory, IAsyncDisposable
 {
     private static readonly TimeSpan DataRateGracePeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource stopping = new();
     private readonly ServiceSupervisor[] services;
@@ -77,7 +76,7 @@ internal sealed class HttpHost : IServiceDirectory, IAsyncDisposable
         await stopped.WaitAsync(DrainTimeout / 4).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await stopping.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await stopped.ConfigureAwait(false);
-        await Task.WhenAll(services.Select(static service => service.Completion)).WaitAsync(StopTimeout)
+        await Task.WhenAll(services.Select(static service => service.Completion)).WaitAsync(ServiceSupervisor.CleanupTimeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         server.Dispose();
         pipeline.Dispose();

@@ -12,7 +12,8 @@ internal sealed class ServiceSupervisor(
     /// <summary>The time after which a failure is no longer reported, and the backoff is reset.</summary>
     private const int StableMs = 60_000;
 
-    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>Exceeds the time that tasks have to flush and commit.</summary>
+    public static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Lock gate = new();
     private readonly TaskCompletionSource activated = new(TaskCreationOptions.RunContinuationsAsynchronously);

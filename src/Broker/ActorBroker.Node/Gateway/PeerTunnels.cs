@@ -1,0 +1,35 @@
+using ActorBroker.Links;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Node.Gateway;
+
+/// <summary>Opens tunnels to brokers and workers by node id.</summary>
+/// <param name="findWorker">Returns the link address of a worker that is not a broker.</param>
+internal sealed class PeerTunnels(LinkNetwork? links, ClusterState cluster, Func<NodeId, HostPort?> findWorker)
+{
+    /// <exception cref="IOException">The node is unknown or unreachable, or accepts no tunnels.</exception>
+    public Task<Stream> OpenAsync(NodeId node, byte[] header, CancellationToken cancellation)
+    {
+        if (links is not null && findWorker(node) is { } worker)
+        {
+            return links.Tunnels.OpenAsync(node, worker, header, cancellation);
+        }
+
+        if (links is null || cluster.Image.Brokers.GetValueOrDefault(node) is not { } broker)
+        {
+            throw new IOException($"node {node} is not a broker of this cluster");
+        }
+
+        if (broker.EndpointOf(InternalListeners.Tunnels) is not { } endpoint)
+        {
+            var reason = $"node {node} does not accept requests from the services of other nodes: "
+                + "set cluster.cookie or cluster.tls on all nodes, and upgrade any that run an earlier release";
+            links.TellRefused(node, reason);
+            throw new IOException(reason);
+        }
+
+        return links.Tunnels.OpenAsync(node, new HostPort(endpoint.Host, endpoint.Port), header, cancellation);
+    }
+}
