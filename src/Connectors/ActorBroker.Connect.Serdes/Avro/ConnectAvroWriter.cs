@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Connect.Data;
 using ActorBroker.Schemas;
 using Avro.IO;
 
@@ -61,10 +62,10 @@ internal sealed class ConnectAvroWriter(ConnectSchema? root, AvroMappingOptions 
                 output.WriteDouble(number);
                 break;
             case ConnectInstant instant:
-                output.WriteLong(Serialize(instant, schema!.LogicalType) ?? throw Invalid(field, $"is not a valid {schema.LogicalType}"));
+                output.WriteLong(ConnectValues.Encode(schema!, instant));
                 break;
             case ConnectDecimal number:
-                output.WriteBytes(number.Scale == schema!.Scale ? number.ToBytes() : throw Invalid(field, $"needs scale {schema.Scale}"));
+                output.WriteBytes(ConnectValues.Encode(schema!, number));
                 break;
             case byte[] bytes when type.Kind == AvroKind.Fixed:
                 output.WriteFixed(bytes.Length == type.Size ? bytes : throw Invalid(field, $"must have {type.Size} bytes"));
@@ -83,13 +84,6 @@ internal sealed class ConnectAvroWriter(ConnectSchema? root, AvroMappingOptions 
                 break;
         }
     }
-
-    private static long? Serialize(ConnectInstant instant, ConnectLogicalType type) => type switch
-    {
-        ConnectLogicalType.Date => ConnectInstant.FromDays(instant.Days) == instant ? instant.Days : null,
-        ConnectLogicalType.Time when instant.Milliseconds is < 0 or > ConnectInstant.DayMs => null,
-        _ => instant.Milliseconds,
-    };
 
     private void WriteRecord(BinaryEncoder output, AvroType type, ConnectStruct value)
     {
