@@ -1,0 +1,105 @@
+using ActorBroker.Connect;
+using Parquet.Schema;
+
+namespace ActorBroker.Connectors.Storage.Formats;
+
+internal readonly record struct ParquetEntry(ParquetColumn Column, object? Value, int Definition, int Repetition);
+
+/// <summary>Maps one field to Parquet, and splits its nested values into entries for the leaf columns.</summary>
+internal sealed class ParquetShredder
+{
+    private readonly ConnectSchema schema;
+    private readonly ParquetShredder[] children = [];
+
+    public ParquetShredder(string name, ConnectSchema? schema)
+    {
+        this.schema = schema ?? throw new ConnectDataException($"Parquet needs a schema, and '{name}' has none. Use a converter with schemas.");
+        if (schema.Type < ConnectType.Array)
+        {
+            Columns = [ParquetColumn.Create(name, schema)];
+            Field = Columns[0].Field;
+            return;
+        }
+
+        // Like the Java connector, which goes through Avro, write other maps as lists of entries.
+        var isStringMap = schema.KeySchema is { Type: ConnectType.String, IsOptional: false };
+        children = schema switch
+        {
+            { Type: ConnectType.Array } => [new(ListField.ElementName, schema.ValueSchema)],
+            { Type: ConnectType.Map } => [new("key", schema.KeySchema), new("value", schema.ValueSchema)],
+            { Fields: [] } => throw new ConnectDataException($"Parquet cannot hold '{name}', a struct without fields. Exclude it."),
+            _ => [.. schema.Fields.Select(static field => new ParquetShredder(field.Name, field.Schema))],
+        };
+        var fields = Array.ConvertAll(children, static child => child.Field);
+        Columns = [.. children.SelectMany(static child => child.Columns)];
+        Field = schema.Type switch
+        {
+            ConnectType.Array => new ListField(name, fields[0]),
+            ConnectType.Map when isStringMap => new MapField(name, fields[0], fields[1]),
+            ConnectType.Map => new ListField(name, new StructField(ListField.ElementName, fields)),
+            _ => new StructField(name, fields),
+        };
+    }
+
+    public Field Field { get; }
+
+    public ParquetColumn[] Columns { get; }
+
+    public void Shred(object? value, int repetition, List<ParquetEntry> entries)
+    {
+        if (value is null ? !schema.IsOptional : !ConnectValidation.HasType(schema, value))
+        {
+            throw ConnectValidation.Mismatch(schema, value, Field.Name);
+        }
+
+        if (value is null or ConnectMap { Count: 0 } || (schema.Type == ConnectType.Array && value is IReadOnlyList<object?> { Count: 0 }))
+        {
+            // A collection has two definition levels: one for not being null, and one for not being empty.
+            var missingLevels = value is null && schema.Type is ConnectType.Array or ConnectType.Map ? 2 : 1;
+            foreach (var column in Columns)
+            {
+                entries.Add(new(column, null, Field.MaxDefinitionLevel - missingLevels, repetition));
+            }
+        }
+        else if (children.Length == 0)
+        {
+            Columns[0].CheckRange(value);
+            entries.Add(new(Columns[0], value, Field.MaxDefinitionLevel, repetition));
+        }
+        else
+        {
+            ShredChildren(value, repetition, entries);
+        }
+    }
+
+    private void ShredChildren(object value, int repetition, List<ParquetEntry> entries)
+    {
+        switch (value)
+        {
+            case ConnectStruct inner:
+                for (var i = 0; i < children.Length; i++)
+                {
+                    children[i].Shred(inner[i], repetition, entries);
+                }
+
+                break;
+            case ConnectMap map:
+                foreach (var entry in map.Entries)
+                {
+                    children[0].Shred(entry.Key, repetition, entries);
+                    children[1].Shred(entry.Value, repetition, entries);
+                    repetition = Field.MaxRepetitionLevel;
+                }
+
+                break;
+            default:
+                foreach (var item in (IReadOnlyList<object?>)value)
+                {
+                    children[0].Shred(item, repetition, entries);
+                    repetition = Field.MaxRepetitionLevel;
+                }
+
+                break;
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Storage.Writing;
+
+namespace ActorBroker.Connectors.Storage.S3;
+
+[FixedSetting("storage.class", "io.confluent.connect.s3.storage.S3Storage")]
+[FixedSetting("s3.credentials.provider.class", "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
+    "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider", Advice = "Use access keys or the worker's own credentials.")]
+[FixedSetting("enable.conditional.writes", "false", Advice = "Remove it: every kind of rotation is exactly once without it.")]
+[FixedSetting("s3.elastic.buffer.enable", "true", Advice = "Remove it: buffers always grow on demand.")]
+[FixedSetting("s3.http.send.expect.continue", "true")]
+[FixedSetting("s3.object.tagging", "false")]
+[FixedSetting("s3.object.behavior.on.tagging.error", "ignore")]
+[FixedSetting("s3.schema.partition.affix.type", "NONE")]
+[FixedSetting("s3.sse.customer.key", "", Advice = "Use s3.ssea.name.")]
+[FixedSetting("format.json.schema.enable", "false")]
+internal sealed class S3SinkOptions : StorageSinkOptions
+{
+    private const string Avro = "io.confluent.connect.s3.format.avro.AvroFormat";
+    private const string Json = "io.confluent.connect.s3.format.json.JsonFormat";
+    private const string Parquet = "io.confluent.connect.s3.format.parquet.ParquetFormat";
+    private const string Bytes = "io.confluent.connect.s3.format.bytearray.ByteArrayFormat";
+
+    [Setting("s3.bucket.name", "The bucket, which must exist.", Group = "Connection")]
+    public required string Bucket { get; init; }
+
+    [Setting("s3.region", "The bucket's region.", Group = "Connection", Importance = SettingImportance.High)]
+    public string Region { get; init; } = "us-west-2";
+
+    [Setting("store.url", "The endpoint of an S3-compatible server. Empty for Amazon S3.", Group = "Connection")]
+    public string Url { get; init; } = "";
+
+    [Setting("aws.access.key.id", "The access key id.", Group = "Connection", Importance = SettingImportance.High)]
+    public string AccessKey { get; init; } = "";
+
+    [Setting("aws.secret.access.key", "The secret access key.", Secret = true, Group = "Connection", Importance = SettingImportance.High)]
+    public string SecretKey { get; init; } = "";
+
+    [Setting("s3.path.style.access.enabled", "Whether the bucket is in the URL's path instead of its host.", Group = "Connection")]
+    public bool PathStyle { get; init; } = true;
+
+    [Setting("s3.wan.mode", "Whether to use S3 Transfer Acceleration.", Group = "Connection", Importance = SettingImportance.Low)]
+    public bool Accelerate { get; init; }
+
+    [Setting("s3.proxy.url", "The HTTP proxy, without credentials.", Group = "Connection", Importance = SettingImportance.Low)]
+    public string ProxyUrl { get; init; } = "";
+
+    [Setting("s3.proxy.user", "The proxy's user.", Group = "Connection", Importance = SettingImportance.Low)]
+    public string ProxyUser { get; init; } = "";
+
+    [Setting("s3.proxy.password", "The proxy's password.", Secret = true, Group = "Connection", Importance = SettingImportance.Low)]
+    public string ProxyPassword { get; init; } = "";
+
+    [Setting("s3.part.retries", "How often a request is retried before the task waits for retry.backoff.ms.", Min = 0, Group = "Connection")]
+    public int Retries { get; init; } = 3;
+
+    [Setting("s3.retry.backoff.ms", "The delay before the first of these retries. It doubles up to 5 times.", Min = 0, Max = 3_600_000,
+        Group = "Connection")]
+    public TimeSpan RequestBackoff { get; init; } = TimeSpan.FromMilliseconds(200);
+
+    [Setting("s3.part.size", "The bytes that a file buffers before a part is uploaded.", Min = FileLayout.MinPartBytes, Group = "Objects")]
+    public int PartBytes { get; init; } = 25 << 20;
+
+    [Setting("s3.ssea.name", "The server-side encryption.", OneOf = ["", "AES256", "aws:kms"], Group = "Objects")]
+    public string Encryption { get; init; } = "";
+
+    [Setting("s3.sse.kms.key.id", "The KMS key for aws:kms.", Group = "Objects")]
+    public string KmsKey { get; init; } = "";
+
+    [Setting("s3.acl.canned", "The canned ACL of new objects.", Group = "Objects", OneOf =
+    [
+        "", "private", "public-read", "public-read-write", "authenticated-read", "log-delivery-write", "bucket-owner-read",
+        "bucket-owner-full-control", "aws-exec-read",
+    ])]
+    public string Acl { get; init; } = "";
+
+    [Setting("s3.send.digest", "Whether uploads have a Content-MD5 header, which Object Lock requires.", Group = "Objects")]
+    public bool SendDigest { get; init; }
+
+    [Setting("format.class", "The format of the files.", OneOf = [Json, Avro, Parquet, Bytes], Group = "Format")]
+    public required string Format { get; init; }
+
+    [Setting("s3.compression.type", "The compression of JSON and byte files.", OneOf = ["none", "gzip"], Group = "Format")]
+    public string Compression { get; init; } = "none";
+
+    [Setting("s3.compression.level", "The gzip level. -1: zlib's default.", Min = -1, Max = 9, Group = "Format")]
+    public int CompressionLevel { get; init; } = -1;
+
+    [Setting("format.bytearray.extension", "The extension of byte files.", Group = "Format", Importance = SettingImportance.Low)]
+    public string BytesExtension { get; init; } = ".bin";
+
+    [Setting("format.bytearray.separator", "What follows each record in byte files. The default is a newline.", Group = "Format",
+        Importance = SettingImportance.Low)]
+    public string? BytesSeparator { get; init; }
+
+    [Setting("store.kafka.keys", "Whether keys are written to .keys files.", Group = "Format")]
+    public bool StoreKeys { get; init; }
+
+    [Setting("keys.format.class", "The format of key files.", OneOf = [Json, Avro, Parquet, Bytes], Group = "Format")]
+    public string KeysFormat { get; init; } = Avro;
+
+    [Setting("store.kafka.headers", "Whether headers are written to .headers files.", Group = "Format")]
+    public bool StoreHeaders { get; init; }
+
+    [Setting("headers.format.class", "The format of header files.", OneOf = [Json, Avro, Parquet], Group = "Format")]
+    public string HeadersFormat { get; init; } = Avro;
+
+    [Setting("tombstone.encoded.partition", "The directory for the keys of tombstones.", Group = "Layout")]
+    public string TombstoneDirectory { get; init; } = "tombstone";
+
+    [Setting("report.null.values.to.dlq", "Whether ignored tombstones go to the dead-letter topic, if there is one.", Group = "Format")]
+    public bool ReportTombstones { get; init; } = true;
+}

@@ -1,0 +1,214 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Storage.Writing;
+using Amazon;
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Connectors.Storage.S3;
+
+/// <summary>Stages a file as a multipart upload, and publishes it by completing the upload.</summary>
+internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger logger) : IStagingStore
+{
+    private readonly AmazonS3Client client = CreateClient(options);
+
+    private ServerSideEncryptionMethod? Encryption => options.Encryption == "" ? null : new(options.Encryption);
+
+    private S3CannedACL? Acl => options.Acl == "" ? null : new(options.Acl);
+
+    private string? KmsKey => options.KmsKey == "" ? null : options.KmsKey;
+
+    public async Task<StagedFile> BeginAsync(SinkPartition partition, string path, CancellationToken cancellationToken)
+    {
+        var request = new InitiateMultipartUploadRequest
+        {
+            BucketName = options.Bucket,
+            Key = path,
+            CannedACL = Acl,
+            ServerSideEncryptionMethod = Encryption,
+            ServerSideEncryptionKeyManagementServiceKeyId = KmsKey,
+        };
+        var upload = await CallAsync("start an upload", token => client.InitiateMultipartUploadAsync(request, token), cancellationToken);
+        return new(path, upload.UploadId, 0, []);
+    }
+
+    public async Task<StagedFile> UploadAsync(StagedFile file, ArraySegment<byte> part, CancellationToken cancellationToken)
+    {
+        // An empty file has one empty part, however often it is uploaded.
+        var earlier = file.Length == 0 ? [] : file.Parts;
+        var response = await CallAsync("upload a part", token => client.UploadPartAsync(new()
+        {
+            BucketName = options.Bucket,
+            Key = file.Path,
+            UploadId = file.Id,
+            PartNumber = earlier.Length + 1,
+            InputStream = new MemoryStream(part.Array!, part.Offset, part.Count, writable: false),
+            UseChunkEncoding = false,
+            MD5Digest = Digest(part),
+        }, token), cancellationToken);
+        return file with { Length = file.Length + part.Count, Parts = [.. earlier, response.ETag.Trim('"')] };
+    }
+
+    public async Task<bool> PublishAsync(StagedFile file, CancellationToken cancellationToken)
+    {
+        var request = new CompleteMultipartUploadRequest
+        {
+            BucketName = options.Bucket,
+            Key = file.Path,
+            UploadId = file.Id,
+            PartETags = [.. file.Parts.Select(static (tag, index) => new PartETag(index + 1, $"\"{tag}\""))],
+        };
+        var completion = CallAsync("complete an upload", token => client.CompleteMultipartUploadAsync(request, token), cancellationToken);
+        if (await UnlessMissingAsync(completion) is not null)
+        {
+            return true;
+        }
+
+        var lookup = CallAsync("find a file", token => client.GetObjectMetadataAsync(options.Bucket, file.Path, token), cancellationToken);
+        return (await UnlessMissingAsync(lookup))?.ContentLength == file.Length;
+    }
+
+    public Task DiscardAsync(StagedFile file, CancellationToken cancellationToken) => UnlessMissingAsync(
+        CallAsync("abort an upload", token => client.AbortMultipartUploadAsync(options.Bucket, file.Path, file.Id, token), cancellationToken));
+
+    public async Task<List<StagedFile>> ListStagedAsync(SinkPartition partition, CancellationToken cancellationToken)
+    {
+        var request = new ListMultipartUploadsRequest { BucketName = options.Bucket, Prefix = layout.Root == "" ? null : layout.Root + "/" };
+        var staged = new List<StagedFile>();
+        try
+        {
+            ListMultipartUploadsResponse page;
+            do
+            {
+                page = await CallAsync("list uploads", token => client.ListMultipartUploadsAsync(request, token), cancellationToken);
+                staged.AddRange(
+                    from upload in page.MultipartUploads ?? []
+                    where layout.HasOwnExtension(upload.Key)
+                    where layout.ParseName(StoragePath.FileName(upload.Key), partition.Topic)?.Partition == partition
+                    select new StagedFile(upload.Key, upload.UploadId, 0, []));
+                (request.KeyMarker, request.UploadIdMarker) = (page.NextKeyMarker, page.NextUploadIdMarker);
+            }
+            while (page.IsTruncated == true);
+        }
+        catch (IOException error) when (error.InnerException is AmazonS3Exception { ErrorCode: "AccessDenied" or "NotImplemented" })
+        {
+            StorageSinkTrace.CleanUpFailed(logger, partition, error.Message);
+        }
+
+        return staged;
+    }
+
+    /// <summary>Object names have only a first offset.</summary>
+    public Task<Dictionary<SinkPartition, long>> FindEndOffsetsAsync(string topic, CancellationToken cancellationToken) =>
+        Task.FromResult(new Dictionary<SinkPartition, long>());
+
+    public Task WriteManifestAsync(string name, byte[] content, CancellationToken cancellationToken) =>
+        CallAsync("write a manifest", token => client.PutObjectAsync(new()
+        {
+            BucketName = options.Bucket,
+            Key = ManifestKey(name),
+            InputStream = new MemoryStream(content),
+            UseChunkEncoding = false,
+            MD5Digest = Digest(content),
+            CannedACL = Acl,
+            ServerSideEncryptionMethod = Encryption,
+            ServerSideEncryptionKeyManagementServiceKeyId = KmsKey,
+        }, token), cancellationToken);
+
+    public Task<byte[]> ReadManifestAsync(string name, CancellationToken cancellationToken) =>
+        CallAsync($"read {ManifestKey(name)}", async token =>
+        {
+            using var response = await client.GetObjectAsync(options.Bucket, ManifestKey(name), token);
+            using var content = new StreamContent(response.ResponseStream);
+            await content.LoadIntoBufferAsync(IStagingStore.MaxResponseBytes, token);
+            return await content.ReadAsByteArrayAsync(token);
+        }, cancellationToken);
+
+    public Task DeleteManifestAsync(string name, CancellationToken cancellationToken) =>
+        CallAsync("delete a manifest", token => client.DeleteObjectAsync(options.Bucket, ManifestKey(name), token), cancellationToken);
+
+    public void Dispose() => client.Dispose();
+
+    private static AmazonS3Client CreateClient(S3SinkOptions options)
+    {
+        // Without an explicit region and mode, the SDK queries the instance metadata service.
+        var config = options.Url == ""
+            ? new AmazonS3Config { RegionEndpoint = RegionEndpoint.GetBySystemName(options.Region) }
+            : new AmazonS3Config { ServiceURL = options.Url, AuthenticationRegion = options.Region };
+        config.DefaultConfigurationMode = DefaultConfigurationMode.Standard;
+        (config.ForcePathStyle, config.UseAccelerateEndpoint) = (options.PathStyle && !options.Accelerate, options.Accelerate);
+        config.MaxErrorRetry = 0;
+
+        // Many compatible servers reject the newer checksums. The signature already covers the content.
+        config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
+        config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
+        if (options.ProxyUrl != "")
+        {
+            var login = options.ProxyUser == "" ? null : new NetworkCredential(options.ProxyUser, options.ProxyPassword);
+            config.SetWebProxy(new WebProxy(options.ProxyUrl) { Credentials = login });
+        }
+
+        return options.AccessKey == "" ? new(config) : new(new BasicAWSCredentials(options.AccessKey, options.SecretKey), config);
+    }
+
+    private static bool IsTransient(Exception error) => error switch
+    {
+        // A completion can fail after its 200 has been sent.
+        AmazonServiceException { ErrorCode: "RequestTimeout" or "InternalError" or "SlowDown" or "OperationAborted" } => true,
+        AmazonServiceException { StatusCode: >= HttpStatusCode.Moved } failed => (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501),
+        HttpRequestException { InnerException: System.Security.Authentication.AuthenticationException } => false,
+        HttpRequestException or IOException or SocketException or TimeoutException or OperationCanceledException => true,
+        _ => error.InnerException is { } cause && IsTransient(cause),
+    };
+
+    private static async Task<T?> UnlessMissingAsync<T>(Task<T> call)
+    {
+        try
+        {
+            return await call;
+        }
+        catch (IOException error)
+            when (error.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
+        {
+            return default;
+        }
+    }
+
+    private string? Digest(ReadOnlySpan<byte> content) => options.SendDigest ? Convert.ToBase64String(MD5.HashData(content)) : null;
+
+    private string ManifestKey(string name) => StoragePath.Join(layout.Root, "_commits", name);
+
+    /// <summary>Retries here, because the SDK's own backoff is not configurable.</summary>
+    private async Task<T> CallAsync<T>(string action, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(options.RequestTimeout);
+            try
+            {
+                return await call(timeout.Token);
+            }
+            catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+            {
+                var reason = timeout.IsCancellationRequested ? "No response within store.request.timeout.ms." : error.Message;
+                var message = $"Failed to {action} in bucket {options.Bucket}: {reason}";
+                if (!IsTransient(error))
+                {
+                    throw new IOException(message, error);
+                }
+
+                if (attempt == options.Retries)
+                {
+                    throw new RetriableConnectException(message, error) { RetryAfter = options.RetryBackoff };
+                }
+            }
+
+            await Task.Delay(options.RequestBackoff * (1 << Math.Min(attempt, 5)), cancellationToken);
+        }
+    }
+}

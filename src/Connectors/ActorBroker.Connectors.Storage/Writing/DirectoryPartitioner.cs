@@ -1,0 +1,137 @@
+using System.Globalization;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+
+namespace ActorBroker.Connectors.Storage.Writing;
+
+/// <summary>Determines the time of a record, and its directory below the topic's.</summary>
+internal sealed class DirectoryPartitioner
+{
+    private const string DailyPattern = "'year'=YYYY/'month'=MM/'day'=dd";
+    private const long DayMs = TimeSpan.MillisecondsPerDay;
+
+    private readonly StorageSinkOptions options;
+    private readonly TimeZoneInfo zone;
+    private readonly JavaDateFormat? format;
+    private readonly long durationMs;
+    private readonly bool byField;
+    private (long Key, string? Directory) last;
+
+    public DirectoryPartitioner(StorageSinkOptions options)
+    {
+        var kind = StorageSinkOptions.SimpleName(options.Partitioner);
+        (this.options, zone, byField) = (options, FindZone(options.TimeZone), kind == "FieldPartitioner");
+        (format, durationMs) = kind switch
+        {
+            "DailyPartitioner" => (Compile(DailyPattern), DayMs),
+            "HourlyPartitioner" => (Compile(DailyPattern + "/'hour'=HH"), TimeSpan.MillisecondsPerHour),
+            "TimeBasedPartitioner" when options.PathFormat.Length == 0 => throw Missing("path.format"),
+            "TimeBasedPartitioner" when options.PartitionDurationMs <= 0 => throw Missing("partition.duration.ms"),
+            "TimeBasedPartitioner" => (Compile(options.PathFormat), options.PartitionDurationMs),
+            "FieldPartitioner" when options.PartitionFields.Count == 0 => throw Missing("partition.field.name"),
+            _ => ((JavaDateFormat?)null, 0L),
+        };
+
+        PluginSettingsException Missing(string setting) => new(setting, $"{kind} needs {setting}.");
+    }
+
+    public long TimeOf(ConnectRecord record, long now) => options.TimestampExtractor switch
+    {
+        _ when format is null && options.RotateIntervalMs <= 0 => now,
+        "Wallclock" => now,
+        "RecordField" when record.Value.Value is not null => FieldOf(record.Value.Value, options.TimestampField) switch
+        {
+            ConnectInstant instant => instant.Milliseconds,
+            long milliseconds => milliseconds,
+            int milliseconds => milliseconds,
+            string text when ParseIso(text) is { } milliseconds => milliseconds,
+            _ => throw new ConnectDataException($"Field '{options.TimestampField}' is not a Timestamp, milliseconds or ISO 8601 text."),
+        },
+        _ => record.Timestamp ?? throw new ConnectDataException("The record has no timestamp. Choose another timestamp.extractor."),
+    };
+
+    public string DirectoryOf(SinkRecord record, long time)
+    {
+        if (byField)
+        {
+            return FieldDirectory(record.Record.Value.Value);
+        }
+
+        var key = format is null ? record.Origin.Partition : Floor(time, durationMs);
+        if (last.Directory is null || last.Key != key)
+        {
+            last = (key, format?.Format(key) ?? $"partition={key}");
+        }
+
+        return last.Directory;
+    }
+
+    /// <summary>Returns the next multiple of an interval since local midnight. A shorter interval than a day restarts daily.</summary>
+    public long NextScheduled(long now, long intervalMs)
+    {
+        var midnight = Floor(now, DayMs);
+        var next = long.CreateSaturating((Int128)now - ((now - midnight) % intervalMs) + intervalMs);
+        return intervalMs > DayMs ? next : Math.Min(next, Floor(midnight + DayMs + (DayMs / 2), DayMs));
+    }
+
+    private static TimeZoneInfo FindZone(string id) => id switch
+    {
+        "" or "UTC" => TimeZoneInfo.Utc,
+        ['+' or '-', ..] when DateTimeOffset.TryParseExact(id, "zzz", CultureInfo.InvariantCulture, default, out var sample) =>
+            TimeZoneInfo.CreateCustomTimeZone(id, sample.Offset, id, id),
+        _ when TimeZoneInfo.TryFindSystemTimeZoneById(id, out var zone) => zone,
+        _ => throw new PluginSettingsException("timezone", "Unknown time zone. Use UTC, +02:00, or a name such as Europe/Paris."),
+    };
+
+    private static long? ParseIso(string text) => text is [_, _, _, _, '-', _, _, '-', ..]
+        && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time.ToUnixTimeMilliseconds()
+            : null;
+
+    private static object? FieldOf(object? value, string path) => value switch
+    {
+        null => null,
+        ConnectStruct inner when inner.Schema.IndexOf(path) is >= 0 and var index => inner[index],
+        ConnectMap map when map.TryGetValue(path, out var found) => found,
+        _ when path.IndexOf('.') is > 0 and var dot => FieldOf(FieldOf(value, path[..dot]), path[(dot + 1)..]),
+        _ => throw new ConnectDataException($"The record's value has no field named '{path}'."),
+    };
+
+    private string FieldDirectory(object? value) => string.Join('/', options.PartitionFields.Select(name => FieldOf(value, name) switch
+    {
+        (null or string or bool or sbyte or short or int or long) and var found =>
+            $"{StoragePath.Escape(name)}={StoragePath.Escape(JavaText.Of(found))}",
+        _ => throw new ConnectDataException($"Field '{name}' must be a string, integer or boolean to name a directory."),
+    }));
+
+    private JavaDateFormat Compile(string pattern)
+    {
+        var letters = string.Join(' ', pattern.Split('\'').Where(static (_, index) => index % 2 == 0));
+        if ((letters.Contains("MMM") || letters.AsSpan().ContainsAny("EaG")) && options.Locale is not ("" or "US" or ['e', 'n', ..]))
+        {
+            throw new PluginSettingsException("locale", "Names in path.format are available only in English. Use en, or numbers.");
+        }
+
+        try
+        {
+            var format = new JavaDateFormat(pattern, zone, joda: true);
+            StoragePath.CheckSetting("path.format", format.Format(0));
+            return format;
+        }
+        catch (Exception error) when (error is ArgumentException or FormatException)
+        {
+            throw new PluginSettingsException("path.format", $"{error.Message} Put text in single quotes, as in 'year'=YYYY.");
+        }
+    }
+
+    /// <summary>Rounds down in local time. The period can start at another UTC offset than the instant has.</summary>
+    private long Floor(long time, long durationMs)
+    {
+        var offset = OffsetAt(time);
+        var remainder = (time + offset) % durationMs;
+        var start = time - (remainder < 0 ? remainder + durationMs : remainder);
+        return start + offset - OffsetAt(start);
+    }
+
+    private long OffsetAt(long time) => (long)zone.GetUtcOffset(new ConnectInstant(time).ToDateTimeOffset()).TotalMilliseconds;
+}

@@ -1,0 +1,142 @@
+using System.Text;
+using System.Text.Json;
+using ActorBroker.Connect;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Connectors.Storage.Writing;
+
+/// <summary>
+/// Publishes a partition's staged files exactly once. It lists them in the metadata of the committed offset, publishes
+/// them, and then advances the offset. The group rejects the first step from a replaced task, and the next owner
+/// finishes whatever is listed. See docs/formats/sink-commits.md.
+/// </summary>
+internal sealed class FileCommitter(SinkPartition partition, IStagingStore store, SinkTaskContext task, ILogger logger)
+{
+    private const int MaxConcurrentRequests = 8;
+
+    private const string InlinePrefix = "files:";
+    private const string ManifestPrefix = "manifest:";
+
+    // Brokers allow 4,096 characters by default.
+    private const int MaxInlineLength = 4000;
+
+    private static readonly JsonSerializerOptions Json = JsonSerializerOptions.Web;
+
+    private List<StagedFile> abandoned = [];
+    private Intent? intent;
+    private string? manifest;
+    private bool published;
+
+    /// <summary>Finishes the previous owner's commit, and returns the first offset that is not stored.</summary>
+    public async Task<long> RecoverAsync(CancellationToken cancellationToken)
+    {
+        var (offset, metadata) = await task.GetCheckpointAsync(partition, cancellationToken) ?? new(0, "");
+        Reset();
+        if (metadata.StartsWith(InlinePrefix, StringComparison.Ordinal))
+        {
+            this.intent = JsonSerializer.Deserialize<Intent>(metadata[InlinePrefix.Length..], Json);
+        }
+        else if (metadata.StartsWith(ManifestPrefix, StringComparison.Ordinal))
+        {
+            manifest = Guid.Parse(metadata[ManifestPrefix.Length..]).ToString("N");
+            this.intent = JsonSerializer.Deserialize<Intent>(await store.ReadManifestAsync(manifest, cancellationToken), Json);
+        }
+
+        if (this.intent is { } intent)
+        {
+            var stored = await PublishAsync(intent, cancellationToken);
+            offset = stored ? intent.Next : offset;
+            await ConcludeAsync(offset, cancellationToken);
+            StorageSinkTrace.Recovered(logger, partition, stored ? intent.Files.Length : 0, offset);
+        }
+
+        abandoned = await store.ListStagedAsync(partition, cancellationToken);
+        return offset;
+    }
+
+    /// <summary>After a retriable failure, call it again with the same arguments.</summary>
+    public async Task CommitAsync(long first, long next, StagedFile[] files, CancellationToken cancellationToken)
+    {
+        intent ??= await RecordAsync(first, new Intent(next, files), cancellationToken);
+        published = published || await PublishAsync(intent, cancellationToken);
+        if (!published)
+        {
+            throw new IOException($"The uploads of {partition} were deleted before they were published. A restart writes them again.");
+        }
+
+        await ConcludeAsync(next, cancellationToken);
+
+        // The commit proves that this task owned the partition when it listed these, so they are not a successor's.
+        await DiscardAsync(abandoned, cancellationToken);
+        abandoned = [];
+    }
+
+    public Task DiscardAsync(IEnumerable<StagedFile> files, CancellationToken cancellationToken) =>
+        CleanUpAsync(ForEachAsync(files, async (file, token) => await store.DiscardAsync(file, token), cancellationToken));
+
+    public static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, ValueTask> call, CancellationToken cancellationToken) =>
+        // A failure must not cancel the other requests, since an interrupted append cannot be repeated.
+        Parallel.ForEachAsync(
+            items,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentRequests, CancellationToken = cancellationToken },
+            (item, _) => call(item, cancellationToken));
+
+    private async Task<Intent> RecordAsync(long first, Intent intent, CancellationToken cancellationToken)
+    {
+        var json = JsonSerializer.Serialize(intent, Json);
+        if (json.Length > MaxInlineLength && manifest is null)
+        {
+            var name = Guid.NewGuid().ToString("N");
+            await store.WriteManifestAsync(name, Encoding.UTF8.GetBytes(json), cancellationToken);
+            manifest = name;
+        }
+
+        await task.CommitAsync(partition, new(first, manifest is null ? InlinePrefix + json : ManifestPrefix + manifest), cancellationToken);
+        return intent;
+    }
+
+    /// <returns>False if all files are gone, in which case their records can be written again.</returns>
+    private async Task<bool> PublishAsync(Intent intent, CancellationToken cancellationToken)
+    {
+        var lost = 0;
+        await ForEachAsync(intent.Files, async (file, token) =>
+        {
+            if (!await store.PublishAsync(file, token))
+            {
+                Interlocked.Increment(ref lost);
+            }
+        }, cancellationToken);
+        return lost == 0 || lost == intent.Files.Length
+            ? lost == 0
+            : throw new IOException(
+                $"{lost} of the {intent.Files.Length} files in the last commit of {partition} have been deleted. Delete the others, "
+                + $"which start at the committed offset or later, to write all again. To skip them, set the offset to {intent.Next}.");
+    }
+
+    private async Task ConcludeAsync(long next, CancellationToken cancellationToken)
+    {
+        await task.CommitAsync(partition, new(next, ""), cancellationToken);
+        if (manifest is not null)
+        {
+            await CleanUpAsync(store.DeleteManifestAsync(manifest, cancellationToken));
+        }
+
+        Reset();
+    }
+
+    private void Reset() => (intent, manifest, published) = (null, null, false);
+
+    private async Task CleanUpAsync(Task deletion)
+    {
+        try
+        {
+            await deletion;
+        }
+        catch (Exception error) when (error is IOException or RetriableConnectException)
+        {
+            StorageSinkTrace.CleanUpFailed(logger, partition, error.Message);
+        }
+    }
+
+    private sealed record Intent(long Next, StagedFile[] Files);
+}
