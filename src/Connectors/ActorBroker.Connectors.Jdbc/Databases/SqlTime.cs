@@ -1,0 +1,116 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using ActorBroker.Connect;
+
+namespace ActorBroker.Connectors.Jdbc.Databases;
+
+/// <summary>
+/// Converts microseconds since 1970 to and from SQL text, and between UTC and a zone's local time. It covers PostgreSQL's
+/// years, which exceed <see cref="DateTime"/>'s. The extremes of <see cref="long"/> mean infinity.
+/// </summary>
+internal static partial class SqlTime
+{
+    public const long Second = 1_000_000;
+    public const long Day = 86_400 * Second;
+
+    // The Gregorian calendar repeats every 400 years.
+    private const long Cycle = 146_097 * Day;
+
+    public static bool IsInfinite(long micros) => micros is long.MaxValue or long.MinValue;
+
+    public static long FloorDivide(long value, long unit) => (value / unit) - (value % unit < 0 ? 1 : 0);
+
+    public static long Truncate(long value, long unit) => FloorDivide(value, unit) * unit;
+
+    /// <summary>Multiplies, and turns an overflow into infinity.</summary>
+    public static long Multiply(long value, long unit) => long.CreateSaturating((Int128)value * unit);
+
+    public static long From(DateTime time) => (time - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    public static bool FitsDateTime(long micros) => micros >= From(DateTime.MinValue) && micros <= From(DateTime.MaxValue);
+
+    public static string FormatDate(long micros) => Format(micros, "");
+
+    public static string FormatTimestamp(long micros, bool withUtcOffset = false) =>
+        Format(micros, withUtcOffset ? " HH:mm:ss.FFFFFF+00:00" : " HH:mm:ss.FFFFFF");
+
+    public static string Format(long micros, string timePattern)
+    {
+        if (IsInfinite(micros))
+        {
+            return micros > 0 ? "infinity" : "-infinity";
+        }
+
+        var time = ToDateTime(micros % Cycle);
+        var year = time.Year + (micros / Cycle * 400);
+        var rest = time.ToString("-MM-dd" + timePattern, CultureInfo.InvariantCulture);
+        return year > 0 ? $"{year:D4}{rest}" : $"{1 - year:D4}{rest} BC";
+    }
+
+    /// <summary>Formats a time of day or a duration. The hours can be negative or exceed 23.</summary>
+    public static string FormatTime(long micros)
+    {
+        var (hours, rest) = Math.DivRem(Math.Abs(micros), 3600 * Second);
+        return string.Create(CultureInfo.InvariantCulture, $"{(micros < 0 ? "-" : "")}{hours:D2}:{ToDateTime(rest):mm:ss.FFFFFF}");
+    }
+
+    public static long ParseTime(string text) => text == "24:00:00"
+        ? Day
+        : TimeOnly.Parse(text, CultureInfo.InvariantCulture).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>Parses an ISO date or timestamp. The result is in UTC if the text has an offset, and local otherwise.</summary>
+    public static bool TryParse(string text, out long micros, out bool hasOffset)
+    {
+        (micros, hasOffset) = (text == "infinity" ? long.MaxValue : long.MinValue, false);
+        if (IsoTimestamp().Match(text) is not { Success: true, Groups: var parts })
+        {
+            return text is "infinity" or "-infinity";
+        }
+
+        var year = int.Parse(parts[1].ValueSpan, CultureInfo.InvariantCulture);
+        var (cycles, yearOfCycle) = Math.DivRem((parts[4].Success ? 1 - year : year) - 2000, 400);
+        var shifted = $"{2000 + yearOfCycle}{parts[2].ValueSpan}{parts[3].ValueSpan}";
+        var parsed = DateTimeOffset.TryParse(shifted, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time);
+        (micros, hasOffset) = (long.CreateSaturating(From(time.UtcDateTime) + ((Int128)cycles * Cycle)), parts[3].Success);
+        return parsed;
+    }
+
+    public static TimeZoneInfo FindZone(string id)
+    {
+        if (FixedOffset().Match(id) is { Success: true, Groups: var parts })
+        {
+            var offset = TimeSpan.Parse($"{parts[2].Value}:{parts[3].Value.PadLeft(2, '0')}", CultureInfo.InvariantCulture);
+            return TimeZoneInfo.CreateCustomTimeZone(id, parts[1].Value == "-" ? -offset : offset, id, id);
+        }
+
+        return !id.Contains('.') && TimeZoneInfo.TryFindSystemTimeZoneById(id, out var zone)
+            ? zone
+            : throw new PluginSettingsException("db.timezone", "Unknown time zone. Use a name such as Europe/Berlin, or UTC+02:00.");
+    }
+
+    public static long ToLocal(long utc, TimeZoneInfo zone) => IsInfinite(utc) ? utc : utc + OffsetAt(utc, DateTimeKind.Utc, zone);
+
+    /// <summary>A local time that is repeated or skipped counts as standard time.</summary>
+    public static long ToUtc(long local, TimeZoneInfo zone) =>
+        IsInfinite(local) ? local : local - OffsetAt(local, DateTimeKind.Unspecified, zone);
+
+    /// <summary>Returns the earliest local time that clocks will show from now on, which is in the past just before they go back.</summary>
+    public static long EarliestLocalFrom(long utc, TimeZoneInfo zone)
+    {
+        // Clocks change on a quarter hour of UTC, by at most three hours.
+        const long Step = 900 * Second;
+        return Enumerable.Range(1, 12).Select(step => Truncate(utc, Step) + (step * Step)).Append(utc).Min(time => ToLocal(time, zone));
+    }
+
+    private static long OffsetAt(long micros, DateTimeKind kind, TimeZoneInfo zone) =>
+        (FitsDateTime(micros) ? zone.GetUtcOffset(DateTime.SpecifyKind(ToDateTime(micros), kind)) : zone.BaseUtcOffset).Ticks
+        / TimeSpan.TicksPerMicrosecond;
+
+    private static DateTime ToDateTime(long micros) => DateTime.UnixEpoch.AddTicks(micros * TimeSpan.TicksPerMicrosecond);
+
+    [GeneratedRegex(@"^([+-]?[0-9]{4,7})(-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?)?)\d{0,3}(Z|[+-]\d\d(?::?\d\d)?)?( BC)?\z")]
+    private static partial Regex IsoTimestamp();
+
+    [GeneratedRegex(@"^(?:UTC|GMT)?([+-])(0?[0-9]|1[0-3])(?::?([0-5][0-9]))?\z")]
+    private static partial Regex FixedOffset();
+}

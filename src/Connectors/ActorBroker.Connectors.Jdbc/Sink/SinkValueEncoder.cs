@@ -1,0 +1,210 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+using ActorBroker.Connectors.Jdbc.Databases;
+
+namespace ActorBroker.Connectors.Jdbc.Sink;
+
+/// <summary>Converts a field to what its column expects: null, a string, a long, a double or bytes.</summary>
+internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase database)
+{
+    private const string Time = "io.debezium.time.";
+    private const string Data = "io.debezium.data.";
+
+    // Debezium writes an infinite timestamp as a number at or near the end of the range.
+    private const long NearInfinity = 9_223_372_036_825_200_000;
+
+    private readonly byte[] placeholderBytes = Encoding.UTF8.GetBytes(options.Placeholder);
+    private readonly ConnectJsonWriter json = new() { NumericDecimals = true, ReplaceNullWithDefault = options.ReplacesNullWithDefault };
+
+    /// <summary>Returns the column that suits a field.</summary>
+    public SqlColumn ColumnFor(string name, ConnectSchema schema)
+    {
+        if (schema is { Type: ConnectType.Array, ValueSchema: { Type: not (ConnectType.Array or ConnectType.Map or ConnectType.Struct) } item })
+        {
+            return ColumnFor(name, item) with { IsArray = true };
+        }
+
+        var kind = options.TimestampFields.Contains(name) ? SqlKind.Timestamp : NamedKind(schema) ?? schema.Type switch
+        {
+            ConnectType.Int8 => SqlKind.Int8,
+            ConnectType.Int16 => SqlKind.Int16,
+            ConnectType.Int32 => SqlKind.Int32,
+            ConnectType.Int64 => SqlKind.Int64,
+            ConnectType.Float32 => SqlKind.Float32,
+            ConnectType.Float64 => SqlKind.Float64,
+            ConnectType.Boolean => SqlKind.Boolean,
+            ConnectType.String => SqlKind.Text,
+            ConnectType.Bytes => SqlKind.Bytes,
+            _ => SqlKind.Json,
+        };
+        return new(name, kind)
+        {
+            Scale = schema.LogicalType == ConnectLogicalType.Decimal ? schema.Scale : null,
+            Precision = schema.LogicalType is ConnectLogicalType.Time or ConnectLogicalType.Timestamp ? 3 : null,
+        };
+    }
+
+    /// <summary>Returns whether a value is Debezium's placeholder, which takes a different form in each type.</summary>
+    public bool IsUnavailable(object? value) => placeholderBytes.Length > 0 && value switch
+    {
+        string text => text == options.Placeholder,
+        byte[] bytes => bytes.AsSpan().SequenceEqual(placeholderBytes),
+        IReadOnlyList<object?> and [var only] => IsUnavailable(only),
+        IReadOnlyList<object?> items => items.Count == placeholderBytes.Length
+            && items.Zip(placeholderBytes).All(static pair => Convert.ToString(pair.First, CultureInfo.InvariantCulture) == $"{pair.Second}"),
+        ConnectMap { Entries: [var only] } => IsUnavailable(only.Key),
+        _ => false,
+    };
+
+    /// <exception cref="ConnectDataException">The value does not suit the column.</exception>
+    public object? Encode(JdbcField field, SqlColumn column) => field.Value switch
+    {
+        null => null,
+        string text => EncodeText(field, text, column),
+        sbyte or short or int or long => EncodeInteger(field, Convert.ToInt64(field.Value, CultureInfo.InvariantCulture), column),
+        bool flag => column.Kind is SqlKind.Text or SqlKind.Json ? (flag ? "true" : "false") : (flag ? 1L : 0L),
+        float number when column.Kind == SqlKind.Float32 => EncodeFloat(number, column),
+        // Through text, so that 0.1f does not become 0.10000000149.
+        float number => EncodeFloat(double.Parse(number.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture), column),
+        double number => EncodeFloat(number, column),
+        ConnectDecimal number => EncodeDecimal(number, column),
+        ConnectInstant instant => EncodeInstant(field, instant, column),
+        byte[] bits when column.Kind == SqlKind.Bits && NamedKind(field.Schema) == SqlKind.Bits => EncodeBits(bits, field.Schema!),
+        byte[] bytes => bytes,
+        ConnectStruct { Schema.Name: Data + "VariableScaleDecimal", Values: [int scale, byte[] unscaled] } =>
+            EncodeDecimal(ConnectDecimal.FromBytes(unscaled, scale), column),
+        ConnectStruct { Values: [double x, double y, ..] } when column.CastType == "point" => FormattableString.Invariant($"({x},{y})"),
+        IReadOnlyList<object?> items when column.IsArray && database is PostgresSqlDatabase => EncodeArray(field, items, column),
+        _ when column.Kind is SqlKind.Json or SqlKind.Text || column.IsArray => EncodeJson(field),
+        _ => throw Unsuitable(column, "a nested value. Use a JSON column, or the Flatten transform"),
+    };
+
+    private static ConnectDataException Unsuitable(SqlColumn column, string what) => new($"The column '{column.Name}' cannot hold {what}.");
+
+    private static SqlKind? NamedKind(ConnectSchema? schema) => schema?.LogicalType switch
+    {
+        ConnectLogicalType.Decimal => SqlKind.Decimal,
+        ConnectLogicalType.Date => SqlKind.Date,
+        ConnectLogicalType.Time => SqlKind.Time,
+        ConnectLogicalType.Timestamp => SqlKind.Timestamp,
+        _ => schema?.Name switch
+        {
+            Time + "Date" => SqlKind.Date,
+            Time + "Time" or Time + "MicroTime" or Time + "NanoTime" => SqlKind.Time,
+            Time + "Timestamp" or Time + "MicroTimestamp" or Time + "NanoTimestamp" => SqlKind.Timestamp,
+            Time + "ZonedTimestamp" => SqlKind.ZonedTimestamp,
+            Time + "MicroDuration" or Time + "NanoDuration" => SqlKind.Interval,
+            Data + "VariableScaleDecimal" => SqlKind.Decimal,
+            Data + "Uuid" => SqlKind.Uuid,
+            Data + "Json" => SqlKind.Json,
+            Data + "Bits" => SqlKind.Bits,
+            _ => null,
+        },
+    };
+
+    private object EncodeText(JdbcField field, string text, SqlColumn column)
+    {
+        if (options.TimestampFields.Contains(field.Name) && long.TryParse(text, CultureInfo.InvariantCulture, out var number))
+        {
+            return EncodeInteger(field, number, column);
+        }
+
+        if (column.Kind is SqlKind.Timestamp or SqlKind.ZonedTimestamp && SqlTime.TryParse(text, out var micros, out var hasOffset))
+        {
+            return EncodeTimestamp(micros, hasOffset, column);
+        }
+
+        if (column.Kind == SqlKind.Bytes)
+        {
+            return field.Schema is not null || IsUnavailable(text) ? Encoding.UTF8.GetBytes(text)
+                : Base64.IsValid(text) ? Convert.FromBase64String(text)
+                : throw Unsuitable(column, "text that is not base64");
+        }
+
+        // An unpaired surrogate would make Npgsql close the connection.
+        return text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) : text;
+    }
+
+    private object EncodeInteger(JdbcField field, long number, SqlColumn column)
+    {
+        if (column.IsNumber)
+        {
+            return number;
+        }
+
+        if (options.TimestampFields.Contains(field.Name))
+        {
+            return EncodeTimestamp(options.TimestampUnit == "nanoseconds" ? SqlTime.FloorDivide(number, 1000) : number, isUtc: true, column);
+        }
+
+        // A plain number has the unit that JsonConverter gives the column's type.
+        var named = NamedKind(field.Schema);
+        var micros = field.Schema?.Name switch
+        {
+            _ when number is >= NearInfinity or <= -NearInfinity => number > 0 ? long.MaxValue : long.MinValue,
+            Time + "MicroTime" or Time + "MicroTimestamp" or Time + "MicroDuration" => number,
+            Time + "NanoTime" or Time + "NanoTimestamp" or Time + "NanoDuration" => SqlTime.FloorDivide(number, 1000),
+            _ => SqlTime.Multiply(number, (named ?? column.Kind) == SqlKind.Date ? SqlTime.Day : 1000),
+        };
+        return (named ?? column.Kind) switch
+        {
+            _ when named is null && column.HasDate && !SqlTime.FitsDateTime(micros) =>
+                throw Unsuitable(column, "a time outside the years 1 to 9999. For microseconds or nanoseconds, set timestamp.fields.list"),
+            SqlKind.Date => SqlTime.FormatDate(micros),
+            SqlKind.Time or SqlKind.Interval when named is not null || column.Kind == SqlKind.Time =>
+                SqlTime.FormatTime(Math.Max(micros, -long.MaxValue)),
+            // Debezium's timestamps count from 1970 in the source column's local time, so they are not shifted.
+            SqlKind.Timestamp or SqlKind.ZonedTimestamp => EncodeTimestamp(micros, isUtc: named is null, column),
+            _ => number,
+        };
+    }
+
+    private object EncodeInstant(JdbcField field, ConnectInstant instant, SqlColumn column)
+    {
+        var micros = SqlTime.Multiply(instant.Milliseconds, 1000);
+        return column.IsNumber ? instant.Milliseconds : (NamedKind(field.Schema) ?? column.Kind) switch
+        {
+            SqlKind.Date => SqlTime.FormatDate(options.DateZone == "UTC" ? micros : SqlTime.ToLocal(micros, database.Zone)),
+            SqlKind.Time => SqlTime.FormatTime(micros),
+            _ => EncodeTimestamp(micros, isUtc: true, column),
+        };
+    }
+
+    private string EncodeTimestamp(long micros, bool isUtc, SqlColumn column) => column.Kind == SqlKind.ZonedTimestamp
+        ? SqlTime.FormatTimestamp(isUtc ? micros : SqlTime.ToUtc(micros, database.Zone), withUtcOffset: database is PostgresSqlDatabase)
+        : SqlTime.FormatTimestamp(isUtc ? SqlTime.ToLocal(micros, database.Zone) : micros);
+
+    private double EncodeFloat(double number, SqlColumn column) =>
+        double.IsFinite(number) || database is PostgresSqlDatabase ? number : throw Unsuitable(column, "NaN or infinity");
+
+    private static string EncodeDecimal(ConnectDecimal number, SqlColumn column) =>
+        (column.IsInteger ? number.Rescale(0) : number).ToPlainString();
+
+    /// <summary>Debezium's bits are little-endian, and can omit leading zeros.</summary>
+    private object EncodeBits(byte[] bits, ConnectSchema schema)
+    {
+        const int MaxDeclaredBits = 1 << 20;
+        if (database is not PostgresSqlDatabase)
+        {
+            return Enumerable.Reverse(bits).ToArray();
+        }
+
+        var digits = string.Concat(Enumerable.Reverse(bits).Select(static octet => $"{octet:B8}")).TrimStart('0');
+        return int.TryParse(schema.GetParameter("length"), CultureInfo.InvariantCulture, out var length) && length is > 0 and <= MaxDeclaredBits
+            ? digits.PadLeft(length, '0')
+            : digits;
+    }
+
+    private string EncodeArray(JdbcField field, IReadOnlyList<object?> items, SqlColumn column) => "{" + string.Join(',', items.Select(item =>
+        PostgresSqlDatabase.Encode(Encode(new(field.Name, field.Schema?.ValueSchema, item), column)) switch
+        {
+            null => "NULL",
+            var nested when item is IReadOnlyList<object?> => nested,
+            var text => $"\"{text.Replace(@"\", @"\\").Replace("\"", "\\\"")}\"",
+        })) + "}";
+
+    private string EncodeJson(JdbcField field) => Encoding.UTF8.GetString(json.Payload(new(field.Schema, field.Value)));
+}
