@@ -19,7 +19,7 @@ public class ClientOptions
     }
 
     [SetsRequiredMembers]
-    private protected ClientOptions(PropertyValues values)
+    internal ClientOptions(PropertyValues values)
     {
         BootstrapServers = values.Text("bootstrap.servers") ?? throw values.Wrong("bootstrap.servers", "is missing.");
         Security = SecurityProperties.Bind(values);

@@ -42,7 +42,7 @@ public sealed class ConsumerOptions : ReadingOptions
     }
 
     [SetsRequiredMembers]
-    private ConsumerOptions(PropertyValues values)
+    internal ConsumerOptions(PropertyValues values)
         : base(values)
     {
         GroupId = values.Text("group.id");
@@ -128,6 +128,9 @@ public sealed class ConsumerOptions : ReadingOptions
 
     /// <summary>Gets whether records of open and aborted transactions are excluded. The default is false.</summary>
     public bool ReadCommitted { get; init; }
+
+    /// <summary>Gets a changing limit that lowers <see cref="QueuedMaxBytes"/> and the fetch size; null for none.</summary>
+    internal Func<long>? BufferLimit { get; init; }
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
     public static new ConsumerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) => new(new PropertyValues(properties)) { LoggerFactory = loggers };

@@ -55,6 +55,9 @@ internal sealed class FetchedRecords
     /// <summary>How many records were handed out.</summary>
     public int Taken { get; private set; }
 
+    /// <summary>Gets whether the batch that was opened last has more records.</summary>
+    public bool HasOpenedRecords => opened.Count > 0;
+
     /// <summary>The next record, or false at the end.</summary>
     /// <exception cref="KafkaException">The bytes are corrupt: <see cref="ErrorCode.CorruptMessage"/>.</exception>
     public bool TryNext(out ConsumeResult record)

@@ -13,11 +13,13 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
 
     private readonly ConcurrentDictionary<int, bool> busy = new();
 
+    private long BufferLimit => options.BufferLimit?.Invoke() ?? long.MaxValue;
+
     /// <summary>Starts the fetches that are possible now.</summary>
     /// <returns>Whether metadata should be loaded again because a partition has no leader.</returns>
     public bool Start()
     {
-        if (states.IsBufferFull(options.QueuedMaxBytes))
+        if (states.IsBufferFull(Math.Min(options.QueuedMaxBytes, BufferLimit)))
         {
             return false;
         }
@@ -105,7 +107,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         {
             MaxWaitMs = options.FetchMaxWaitMs,
             MinBytes = options.FetchMinBytes,
-            MaxBytes = options.FetchMaxBytes,
+            MaxBytes = (int)Math.Min(options.FetchMaxBytes, BufferLimit),
             IsolationLevel = options.ReadCommitted ? (sbyte)1 : (sbyte)0,
         };
         foreach (var target in targets)

@@ -106,6 +106,16 @@ public sealed partial class KafkaConsumer : RecordConsumer
     /// <summary>Assigns partitions manually, starting at the given offsets.</summary>
     public void Assign(IEnumerable<KeyValuePair<TopicPartition, long>> offsets) => Assign(offsets.Select(offset => (offset.Key, (long?)offset.Value)));
 
+    /// <summary>Moves fetched records to a list, up to a count. It does not wait or update <see cref="GroupMetadata"/>.</summary>
+    internal void Drain(List<ConsumeResult> records, int maxCount)
+    {
+        KeepAlive();
+        if (states.Drain(records, maxCount))
+        {
+            Wake();
+        }
+    }
+
     /// <summary>Notes first in whose name: a record that came with a rebalance meanwhile is refused under the older one.</summary>
     private protected override bool TryConsume(out ConsumeResult record)
     {

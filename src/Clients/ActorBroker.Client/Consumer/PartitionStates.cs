@@ -289,6 +289,27 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
     }
 
+    /// <summary>Consumes records until the list has a given count. Returns whether a fetch was used up.</summary>
+    public bool Drain(List<ConsumeResult> records, int maxCount)
+    {
+        lock (gate)
+        {
+            var hasRoom = false;
+            while (records.Count < maxCount && TryConsume(out var record, out var isUsedUp))
+            {
+                records.Add(record);
+                hasRoom |= isUsedUp;
+                var state = inHand!;
+                while (records.Count < maxCount && state.Buffered.Peek().HasOpenedRecords && TryConsume(state, out record))
+                {
+                    records.Add(record!);
+                }
+            }
+
+            return hasRoom || records.Count < maxCount;
+        }
+    }
+
     /// <summary>Counts the record that the user holds as processed.</summary>
     public void FinishInHand()
     {

@@ -125,6 +125,25 @@ public abstract class RecordConsumer : IAsyncDisposable
         wake.Dispose();
     }
 
+    /// <summary>Waits until records may have arrived, without consuming any. The wait counts as a poll.</summary>
+    internal async Task WaitForRecordsAsync(int timeoutMs, CancellationToken cancellation)
+    {
+        Volatile.Write(ref polling, 1);
+        try
+        {
+            Wake();
+            await arrived.WaitAsync(timeoutMs, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            KeepAlive();
+            Volatile.Write(ref polling, 0);
+        }
+    }
+
+    /// <summary>Restarts the <see cref="ReadingOptions.MaxPollIntervalMs"/> timeout.</summary>
+    internal void KeepAlive() => Volatile.Write(ref lastPoll, Environment.TickCount64);
+
     /// <summary>The next record that is here; the one before counts as processed now.</summary>
     /// <exception cref="KafkaException">An error that has to be told.</exception>
     private protected abstract bool TryConsume(out ConsumeResult record);

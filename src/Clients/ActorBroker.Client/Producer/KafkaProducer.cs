@@ -97,7 +97,10 @@ public sealed partial class KafkaProducer : IAsyncDisposable
     /// Flushes buffered records or aborts the open transaction, then closes the connections. Waits no longer than the
     /// delivery timeout.
     /// </summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => CloseAsync(CancellationToken.None);
+
+    /// <summary>Disposes the producer. Cancellation fails the records that are still buffered.</summary>
+    internal async ValueTask CloseAsync(CancellationToken cancellation)
     {
         if (Interlocked.Exchange(ref closed, 1) == 1)
         {
@@ -106,7 +109,8 @@ public sealed partial class KafkaProducer : IAsyncDisposable
 
         try
         {
-            using var limit = new CancellationTokenSource(options.DeliveryTimeoutMs);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            limit.CancelAfter(options.DeliveryTimeoutMs);
             await (transactions is { IsUnderWay: true } ? AbortTransactionAsync(limit.Token) : FlushAsync(limit.Token)).ConfigureAwait(false);
             if (options.Acks == Acks.None)
             {

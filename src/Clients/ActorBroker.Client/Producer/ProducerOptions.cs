@@ -41,7 +41,7 @@ public sealed class ProducerOptions : ClientOptions
     }
 
     [SetsRequiredMembers]
-    private ProducerOptions(PropertyValues values)
+    internal ProducerOptions(PropertyValues values)
         : base(values)
     {
         Acks = values.OneOf("acks", Acks, ("all", Acks.All), ("-1", Acks.All), ("1", Acks.Leader), ("0", Acks.None));
@@ -162,6 +162,9 @@ public sealed class ProducerOptions : ClientOptions
 
     /// <summary>Java has a name for each codec, librdkafka one for all.</summary>
     private static int? LevelOf(PropertyValues values, string name) => values.Text(name) is null or "-1" ? null : values.Number(name, 0);
+
+    /// <summary>Gets whether a batch with an invalid record is split and sent again, so that only that record fails.</summary>
+    internal bool IsolatesInvalidRecords { get; init; }
 
     internal bool IsIdempotent => EnableIdempotence ?? (Acks == Acks.All && MaxInFlightRequestsPerConnection <= 5);
 

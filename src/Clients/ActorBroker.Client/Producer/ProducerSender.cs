@@ -463,7 +463,8 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
     private void Decide(BrokerAddress leader, ProducerBatch batch, ErrorCode error, string? message)
     {
         var queue = QueueOf(batch.Partition);
-        if (error == ErrorCode.MessageTooLarge && queue.TrySplit(batch))
+        var isolates = options.IsolatesInvalidRecords && error is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp;
+        if ((error == ErrorCode.MessageTooLarge || isolates) && queue.TrySplit(batch))
         {
             ClientTrace.BatchSplit(options.Log, batch.Count, batch.Partition);
             batch.Release();
