@@ -35,8 +35,11 @@ public sealed record PluginContext
     /// <summary>For a converter, what it converts.</summary>
     public ConverterRole Role { get; init; }
 
-    /// <summary>How many bytes a task may buffer.</summary>
-    public long BufferLimitBytes { get; init; } = 64 << 20;
+    /// <summary>How many bytes a task may buffer. It changes as tasks start and stop on the worker.</summary>
+    public long BufferLimitBytes { get => BufferLimit?.Invoke() ?? field; init; } = 64 << 20;
+
+    /// <summary>Returns the task's current share of the worker's memory budget.</summary>
+    internal Func<long>? BufferLimit { get; init; }
 
     /// <summary>Whether the operator lets connectors use the worker's own credentials, such as an instance profile.</summary>
     public bool AllowsAmbientCredentials { get; init; }

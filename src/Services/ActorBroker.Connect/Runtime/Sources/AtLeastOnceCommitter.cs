@@ -1,0 +1,89 @@
+using System.Diagnostics;
+using System.Threading.Channels;
+using ActorBroker.Client;
+using ActorBroker.Connect.Offsets;
+
+namespace ActorBroker.Connect.Runtime;
+
+/// <summary>Stores a position once its batch and all earlier batches are delivered. Commits never wait for later records.</summary>
+internal sealed class AtLeastOnceCommitter(
+    TaskRun run, SourceConnector source, SourceWriter writer, SourceOffsetTable offsets, KafkaProducer producer) : SourceCommitter
+{
+    private const int MaxPendingBatches = 4096;
+
+    private readonly Channel<SentBatch> pending = Channel.CreateBounded<SentBatch>(MaxPendingBatches);
+    private readonly TaskGate writing = new();
+    private readonly TaskGate committing = new();
+
+    public override async Task WriteAsync(SourceBatch batch)
+    {
+        using var scope = await writing.EnterAsync(run.Stopping);
+        await pending.Writer.WaitToWriteAsync(run.Stopping);
+        pending.Writer.TryWrite(new SentBatch(await writer.WriteAsync(batch), batch.Positions, batch.OnDelivered));
+    }
+
+    public override async Task CompleteAsync()
+    {
+        using var scope = await writing.EnterAsync(run.Aborting);
+        pending.Writer.TryComplete();
+        await producer.FlushAsync(run.Aborting);
+    }
+
+    public override async Task RunAsync(TimeSpan interval)
+    {
+        var acknowledging = run.SpawnAsync(AcknowledgeAsync);
+        try
+        {
+            while (await WaitAsync(interval, run.Stopping))
+            {
+                await CommitAsync();
+            }
+
+            // The records in flight may never arrive, so the progress so far is stored first.
+            await CommitAsync();
+        }
+        catch (Exception error)
+        {
+            run.Fail(error);
+        }
+
+        await run.SpawnAsync(CompleteAsync);
+        await acknowledging;
+    }
+
+    private async Task AcknowledgeAsync()
+    {
+        await foreach (var batch in pending.Reader.ReadAllAsync(run.Aborting))
+        {
+            if (!await batch.IsDelivered.WaitAsync(run.Aborting))
+            {
+                break;
+            }
+
+            using var scope = await committing.EnterAsync(run.Aborting);
+            Advance(batch.Positions);
+            await (batch.OnDelivered?.Invoke(run.Aborting) ?? default);
+        }
+
+        await CommitAsync();
+    }
+
+    private async Task CommitAsync()
+    {
+        using var scope = await committing.EnterAsync(run.Aborting);
+        var started = Stopwatch.GetTimestamp();
+        SourcePosition[] positions = [.. Uncommitted.Values];
+        if (positions.Length > 0 && await run.TryCommitAsync(timeout => offsets.CommitAsync(positions, null, timeout)))
+        {
+            Uncommitted.Clear();
+            run.Statistics.AddCommit(started);
+            await source.OnCommittedAsync(positions, run.Aborting);
+        }
+
+        await run.TryCommitAsync(offsets.CopyAsync);
+    }
+
+    /// <summary>A batch without its records, which can be collected once they are serialized.</summary>
+    private sealed record SentBatch(
+        Task<bool> IsDelivered, IReadOnlyList<SourcePosition> Positions, Func<CancellationToken, ValueTask>? OnDelivered);
+}

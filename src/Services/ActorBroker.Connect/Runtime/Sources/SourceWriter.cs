@@ -1,0 +1,142 @@
+using System.Buffers;
+using ActorBroker.Client;
+using ActorBroker.Records;
+
+namespace ActorBroker.Connect.Runtime;
+
+/// <summary>
+/// Transforms, serializes and sends a source's batches. A batch is serialized before any of it is sent, as far as memory
+/// allows, so that a task which keeps failing at one record does not repeat the earlier records at each restart.
+/// </summary>
+internal sealed class SourceWriter(
+    TaskRun run, ConnectorClients clients, RecordPipeline pipeline, KafkaProducer producer, int maxRequestBytes)
+{
+    private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
+    private readonly ArrayBufferWriter<byte> buffer = new();
+    private readonly List<ProducerRecord> staged = [];
+    private readonly HashSet<string> readyTopics = [];
+    private readonly Queue<(Task Done, long Bytes)> inFlight = [];
+    private long inFlightBytes;
+    private string? checkedTopic;
+
+    /// <summary>Returns when the batch is in the producer's buffer, with a task that tells whether it was delivered.</summary>
+    public async Task<Task<bool>> WriteAsync(SourceBatch batch)
+    {
+        var delivery = new BatchDelivery(run, clients.Spec.IsExactlyOnce ? null : errors, batch.Positions);
+        var (records, limit, bytes) = (batch.Records, run.Runtime.Memory.ClientBytes, 0L);
+        while (inFlight.TryPeek(out var oldest) && (oldest.Done.IsCompleted || inFlightBytes > limit))
+        {
+            await oldest.Done.WaitAsync(run.Stopping);
+            inFlightBytes -= inFlight.Dequeue().Bytes;
+        }
+
+        for (var next = 0; next < records.Count;)
+        {
+            if (next > 0)
+            {
+                await producer.FlushAsync(run.Aborting);
+            }
+
+            next = await StageAsync(batch, next, limit);
+            bytes = buffer.WrittenCount;
+            await SendAsync(delivery);
+        }
+
+        var done = delivery.Seal();
+        inFlight.Enqueue((done, bytes));
+        inFlightBytes += bytes;
+        return done;
+    }
+
+    /// <summary>Serializes records until the buffer reaches a limit. Returns the index of the first record that is left.</summary>
+    private async ValueTask<int> StageAsync(SourceBatch batch, int next, long limit)
+    {
+        var (count, cancellation) = (batch.Records.Count, run.Aborting);
+        RecordRetries retries = default;
+        while (next < count && buffer.WrittenCount < limit)
+        {
+            var (record, before) = (batch.Records[next], staged.Count);
+            try
+            {
+                if (pipeline.Apply(record) is { } transformed)
+                {
+                    await pipeline.WriteAsync(transformed, buffer, staged, cancellation);
+                }
+            }
+            catch (Exception error) when (errors.Covers(error))
+            {
+                if (errors.PlanRetry(error, ref retries) is { } delay)
+                {
+                    await Task.Delay(delay, run.Stopping);
+                    continue;
+                }
+
+                errors.Skip(pipeline.Stage, error, record, batch.Positions);
+            }
+
+            if (staged.Count > before && Check(staged[before]) is { } problem)
+            {
+                staged.RemoveAt(before);
+                errors.Skip(ErrorStage.Produce, new ConnectDataException(problem), record, batch.Positions);
+            }
+
+            (next, retries) = (next + 1, default);
+        }
+
+        return next;
+    }
+
+    /// <summary>Returns why a record cannot be sent. If the producer rejected it, the whole transaction would fail.</summary>
+    private string? Check(in ProducerRecord record)
+    {
+        if (checkedTopic is null || record.Topic != checkedTopic)
+        {
+            if (run.Runtime.CheckOutputTopic(record.Topic ?? "") is { } problem)
+            {
+                return problem;
+            }
+
+            checkedTopic = record.Topic;
+        }
+
+        var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), record.Headers);
+        if (size > maxRequestBytes - RecordBatch.HeaderSize)
+        {
+            return $"The record has {size} bytes. Raise producer.override.max.request.size, which is {maxRequestBytes}.";
+        }
+
+        return record.TimestampMs < 0 || record.Partition < 0 ? "The record's timestamp or partition is negative." : null;
+    }
+
+    private async ValueTask SendAsync(BatchDelivery delivery)
+    {
+        var (cancellation, sent) = (run.Aborting, 0);
+        Action<DeliveryReport> onDelivery = delivery.Report;
+        string? topic = null;
+        try
+        {
+            for (; sent < staged.Count; sent++)
+            {
+                if (staged[sent].Topic != topic)
+                {
+                    topic = staged[sent].Topic;
+                    if (clients.Spec.TopicCreation is { } rules && readyTopics.Add(topic))
+                    {
+                        await clients.TryCreateAsync(rules.For(topic), cancellation);
+                    }
+
+                    run.Handle.UseTopic(topic);
+                }
+
+                await producer.EnqueueAsync(staged[sent], onDelivery, cancellation);
+            }
+        }
+        finally
+        {
+            delivery.AddSent(sent);
+            run.Statistics.Add(TaskCounter.Bytes, buffer.WrittenCount);
+            staged.Clear();
+            buffer.ResetWrittenCount();
+        }
+    }
+}

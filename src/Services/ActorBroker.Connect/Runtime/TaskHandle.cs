@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using ActorBroker.Connect.Plugins;
+
+namespace ActorBroker.Connect.Runtime;
+
+/// <summary>Runs and controls one task. Its counters and errors outlive restarts. This class is thread-safe.</summary>
+internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDisposable
+{
+    private readonly ConcurrentDictionary<string, bool> topics = [];
+    private TaskCompletionSource? pause;
+
+    public TaskSetup Setup => setup;
+
+    public string Name { get; } = $"{setup.Connector.Context.ConnectorName}-{setup.Id}";
+
+    /// <summary>Gets or sets whether the task is a source or a sink, which is known once it has started.</summary>
+    public PluginKind Kind { get; set; }
+
+    public TaskStatistics Statistics { get; } = new();
+
+    /// <summary>Gets or sets whether a stopping sink stays in its group, so that it can move without a rebalance.</summary>
+    public bool KeepsMembership { get; set; }
+
+    /// <summary>Gets or sets whether the task is paused. It finishes its batch or transaction, and still commits offsets.</summary>
+    public bool IsPaused
+    {
+        get => Volatile.Read(ref pause) is not null;
+        set
+        {
+            if (value)
+            {
+                Interlocked.CompareExchange(ref pause, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
+            }
+            else
+            {
+                Interlocked.Exchange(ref pause, null)?.SetResult();
+            }
+        }
+    }
+
+    /// <summary>Gets a task that completes when this task is not paused.</summary>
+    public Task Resumed => Volatile.Read(ref pause)?.Task ?? Task.CompletedTask;
+
+    /// <summary>Runs the task until it is stopped, and throws if it fails. Code that ignores the stop is abandoned.</summary>
+    /// <exception cref="TaskFencedException">Another instance may have replaced the task.</exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        for (var attempt = 1; !stop.IsCancellationRequested; attempt++)
+        {
+            var batches = Statistics[TaskCounter.Batches];
+            var run = new TaskRun(runtime, this);
+            try
+            {
+                await run.ExecuteAsync(stop).ConfigureAwait(false);
+            }
+            catch (RetriableConnectException error)
+            {
+                attempt = Statistics[TaskCounter.Batches] > batches ? 1 : attempt;
+                await Task.Delay(run.PlanRetry(error, attempt), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    public TaskSnapshot Snapshot() => Statistics.Snapshot();
+
+    /// <summary>Makes the task report each topic again at its next use.</summary>
+    public void ResetTopics() => topics.Clear();
+
+    public void UseTopic(string topic)
+    {
+        if (!topics.ContainsKey(topic) && topics.TryAdd(topic, true))
+        {
+            setup.OnTopic?.Invoke(topic);
+        }
+    }
+
+    public void Dispose() => runtime.Metrics.Remove(this);
+}

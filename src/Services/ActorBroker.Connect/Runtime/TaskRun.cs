@@ -1,0 +1,189 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
+using ActorBroker.Client;
+using ActorBroker.Connect.Plugins;
+using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Connect.Runtime;
+
+/// <summary>One run of a task, from its start to its stop or first failure.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token sources have no timers, and abandoned code may still use them.")]
+internal sealed class TaskRun
+{
+    private const int AbortGraceMs = 1000;
+    private const int MaxTextLength = 4000;
+    private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
+
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
+
+    private readonly CancellationTokenSource stopping = new();
+    private readonly CancellationTokenSource aborting = new();
+    private readonly TaskCompletionSource<Exception?> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskThreads threads;
+
+    public TaskRun(TaskRuntime runtime, TaskHandle handle)
+    {
+        (Runtime, Handle) = (runtime, handle);
+        threads = new TaskThreads($"task-{handle.Name}") { OnUnhandled = Fail };
+    }
+
+    public TaskRuntime Runtime { get; }
+
+    public TaskHandle Handle { get; }
+
+    public TaskSetup Setup => Handle.Setup;
+
+    public TaskStatistics Statistics => Handle.Statistics;
+
+    public ILogger Log => Setup.Connector.Context.Logger;
+
+    /// <summary>Gets the token that tells the task to finish its batch, commit and close.</summary>
+    public CancellationToken Stopping => stopping.Token;
+
+    /// <summary>Gets the token that is cancelled when the time for a graceful stop is over.</summary>
+    public CancellationToken Aborting => aborting.Token;
+
+    public async Task ExecuteAsync(CancellationToken stop)
+    {
+        using var registration = stop.Register(() => outcome.TrySetResult(null));
+        var running = SpawnAsync(RunConnectorAsync);
+        var failure = await outcome.Task.ConfigureAwait(false);
+        var timeoutMs = Runtime.Options.TaskShutdownTimeoutMs;
+        Cancel(stopping);
+        await running.WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), CancellationToken.None).ConfigureAwait(Quietly);
+        Cancel(aborting);
+        await running.WaitAsync(TimeSpan.FromMilliseconds(AbortGraceMs), CancellationToken.None).ConfigureAwait(Quietly);
+        if (!running.IsCompleted)
+        {
+            TaskTrace.Abandoned(Log, Handle.Name, timeoutMs);
+        }
+
+        Statistics[TaskCounter.Partitions] = 0;
+        if (failure is not null)
+        {
+            if (failure is not (RecordFailedException or RetriableConnectException))
+            {
+                AddTaskError(failure);
+            }
+
+            ExceptionDispatchInfo.Throw(failure);
+        }
+    }
+
+    /// <summary>Runs work on the task's threads. Its exception fails the run, not the returned task.</summary>
+    public Task SpawnAsync(Func<Task> work) => threads.RunAsync(async () =>
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception error)
+        {
+            Fail(error);
+        }
+    });
+
+    /// <summary>Stops the run with an error, unless it is already stopping.</summary>
+    public void Fail(Exception error)
+    {
+        if (!outcome.TrySetResult(Explain(error)) && outcome.Task.Result is null && error is not OperationCanceledException)
+        {
+            TaskTrace.StopFailed(Log, Handle.Name, Sanitize(error.Message));
+        }
+    }
+
+    /// <summary>Masks secrets in a text, and limits its length.</summary>
+    public string Sanitize(string text)
+    {
+        text = Setup.Connector.Redact(text);
+        return text.Length <= MaxTextLength
+            ? text
+            : text[..(char.IsLowSurrogate(text[MaxTextLength]) ? MaxTextLength - 1 : MaxTextLength)] + "...";
+    }
+
+    /// <summary>Reports a temporary failure of the connector, and returns the delay before the next attempt.</summary>
+    public TimeSpan PlanRetry(RetriableConnectException error, int attempt)
+    {
+        var delay = RecordErrorPolicy.Backoff(error, attempt, MaxBackoff);
+        Statistics.Add(TaskCounter.Retries);
+        AddTaskError(error);
+        TaskTrace.Retrying(Log, Handle.Name, (long)delay.TotalMilliseconds, Sanitize(error.Message));
+        return delay;
+    }
+
+    /// <summary>Runs a commit within the flush timeout. Returns false after a failure that a later commit can make up for.</summary>
+    public async Task<bool> TryCommitAsync(Func<CancellationToken, Task> commit)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Aborting);
+        timeout.CancelAfter(Runtime.Options.OffsetFlushTimeoutMs);
+        try
+        {
+            Aborting.ThrowIfCancellationRequested();
+            await commit(timeout.Token);
+            return true;
+        }
+        catch (Exception error) when (error is OperationCanceledException || IsTransient(error))
+        {
+            Statistics.Add(TaskCounter.CommitFailures);
+            TaskTrace.CommitFailed(Log, Handle.Name, error is KafkaException ? error.Message : "the commit timed out");
+            return false;
+        }
+    }
+
+    public static bool IsTransient(Exception error) => error is KafkaException kafka && (kafka.IsRetriable || kafka.Error
+        is ErrorCode.RebalanceInProgress or ErrorCode.IllegalGeneration or ErrorCode.UnknownMemberId or ErrorCode.StaleMemberEpoch);
+
+    /// <summary>Cancels on a separate thread, because plug-ins' callbacks may block and the task's threads may all be blocked.</summary>
+    private static void Cancel(CancellationTokenSource source) =>
+        _ = Task.Factory.StartNew(source.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private Exception Explain(Exception error)
+    {
+        var topic = Runtime.Options.OffsetTopic;
+        for (var cause = error; cause is not null; cause = cause.InnerException)
+        {
+            switch ((cause as KafkaException)?.Error)
+            {
+                case ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch:
+                    return new TaskFencedException("A newer instance fenced the task, or its transaction timed out.", error);
+                case ErrorCode.FencedInstanceId:
+                    return new TaskFencedException("A newer instance replaced the task in its consumer group.", error);
+                case ErrorCode.TopicAuthorizationFailed when Handle.Kind == PluginKind.Source && cause.Message.Contains(topic):
+                    return new UnauthorizedAccessException(
+                        $"The connector's principal may not write to {topic}, which holds the offsets of all connectors. "
+                        + "Set offsets.storage.topic to a topic that only this principal can write.", error);
+            }
+        }
+
+        return error;
+    }
+
+    private void AddTaskError(Exception error) => Statistics.AddError(new TaskErrorEntry(
+        DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Handle.Kind == PluginKind.Sink ? ErrorStage.TaskPut : ErrorStage.TaskPoll,
+        Sanitize(error.Message)));
+
+    private async Task RunConnectorAsync()
+    {
+        using var clients = new ConnectorClients(Runtime, Setup.Connector);
+        var spec = clients.Spec;
+        Handle.Kind = spec.Plugin.Entry.Kind;
+        spec.ThrowIfInvalid();
+        Runtime.Memory.AddTask();
+        try
+        {
+            var context = Setup.Connector.Context with { BufferLimit = () => Runtime.Memory.ConnectorBytes };
+            await using var pipeline = await RecordPipeline.CreateAsync(spec.Pipeline, context);
+            await using var connector = spec.Plugin.Create<Connector>(context);
+
+            // A separate job starts the shutdown timeout at a failure, before a plug-in can hang in its disposal.
+            await SpawnAsync(() => connector is SinkConnector sink
+                ? new SinkRunner(this, clients, sink, pipeline).RunAsync()
+                : new SourceRunner(this, clients, (SourceConnector)connector, pipeline).RunAsync());
+        }
+        finally
+        {
+            Runtime.Memory.RemoveTask();
+        }
+    }
+}
