@@ -116,9 +116,7 @@ internal sealed class PipelineSpec
             reader.Reject(setting, $"An alias is listed twice in {setting}.");
         }
 
-        foreach (var name in reader.Take(setting + ".").Keys)
-        {
-            reader.Reject($"{setting}.{name}", $"{setting}.{name} has no effect. Add its alias to {setting}, or remove it.");
-        }
+        // Removing an alias from the list is the usual way to switch it off, so its settings may stay.
+        reader.Take(setting + ".");
     }
 }

@@ -126,6 +126,9 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
         var stage = new ErrorStage(ErrorStage.TaskPut, spec.Plugin.Entry.Name);
         errors.Skip(stage, cause, consumed);
         await deadLetters.SendAsync(consumed, stage, cause);
+
+        // The task may store the record's offset in the external system next.
+        await deadLetters.FlushAsync();
     }
 
     public override async ValueTask<SinkCheckpoint?> GetCheckpointAsync(SinkPartition partition, CancellationToken cancellationToken)
@@ -145,8 +148,19 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
         run.Aborting.ThrowIfCancellationRequested();
         var (progress, started) = (Find(partition), Stopwatch.GetTimestamp());
         await deadLetters.FlushAsync();
-        var offset = new OffsetAndMetadata(checkpoint.Offset, Metadata: checkpoint.Metadata);
-        await consumer.CommitAsync(new Dictionary<TopicPartition, OffsetAndMetadata> { [ToKafka(partition)] = offset }, cancellationToken);
+        Dictionary<TopicPartition, OffsetAndMetadata> change = [];
+        change[ToKafka(partition)] = new OffsetAndMetadata(checkpoint.Offset, Metadata: checkpoint.Metadata);
+        try
+        {
+            // The membership cannot be replaced meanwhile: the consumer rejoins only after its listener has passed the gate.
+            await consumer.CommitAsync(change, cancellationToken);
+        }
+        catch (KafkaException error) when (TaskRun.IsTransient(error))
+        {
+            run.Statistics.Add(TaskCounter.CommitFailures);
+            throw new RetriableConnectException(error.Message, error);
+        }
+
         progress.Committed = checkpoint.Offset;
         run.Statistics.AddCommit(started);
     }
