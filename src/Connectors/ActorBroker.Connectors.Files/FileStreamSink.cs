@@ -1,0 +1,136 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Text;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+
+namespace ActorBroker.Connectors.Files;
+
+internal sealed class FileSinkOptions
+{
+    [Setting(FileSetting.Name, "The file to append to. Without it, a standalone worker writes to standard output.",
+        Importance = SettingImportance.High)]
+    public string? File { get; init; }
+}
+
+/// <summary>Appends each value to a file as a line. It opens the file for every batch, so it follows a rotation.</summary>
+[Plugin("org.apache.kafka.connect.file.FileStreamSinkConnector")]
+internal sealed class FileStreamSink : SinkConnector<FileSinkOptions>
+{
+    private const int LockAttempts = 1000;
+
+    /// <summary>.NET does not open files with O_APPEND, so the tasks that share a file take turns.</summary>
+    private static readonly ConcurrentDictionary<string, Lock> Gates = [];
+
+    private readonly ArrayBufferWriter<byte> buffer = new();
+
+    /// <summary>Standard output or a pipe, which stay open.</summary>
+    private Stream? stream;
+    private bool isDirty;
+
+    public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
+    {
+        stream = string.IsNullOrEmpty(Options.File) ? Console.OpenStandardOutput() : Open(ResolvePath());
+        if (stream.CanSeek)
+        {
+            stream.Dispose();
+            stream = null;
+        }
+
+        return default;
+    }
+
+    public override ValueTask WriteAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    {
+        buffer.ResetWrittenCount();
+        for (var i = 0; i < records.Count; i++)
+        {
+            var text = JavaText.Of(records[i].Record.Value.Value);
+            var space = buffer.GetSpan(Encoding.UTF8.GetMaxByteCount(text.Length) + 1);
+            var length = Encoding.UTF8.GetBytes(text, space);
+            space[length] = (byte)'\n';
+            buffer.Advance(length + 1);
+        }
+
+        if (stream is not null)
+        {
+            stream.Write(buffer.WrittenSpan);
+        }
+        else if (records.Count > 0)
+        {
+            UseFile(Append);
+            isDirty = true;
+        }
+
+        return default;
+    }
+
+    public override ValueTask FlushAsync(IDictionary<SinkPartition, long> offsets, CancellationToken cancellationToken)
+    {
+        if (isDirty)
+        {
+            UseFile(static file => file.Flush(flushToDisk: true));
+            isDirty = false;
+        }
+
+        return default;
+    }
+
+    public override Task<bool> AlterOffsetsAsync(IReadOnlyDictionary<SinkPartition, long?> offsets, CancellationToken cancellationToken) =>
+        Task.FromResult(true);
+
+    public override ValueTask DisposeAsync()
+    {
+        stream?.Dispose();
+        return base.DisposeAsync();
+    }
+
+    protected override void Configure() => FileSetting.Check(Context, Options.File);
+
+    private static FileStream Open(string path) => new(path, FileMode.OpenOrCreate, FileAccess.Write, FileSetting.Sharing, bufferSize: 0);
+
+    /// <summary>Excludes other workers until the file is closed. The locked byte is beyond the end, so readers are not affected.</summary>
+    private static void ExcludeOtherWorkers(FileStream file)
+    {
+        for (var attempt = 1; OperatingSystem.IsLinux() || OperatingSystem.IsWindows(); attempt++)
+        {
+            try
+            {
+                file.Lock(long.MaxValue - 1, 1);
+                return;
+            }
+            catch (IOException) when (attempt < LockAttempts)
+            {
+                Thread.Sleep(5);
+            }
+        }
+    }
+
+    private string ResolvePath() => Context.ResolvePath(FileSetting.Name, Options.File!);
+
+    private void UseFile(Action<FileStream> use)
+    {
+        var path = ResolvePath();
+        lock (Gates.GetOrAdd(path, static _ => new Lock()))
+        {
+            using var file = Open(path);
+            use(file);
+        }
+    }
+
+    private void Append(FileStream file)
+    {
+        ExcludeOtherWorkers(file);
+        var end = file.Seek(0, SeekOrigin.End);
+        try
+        {
+            file.Write(buffer.WrittenSpan);
+        }
+        catch (IOException) when (file.Length > end)
+        {
+            // A full disk must not leave half a line in front of the repeated batch.
+            file.SetLength(end);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,252 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using ActorBroker.Connect;
+
+namespace ActorBroker.Connectors.Files;
+
+internal sealed class FileSourceOptions
+{
+    [Setting(FileSetting.Name, "The file to read. Without it, a standalone worker reads standard input.",
+        Importance = SettingImportance.High)]
+    public string? File { get; init; }
+
+    [Setting("topic", "The topic for the lines.", Importance = SettingImportance.High)]
+    public required string Topic { get; init; }
+
+    [Setting("batch.size", "The maximum number of lines in a batch.", Min = 1, Importance = SettingImportance.Low)]
+    public int BatchSize { get; init; } = 2000;
+
+    [Setting("file.encoding", "The encoding of a file without a byte order mark, such as windows-1252.", Importance = SettingImportance.Low)]
+    public string EncodingName { get; init; } = "UTF-8";
+
+    [Setting("file.fingerprint", "Whether offsets include a checksum, to detect a file that is replaced while the task is stopped.",
+        Importance = SettingImportance.Low)]
+    public bool StoresFingerprint { get; init; }
+}
+
+/// <summary>Follows a file by its name, and produces a record for each line.</summary>
+[Plugin("org.apache.kafka.connect.file.FileStreamSourceConnector")]
+internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
+{
+    private const string FileKey = "filename";
+    private const string PositionKey = "position";
+    private const string FingerprintKey = "fingerprint";
+    private const int RecordOverheadChars = 64;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+
+    private Encoding encoding = Encoding.UTF8;
+    private IReadOnlyDictionary<string, object?>? offset;
+    private List<ConnectRecord> records = [];
+    private long batchChars;
+    private bool hasWarned;
+
+    public override bool SupportsExactlyOnce => FileName.Length > 0;
+
+    private string FileName => Options.File ?? "";
+
+    private Dictionary<string, object?> Partition => field ??= new() { [FileKey] = FileName };
+
+    /// <summary>Gets the limit of a line and of a batch, whose strings take twice as much again.</summary>
+    private long MaxBytes => Context.BufferLimitBytes / 4;
+
+    public override IAsyncEnumerable<SourceBatch> ReadAsync(SourceTaskContext task, CancellationToken cancellationToken) =>
+        FileName.Length > 0 ? FollowAsync(task, cancellationToken) : ReadStreamAsync(Console.OpenStandardInput(), cancellationToken);
+
+    public override Task<bool> AlterOffsetsAsync(IReadOnlyList<SourcePosition> positions, CancellationToken cancellationToken)
+    {
+        foreach (var position in positions.Where(static position => position.Offset is not null))
+        {
+            if (FileName.Length == 0 || position.Partition.Count != 1 || position.Partition.GetValueOrDefault(FileKey) is not string)
+            {
+                throw new ArgumentException(
+                    FileName.Length == 0 ? "Standard input has no offsets." : $"The partition must have only the key '{FileKey}'.");
+            }
+
+            PositionOf(position.Offset!);
+        }
+
+        return Task.FromResult(true);
+    }
+
+    protected override void Configure()
+    {
+        FileSetting.Check(Context, Options.File);
+        if (Options.Topic.Length == 0 || Options.Topic.Contains(','))
+        {
+            throw new PluginSettingsException("topic", "Set topic to exactly one topic.");
+        }
+
+        try
+        {
+            encoding = CodePagesEncodingProvider.Instance.GetEncoding(Options.EncodingName) ?? Encoding.GetEncoding(Options.EncodingName);
+        }
+        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        {
+            throw new PluginSettingsException("file.encoding", "Unknown file.encoding. Use a name such as UTF-8, UTF-16LE or windows-1252.");
+        }
+    }
+
+    private static long PositionOf(IReadOnlyDictionary<string, object?> offset) =>
+        offset.GetValueOrDefault(PositionKey) is long position and >= 0
+            ? position
+            : throw new ArgumentException($"The offset needs the key '{PositionKey}', with a non-negative integer.");
+
+    private async IAsyncEnumerable<SourceBatch> FollowAsync(SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        offset = await task.GetOffsetAsync(Partition, cancellation);
+        for (var isFirst = true; ; isFirst = false)
+        {
+            using var file = TryOpen();
+            if (file is not null)
+            {
+                var batches = file.CanSeek ? TailAsync(new(file.SafeFileHandle), cancellation) : ReadStreamAsync(file, cancellation);
+                await foreach (var batch in batches)
+                {
+                    yield return batch;
+                }
+            }
+            else if (isFirst)
+            {
+                FileTrace.Missing(Context.Logger, FileName);
+            }
+
+            await Task.Delay(PollInterval, Context.Time, cancellation);
+        }
+    }
+
+    /// <summary>Reads one file until it must be opened again.</summary>
+    private async IAsyncEnumerable<SourceBatch> TailAsync(TailedFile file, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var detected = FileLineBuffer.Detect(file.ReadHead(), encoding);
+        if (detected is null && (offset is null || PositionOf(offset) == 0))
+        {
+            yield break;
+        }
+
+        var lines = new FileLineBuffer(detected ?? encoding);
+        var start = FindStart(file, lines);
+        file.Seek(lines.Position = start ?? 0);
+        while (start is not null && file.Read(lines.GetMemory(MaxBytes).Span) is { } count)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            lines.Advance(count);
+            while (Collect(lines, isFinal: false) || (count == 0 && records.Count > 0))
+            {
+                yield return TakeBatch(MoveTo(file, lines.Position));
+            }
+
+            if (count == 0)
+            {
+                using var named = TryOpen();
+                if (named is { CanSeek: true } && file.IsSucceededBy(named.SafeFileHandle))
+                {
+                    break;
+                }
+
+                await Task.Delay(PollInterval, Context.Time, cancellation);
+            }
+        }
+
+        FileTrace.Replaced(Context.Logger, FileName);
+        Collect(lines, isFinal: true);
+        yield return TakeBatch(MoveTo(file, 0));
+    }
+
+    /// <summary>Reads standard input or a pipe, which have no positions.</summary>
+    private async IAsyncEnumerable<SourceBatch> ReadStreamAsync(Stream input, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var lines = new FileLineBuffer(encoding);
+        for (var count = -1; count != 0;)
+        {
+            // These reads block, and cannot be cancelled.
+            var space = lines.GetMemory(MaxBytes);
+            count = await Task.Factory
+                .StartNew(() => input.Read(space.Span), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .WaitAsync(cancellation);
+            lines.Advance(count);
+            while (Collect(lines, isFinal: count == 0) || records.Count > 0)
+            {
+                yield return TakeBatch();
+            }
+        }
+    }
+
+    /// <summary>Returns where to resume, or null if the offset belongs to another file.</summary>
+    private long? FindStart(TailedFile file, FileLineBuffer lines)
+    {
+        var position = offset is null ? 0 : PositionOf(offset);
+        if (position > file.Length || (offset?.GetValueOrDefault(FingerprintKey) is long stored && stored != file.FingerprintAt(position)))
+        {
+            return null;
+        }
+
+        var start = file.FindLineStart(position, lines);
+        if (start < position)
+        {
+            // Java counts characters, which explains a position inside a line only after text that is not ASCII.
+            if (file.IsAsciiBefore(position))
+            {
+                return null;
+            }
+
+            FileTrace.Rewound(Context.Logger, position, FileName, start);
+        }
+
+        return start;
+    }
+
+    /// <summary>Adds the buffered lines to the batch, and returns whether it is full.</summary>
+    private bool Collect(FileLineBuffer lines, bool isFinal)
+    {
+        var (options, maxChars, now) = (Options, MaxBytes, Context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        while (lines.ReadLine(isFinal) is { } line)
+        {
+            if (!hasWarned && line.AsSpan().ContainsAny('\uFFFD', '\0'))
+            {
+                hasWarned = true;
+                FileTrace.InvalidText(Context.Logger, options.File ?? "Standard input", lines.Encoding.WebName, lines.Position);
+            }
+
+            records.Add(new ConnectRecord { Topic = options.Topic, Value = line, Timestamp = now });
+            batchChars += line.Length + RecordOverheadChars;
+            if (records.Count >= options.BatchSize || batchChars >= maxChars)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private SourcePosition MoveTo(TailedFile file, long position)
+    {
+        var next = new Dictionary<string, object?> { [PositionKey] = position };
+        if (Options.StoresFingerprint)
+        {
+            next[FingerprintKey] = file.FingerprintAt(position);
+        }
+
+        return new SourcePosition(Partition, offset = next);
+    }
+
+    private SourceBatch TakeBatch(params IReadOnlyList<SourcePosition> positions)
+    {
+        var batch = new SourceBatch(records, positions);
+        (records, batchChars) = (new List<ConnectRecord>(records.Count), 0);
+        return batch;
+    }
+
+    private FileStream? TryOpen()
+    {
+        var path = Context.ResolvePath(FileSetting.Name, FileName);
+        try
+        {
+            return new FileStream(path, FileMode.Open, FileAccess.Read, FileSetting.Sharing, bufferSize: 0);
+        }
+        catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    }
+}

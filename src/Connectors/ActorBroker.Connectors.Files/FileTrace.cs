@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Connectors.Files;
+
+/// <summary>The log events of the file source.</summary>
+internal static partial class FileTrace
+{
+    [LoggerMessage(7500, LogLevel.Warning, "Waiting for {File}, which does not exist")]
+    public static partial void Missing(ILogger logger, string file);
+
+    [LoggerMessage(7501, LogLevel.Information, "{File} was truncated or replaced; reading it from the start")]
+    public static partial void Replaced(ILogger logger, string file);
+
+    [LoggerMessage(7502, LogLevel.Warning, "Position {Position} of {File} is inside a line; resuming at the line's start, {Start}")]
+    public static partial void Rewound(ILogger logger, long position, string file, long start);
+
+    [LoggerMessage(7503, LogLevel.Warning, "{File} is not valid {Encoding} text near byte {Position}; set file.encoding")]
+    public static partial void InvalidText(ILogger logger, string file, string encoding, long position);
+}
