@@ -31,7 +31,7 @@ internal sealed class JavaDateFormat
     public long Parse(string text) =>
         TryParse(text, out var milliseconds) ? milliseconds : throw new ConnectDataException("The text does not match the date format.");
 
-    public bool TryParse(string text, out long milliseconds) =>
+    public bool TryParse(ReadOnlySpan<char> text, out long milliseconds) =>
         new JavaDateParser(text, stackalloc (long, int)[JavaDateParser.Letters]).TryParse(tokens, out milliseconds);
 
     public string Format(long milliseconds)

@@ -58,6 +58,8 @@ internal sealed class OptionDefinition
 
     public string[] AllowedValues { get; }
 
+    private bool IsVerbatim => Property.IsDefined(typeof(VerbatimSettingAttribute));
+
     /// <summary>Trims the text, as Kafka's ConfigDef does. The message of an error never contains the text.</summary>
     /// <exception cref="FormatException">The value is invalid.</exception>
     public object Parse(string text)
@@ -71,7 +73,8 @@ internal sealed class OptionDefinition
 
         if (type == typeof(IReadOnlyList<string>))
         {
-            return Array.ConvertAll(text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries), Choose);
+            var empty = IsVerbatim && text.Length > 0 ? StringSplitOptions.None : StringSplitOptions.RemoveEmptyEntries;
+            return Array.ConvertAll(text.Split(',', StringSplitOptions.TrimEntries | empty), Choose);
         }
 
         text = Choose(text);
@@ -100,8 +103,9 @@ internal sealed class OptionDefinition
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
 
-    private string Choose(string text) =>
-        AllowedValues.Length == 0 ? text : Array.Find(AllowedValues, value => Same(value, text)) ?? throw NotAllowed();
+    private string Choose(string text) => AllowedValues.Length == 0
+        ? text
+        : Array.Find(AllowedValues, value => IsVerbatim ? value == text : Same(value, text)) ?? throw NotAllowed();
 
     private FormatException NotAllowed() => new($"Expected one of: {string.Join(", ", AllowedValues)}.");
 
