@@ -24,7 +24,7 @@ internal sealed class NodeAccess : IAsyncDisposable
     {
         var options = node.Start.Options;
         return new NodeAccess(
-            options.Authorizer.Enabled ? AuthorizerOf(options.Authorizer, node.Broker) : null,
+            options.Authorizer.Enabled ? AuthorizerOf(options, node.Broker) : null,
             options.Audit is { Topic: null, File: null } ? null : StartAudit(options.Audit, node, environment));
     }
 
@@ -85,7 +85,8 @@ internal sealed class NodeAccess : IAsyncDisposable
     private static bool TryParse<T>(string text, out T value)
         where T : struct, Enum => Enum.TryParse(text.Replace("_", "", StringComparison.Ordinal), ignoreCase: true, out value) && Enum.IsDefined(value) && !char.IsAsciiDigit(text[0]);
 
-    private static StandardAuthorizer AuthorizerOf(AuthorizerOptions options, Broker broker) => new(options, () => broker.Cluster.Image.Acls);
+    private static StandardAuthorizer AuthorizerOf(BrokerOptions options, Broker broker) =>
+        new(options.Authorizer, () => broker.Cluster.Image.Acls) { ProtectedTopic = options.Connect.ConfigTopic };
 
     private static AuditTrail StartAudit(AuditOptions options, NodeParts node, NodeEnvironment environment)
     {

@@ -11,6 +11,12 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     private readonly HashSet<string> superUsers = [.. options.SuperUsers];
     private volatile KnownDecisions known = new(AclTable.Empty);
 
+    /// <summary>
+    /// Gets Connect's config topic. Its readers see passwords and its writers choose the principals of connectors, so
+    /// wildcard and prefixed ACLs apply to it only for principals that may change ACLs anyway.
+    /// </summary>
+    internal string? ProtectedTopic { get; init; }
+
     public bool Allows(Principal principal, IPAddress host, AclOperation operation, Resource resource)
     {
         var decisions = Current();
@@ -51,10 +57,20 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             return new AccessExplanation(true, AccessReason.SuperUser);
         }
 
+        if (resource.Type == ResourceType.Topic && resource.Name == ProtectedTopic && !IsGrantedByName(name, operation)
+            && !Explain(table, principal, host, AclOperation.Alter, Resource.Cluster).IsAllowed)
+        {
+            return new AccessExplanation(false, AccessReason.ProtectedTopic);
+        }
+
         return AclRules.Decide(table, name, host, operation, resource, out var hasAcls) is { } acl ? new AccessExplanation(acl.Permission == AclPermission.Allow, AccessReason.Acl, acl)
             : hasAcls ? new AccessExplanation(false, AccessReason.NoMatchingAcl)
             : new AccessExplanation(options.AllowEveryoneIfNoAclFound, AccessReason.NoAclOnResource);
     }
+
+    private bool IsGrantedByName(string principal, AclOperation operation) => Current().Of(principal).Any(acl =>
+        acl is { Permission: AclPermission.Allow, ResourceType: ResourceType.Topic } && acl.ResourceName == ProtectedTopic
+        && (acl.Operation == operation || acl.Operation == AclOperation.All || operation == AclOperation.Describe));
 
     private KnownDecisions Current()
     {
