@@ -42,6 +42,7 @@ internal static class ConnectBinder
             DefaultPrincipal = Text(
                 read, "connect.default-principal", "a principal such as User:connect",
                 static text => text is null || text.Split(':', 2) is [not "", not ""]),
+            AmbientCredentials = read.Bool("connect.allow-ambient-credentials"),
             PluginPath = read.List("connect.plugin-path"),
             AllowedPaths = read.List("connect.allowed-paths"),
             ProviderPaths = read.List("connect.providers.allowed-paths"),

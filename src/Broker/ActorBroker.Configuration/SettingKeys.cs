@@ -252,6 +252,7 @@ internal static class SettingKeys
         Int("connect.max-tasks", 1, 100_000),
         new("connect.defaults", SettingKind.List) { IsSecret = true },
         new("connect.default-principal", SettingKind.Text),
+        new("connect.allow-ambient-credentials", SettingKind.Boolean),
         new("connect.plugin-path", SettingKind.List),
         new("connect.allowed-paths", SettingKind.List),
         new("connect.providers.allowed-paths", SettingKind.List),

@@ -1,3 +1,4 @@
+using ActorBroker.Connect.Hosting;
 using ActorBroker.Model.Options;
 using ActorBroker.Rest;
 using ActorBroker.SchemaRegistry;
@@ -14,5 +15,10 @@ internal static class ServiceCatalog
             node => new ConsoleService(new ConsoleNode(options, node), ConsoleListener.AsksForCertificates(options))),
         new("rest", "/rest", options.Rest.Enabled, static _ => new RestService()) { Listener = options.Rest.Listener },
         new("registry", "/registry", options.Registry.Enabled, static _ => new RegistryService()) { Listener = options.Registry.Listener },
+        new("connect", "/connect", options.Connect.Enabled, static _ => new ConnectService())
+        {
+            Listener = options.Connect.Listener,
+            ActivationTopic = options.Connect.ConfigTopic,
+        },
     ];
 }

@@ -59,6 +59,9 @@ internal sealed record ConnectOptions
     /// <summary>Gets the principal of connectors that a Java worker created; null for none.</summary>
     public string? DefaultPrincipal { get; init; }
 
+    /// <summary>Gets whether connectors may use the credentials of the process, such as an AWS instance profile.</summary>
+    public bool AmbientCredentials { get; init; }
+
     public IReadOnlyList<string> PluginPath { get; init; } = [];
 
     /// <summary>Gets the directories that connectors may use. Relative paths in their settings start at the first.</summary>

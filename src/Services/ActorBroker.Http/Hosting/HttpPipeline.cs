@@ -141,10 +141,11 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
     {
         var path = new PathString(ServiceRouter.PathOf(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget));
         var owner = peer.Port?.Service;
+        var isProbe = path.StartsWithSegments(HealthPrefix, out var probe) && probe.HasValue;
         foreach (var service in services)
         {
             var prefix = owner is null ? new PathString(service.Mount.Prefix) : PathString.Empty;
-            if ((owner is null || (owner == service.Mount.Name && !path.StartsWithSegments(HealthPrefix)))
+            if ((owner is null || (owner == service.Mount.Name && !isProbe))
                 && path.StartsWithSegments(prefix, out var remainder))
             {
                 (http.Request.PathBase, http.Request.Path) = (prefix, remainder);

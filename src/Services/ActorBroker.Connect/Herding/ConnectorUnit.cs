@@ -1,0 +1,64 @@
+using ActorBroker.Connect.Runtime;
+using ActorBroker.Connect.State;
+
+namespace ActorBroker.Connect.Herding;
+
+/// <summary>Runs a connector's planning, and stores the tasks that it yields.</summary>
+internal sealed class ConnectorUnit(ConnectWorker worker, UnitId id) : SupervisedUnit(worker, id)
+{
+    protected override bool IsOutdated(StoredConnector known, StoredConnector current) => known.TargetVersion != current.TargetVersion;
+
+    protected override Task AttemptAsync(StoredConnector connector, CancellationToken cancellation)
+    {
+        if (connector.Target == TargetState.Started)
+        {
+            return new TaskThreads(connector.Name).RunAsync(() => PlanAsync(connector, cancellation));
+        }
+
+        Report(connector.Target == TargetState.Paused ? UnitStatus.Paused : UnitStatus.Stopped);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>The awaits keep their context, so that the plug-in's code stays on the connector's threads.</summary>
+    private async Task PlanAsync(StoredConnector connector, CancellationToken cancellation)
+    {
+        // A Java worker or another release may have accepted these settings.
+        var prepared = Prepare(connector);
+        var report = await Worker.Runtime.ValidateAsync(prepared.Setup.Context).ConfigureAwait(true);
+        if (report.Errors.Count > 0)
+        {
+            throw new PluginSettingsException(report.Errors);
+        }
+
+        await using var plugin = Worker.Runtime.CreateConnector(prepared.Setup.Context);
+        var maxTasks = Math.Min(prepared.MaxTasks, Worker.Host.Options.MaxTasks);
+        await foreach (var plan in plugin.PlanTasksAsync(maxTasks, cancellation).ConfigureAwait(true))
+        {
+            if (plan.Assignments.Count > maxTasks && prepared.Setting("tasks.max.enforce")?.ToUpperInvariant() != "FALSE")
+            {
+                throw new PluginSettingsException("tasks.max", $"The connector planned {plan.Assignments.Count} tasks, which is too many.");
+            }
+
+            var tasks = plan.Assignments.Select(assignment => prepared.StoreTask(report.Plugin.Name, assignment)).ToList();
+            await Worker.Store.WriteAsync(state => Commit(state, connector, tasks), cancellation).ConfigureAwait(true);
+            await Worker.FenceAsync(connector.Name, cancellation).ConfigureAwait(true);
+            cancellation.ThrowIfCancellationRequested();
+            Report(UnitStatus.Running);
+        }
+    }
+
+    private ConfigRecord[] Commit(ConfigState state, StoredConnector planned, List<IReadOnlyDictionary<string, string>> tasks)
+    {
+        if (state.Find(planned.Name) is not { } current || current.Version != planned.Version || IsOutdated(planned, current)
+            || (current.HasCurrentTasks && current.Tasks.Count == tasks.Count
+                && current.Tasks.Zip(tasks, StoredConnector.AreEqual).All(static isEqual => isEqual)))
+        {
+            return [];
+        }
+
+        var limit = Worker.Host.Options.MaxTasks;
+        return state.Connectors.Sum(static other => other.Tasks.Count) - current.Tasks.Count + tasks.Count <= limit
+            ? ConfigRecord.Tasks(planned.Name, tasks)
+            : throw new PluginSettingsException("tasks.max", $"The cluster would have more than {limit} tasks (connect.max-tasks).");
+    }
+}

@@ -1,0 +1,163 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Runtime;
+using ActorBroker.Connect.State;
+
+namespace ActorBroker.Connect.Herding;
+
+/// <summary>Runs one task, once its settings are current and its predecessors are fenced.</summary>
+internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit(worker, id), IDisposable
+{
+    /// <summary>How long a restarted task must run before it is no longer reported as failed, so that its status does not flap.</summary>
+    private const int MaxProbationMs = 2000;
+
+    private readonly Lock gate = new();
+    private volatile TaskHandle? handle;
+    private volatile TaskCompletionSource started = new();
+    private (long Version, Dictionary<string, string> Placeholders) createdFrom;
+    private (long TimeMs, long Records) sample = (Environment.TickCount64, 0);
+    private double recordsPerSecond;
+
+    /// <summary>The state to report unless the connector is paused; null while the task is starting, failed or stopping.</summary>
+    private string? steadyState;
+
+    public void ResetTopics() => handle?.ResetTopics();
+
+    public void SampleRate()
+    {
+        var next = (TimeMs: Environment.TickCount64, Records: handle?.Snapshot().RecordsWritten ?? 0);
+        recordsPerSecond = Math.Max(0, next.Records - sample.Records) * 1000.0 / Math.Max(1000, next.TimeMs - sample.TimeMs);
+        sample = next;
+    }
+
+    public JsonObject Describe(bool includeErrors)
+    {
+        var snapshot = handle?.Snapshot();
+        var task = new JsonObject
+        {
+            ["connector"] = Id.Connector,
+            ["id"] = Id.Task,
+            ["records_total"] = snapshot?.RecordsWritten ?? 0,
+            ["records_per_second"] = Math.Round(recordsPerSecond, 1),
+            ["errors_total"] = (snapshot?.RecordsSkipped ?? 0) + Failures,
+            ["skipped_total"] = snapshot?.RecordsSkipped ?? 0,
+            ["dead_letters_total"] = snapshot?.DeadLetters ?? 0,
+            ["restarts"] = Restarts,
+            ["next_restart_ms"] = NextRestartMs,
+            ["errors"] = includeErrors ? new JsonArray([.. (snapshot?.Errors ?? []).Select(Describe)]) : null,
+        };
+        return task.WithoutNulls();
+    }
+
+    public void Dispose() => handle?.Dispose();
+
+    protected override bool IsOutdated(StoredConnector known, StoredConnector current) =>
+        known.TasksVersion != current.TasksVersion || known.IsFenced != current.IsFenced;
+
+    protected override void OnChanged()
+    {
+        lock (gate)
+        {
+            var isPaused = Worker.Find(Id)?.Target == TargetState.Paused;
+            handle?.IsPaused = isPaused;
+            if (steadyState is not null)
+            {
+                Report(isPaused ? UnitStatus.Paused : steadyState);
+            }
+        }
+    }
+
+    protected override void OnStopping(bool isMoving) => handle?.KeepsMembership = isMoving && !Worker.Host.IsStandalone;
+
+    protected override async Task AttemptAsync(StoredConnector connector, CancellationToken cancellation)
+    {
+        try
+        {
+            if (!connector.HasCurrentTasks || Worker.NeedsFencing(connector))
+            {
+                Enter(UnitStatus.Unassigned);
+                await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(false);
+            }
+
+            var task = await new TaskThreads(connector.Name).RunAsync(() => Task.FromResult(Open(connector))).ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+            started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            OnChanged();
+            var running = task.RunAsync(cancellation);
+            await Task.WhenAny(running, started.Task).ConfigureAwait(false);
+            var probationMs = State == UnitStatus.Failed ? Math.Min(Worker.Host.Options.RestartBackoffMs * 2L, MaxProbationMs) : 0;
+            if (await Task.WhenAny(running, Task.Delay((int)probationMs, CancellationToken.None)).ConfigureAwait(false) != running)
+            {
+                Enter(UnitStatus.Running);
+            }
+
+            await running.ConfigureAwait(false);
+        }
+        finally
+        {
+            Enter(null);
+        }
+    }
+
+    private static JsonNode? ParsePosition(string? text)
+    {
+        try
+        {
+            return JsonNode.Parse(text ?? "null");
+        }
+        catch (JsonException)
+        {
+            // The text was truncated, or a number in it was masked.
+            return new JsonObject { ["offset"] = text };
+        }
+    }
+
+    private void Enter(string? state)
+    {
+        lock (gate)
+        {
+            steadyState = state;
+            OnChanged();
+        }
+    }
+
+    /// <summary>Reuses the handle, with its counters and errors, while the settings stay the same.</summary>
+    private TaskHandle Open(StoredConnector connector)
+    {
+        var (prepared, task) = (Prepare(connector), Id.Task!.Value);
+        if (handle is { } known && createdFrom.Version == connector.TasksVersion
+            && StoredConnector.AreEqual(createdFrom.Placeholders, prepared.Resolved.Placeholders))
+        {
+            return known;
+        }
+
+        Interlocked.Exchange(ref handle, null)?.Dispose();
+        createdFrom = (connector.TasksVersion, prepared.Resolved.Placeholders);
+        return handle = Worker.Runtime.CreateTask(new TaskSetup(prepared.Setup, task, connector.Tasks.Count, prepared.AssignmentOf(task))
+        {
+            OnStarted = () => started.TrySetResult(),
+            OnTopic = Worker.Host.Options.TopicTracking ? topic => Worker.Store.Statuses.AddTopic(Id, topic) : null,
+            IsCurrentAsync = async cancellation =>
+                (await Worker.Store.ReadAsync(cancellation).ConfigureAwait(false)).Find(connector.Name)?.TasksVersion == connector.TasksVersion,
+        });
+    }
+
+    private JsonObject Describe(TaskErrorEntry error)
+    {
+        var position = ParsePosition(error.SourcePosition);
+        var entry = new JsonObject
+        {
+            ["time_ms"] = error.TimestampMs,
+            ["task"] = Id.Task,
+            ["stage"] = error.Stage,
+            ["message"] = error.Message,
+            ["outcome"] = error.IsSkipped ? "skipped" : "failed",
+            ["topic"] = error.Topic,
+            ["partition"] = error.Partition,
+            ["offset"] = error.Offset,
+            ["source_partition"] = position?["partition"]?.DeepClone(),
+            ["source_offset"] = position?["offset"]?.DeepClone(),
+        };
+        return entry.WithoutNulls();
+    }
+}

@@ -1,0 +1,34 @@
+using System.Diagnostics.Metrics;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Runtime;
+using ActorBroker.Connect.Security;
+using ActorBroker.Connect.State;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+
+namespace ActorBroker.Connect.Herding;
+
+/// <summary>What a node or the standalone program provides to its worker. The defaults are those of the standalone program.</summary>
+/// <param name="Access">The worker's own access to Kafka.</param>
+internal sealed record WorkerHost(ConnectOptions Options, ClientAccess Access, PathPolicy Files, SettingProviders Providers)
+{
+    /// <summary>Gets the owner of the connectors on a standalone worker's command line.</summary>
+    public static ConnectorOwner Operator { get; } = new("Operator", "");
+
+    public string? OffsetFile { get; init; }
+
+    public bool IsStandalone => OffsetFile is not null;
+
+    public Meter? Meter { get; init; }
+
+    public Func<ConnectorOwner?, ClientAccess> AccessOf { get; init; } = _ => Access;
+
+    public Func<ConnectorOwner?, IServiceProvider?> ServicesOf { get; init; } = static _ => null;
+
+    public Func<WorkKind, IWorkGroup> Join { get; init; } = static kind => new LocalWorkGroup(kind);
+
+    public Func<IReadOnlyList<string>> LiveWorkers { get; init; } = static () => [];
+
+    /// <summary>Gets the function that sends a command to another worker. It returns null if that worker is unreachable.</summary>
+    public Func<string, JsonNode, CancellationToken, Task<JsonNode?>>? CallAsync { get; init; }
+}

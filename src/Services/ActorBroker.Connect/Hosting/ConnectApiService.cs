@@ -1,0 +1,100 @@
+using System.Reflection;
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
+using ActorBroker.Connect.Api;
+using ActorBroker.Connect.Herding;
+using ActorBroker.Connect.State;
+using ActorBroker.Connect.Store;
+using ActorBroker.Http;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Connect.Hosting;
+
+/// <summary>Kafka Connect's REST API for one worker. See docs/guides/connect.md.</summary>
+internal abstract class ConnectApiService : INodeService
+{
+    private CancellationToken lifetime;
+
+    public virtual IEnumerable<ServiceRoute> Routes => ((ConnectRoute[])
+    [
+        new("GET", "/", "Returns the worker's version and the cluster's id.", _ => DescribeServer()),
+        .. ConnectorRoutes.All, .. LifecycleRoutes.All, .. ConnectorOffsetRoutes.All, .. PluginRoutes.All, .. LoggerRoutes.All,
+        .. MonitoringRoutes.All,
+    ]).Select(route => new ServiceRoute(route.Method, route.Pattern, route.Summary, request => HandleAsync(route, request))
+    {
+        Query = route.Query,
+        ReturnsRecords = route.ReturnsRecords,
+        Body = route.HasBody ? static () => ConnectApiJson.Default.JsonElement : null,
+    });
+
+    public string? Problem => Worker.Problem;
+
+    protected ServiceContext Context { get; private set; } = null!;
+
+    protected ConnectWorker Worker { get; private set; } = null!;
+
+    public Task StartAsync(ServiceContext context, CancellationToken stopping)
+    {
+        (Context, lifetime) = (context, stopping);
+        Worker = OpenWorker();
+        return Task.CompletedTask;
+    }
+
+    public virtual Task RunAsync(CancellationToken stopping) => Task.CompletedTask;
+
+    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) =>
+        WriteAsync(http, new JsonObject { ["error_code"] = problem.Status, ["message"] = $"{problem.Message} {problem.Hint}".TrimEnd() });
+
+    public virtual ValueTask DisposeAsync() => default;
+
+    protected static Task WriteAsync(HttpContext http, JsonNode json)
+    {
+        var body = Encoding.UTF8.GetBytes(ConfigRecord.Format(json));
+        http.Response.ContentType = "application/json";
+        http.Response.ContentLength = body.Length;
+        return http.Response.Body.WriteAsync(body).AsTask();
+    }
+
+    protected abstract ConnectWorker OpenWorker();
+
+    private JsonObject DescribeServer()
+    {
+        var version = typeof(ConnectApiService).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>();
+        var parts = (version?.InformationalVersion ?? "unknown").Split('+');
+        return new() { ["version"] = parts[0], ["commit"] = parts.ElementAtOrDefault(1) ?? "unknown", ["kafka_cluster_id"] = Context.ClusterId };
+    }
+
+    private async Task HandleAsync(ConnectRoute route, ServiceRequest request)
+    {
+        var isRead = route.Method == "GET";
+        if (!Worker.Host.IsStandalone)
+        {
+            request.Caller.Demand(isRead ? AclOperation.DescribeConfigs : AclOperation.AlterConfigs, AclResourceType.Cluster);
+        }
+
+        var timeoutMs = Worker.Host.Options.RequestTimeoutMs;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, lifetime);
+        deadline.CancelAfter(timeoutMs);
+        JsonNode? body;
+        try
+        {
+            body = await route.Handle(new(request, Worker, deadline.Token)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!lifetime.IsCancellationRequested)
+        {
+            var reason = Problem ?? "the cluster, a worker or the connector's external system is unresponsive";
+            throw new HttpProblem(
+                500, "REQUEST_TIMED_OUT", $"Request timed out after {timeoutMs} ms (connect.request-timeout): {reason}.",
+                isRead ? null : "A change may still take effect; check before you retry.");
+        }
+
+        if (!isRead && !route.Pattern.EndsWith("/validate", StringComparison.Ordinal))
+        {
+            var path = request.Http.Request.Path.ToUriComponent();
+            HerderTrace.Changed(Worker.Logger, request.Caller.Principal, route.Method, path);
+        }
+
+        await (body is null ? Task.CompletedTask : WriteAsync(request.Http, body)).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,104 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect.Herding;
+using ActorBroker.Connect.Runtime;
+using ActorBroker.Connect.Security;
+using ActorBroker.Connect.State;
+using ActorBroker.Connect.Store;
+using ActorBroker.Http;
+using ActorBroker.Http.Access;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+
+namespace ActorBroker.Connect.Hosting;
+
+/// <summary>The distributed worker inside a node.</summary>
+internal sealed class ConnectService : ConnectApiService
+{
+    private const string WorkerPrefix = "node-";
+    private const string UnitsPath = "/internal/units";
+
+    private TopicWorkerStore? store;
+    private Task placing = Task.CompletedTask;
+
+    public override IEnumerable<ServiceRoute> Routes =>
+    [
+        .. base.Routes,
+        Internal(ConfigAppender.Path, body => ConfigAppender.AppendLocallyAsync(Context, body)),
+        Internal(UnitsPath, body => Task.FromResult<JsonNode>(Worker.Execute(body))),
+    ];
+
+    public override Task RunAsync(CancellationToken stopping)
+    {
+        placing = Worker.RunAsync(stopping);
+        return Task.WhenAny(placing, store!.RunAsync(stopping)).Unwrap();
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        await placing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (Worker?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (store?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await base.DisposeAsync().ConfigureAwait(false);
+    }
+
+    protected override ConnectWorker OpenWorker()
+    {
+        var options = Context.Options.Connect;
+        string[] excluded = [.. Context.Options.Storage.DataDirs, .. options.PluginPath];
+        var files = new PathPolicy("connect.allowed-paths", options.AllowedPaths) { Excluded = excluded };
+        var host = new WorkerHost(options, AccessOf(Context.Self), files, ProvidersOf(options, excluded))
+        {
+            Meter = Context.Meters.Create(WorkerLoggers.Category),
+            AccessOf = owner => AccessOf(CallerOf(owner)),
+            Join = Context.Node.JoinWorkers,
+            LiveWorkers = () => [.. Context.Node.LiveWorkers.Select(static node => WorkerPrefix + node)],
+            CallAsync = (worker, call, cancellation) => ConfigAppender.CallAsync(
+                Context, int.Parse(worker.AsSpan(WorkerPrefix.Length), CultureInfo.InvariantCulture), UnitsPath, call, cancellation),
+        };
+        var loggers = new WorkerLoggers(Context.Loggers);
+        store = new TopicWorkerStore(Context, WorkerPrefix + Context.NodeId, loggers.Get(WorkerLoggers.Category));
+        var opened = new ConnectWorker(host, store, loggers);
+        WorkerMetrics.Declare(host.Meter, opened);
+        return opened;
+    }
+
+    private static ServiceRoute Internal(string path, Func<JsonNode, Task<JsonNode>> handle) =>
+        new("POST", path, "Only for other nodes of the cluster.", async request =>
+        {
+            if (!request.IsForwarded || request.Caller.Principal != CallerIdentity.Node.Principal)
+            {
+                throw new HttpProblem(403, "CLUSTER_AUTHORIZATION_FAILED", "Only other nodes of the cluster may call this route.");
+            }
+
+            var body = JsonNode.Parse(await request.ReadBodyAsync().ConfigureAwait(false))!;
+            await WriteAsync(request.Http, await handle(body).ConfigureAwait(false)).ConfigureAwait(false);
+        });
+
+    private static ClientAccess AccessOf(Caller caller) =>
+        new(new Dictionary<string, string> { ["bootstrap.servers"] = caller.BootstrapServers }) { Connect = caller.Connect };
+
+    private static SettingProviders ProvidersOf(ConnectOptions options, string[] excluded)
+    {
+        var paths = new PathPolicy("connect.providers.allowed-paths", options.ProviderPaths) { Excluded = excluded };
+        var builtIn = new Dictionary<string, string> { ["env"] = "env", ["file"] = "file", ["dir"] = "directory", ["directory"] = "directory" };
+        return new(options.ProviderAliases.UnionBy(builtIn, static alias => alias.Key).ToDictionary(
+            static alias => alias.Key,
+            alias => new SettingProvider(alias.Value, paths, ("connect.providers.allowed-variables", options.ProviderVariables))));
+    }
+
+    /// <summary>The caller opens no shared client, so it needs no disposal.</summary>
+    private Caller CallerOf(ConnectorOwner? owner)
+    {
+        var principal = owner?.Principal ?? Context.Options.Connect.DefaultPrincipal;
+        if (principal is null && HttpAuthenticator.IsRequiredBy(Context.Node.ClientListener))
+        {
+            throw new PluginSettingsException(
+                "connect.default-principal",
+                "A Java worker saved this connector, so it has no principal. Set a default, or save the connector's settings again.");
+        }
+
+        return Context.CreateCaller(principal ?? Caller.Anonymous, IPAddress.TryParse(owner?.Address, out var from) ? from : IPAddress.Loopback);
+    }
+}
