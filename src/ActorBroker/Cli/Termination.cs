@@ -13,10 +13,13 @@ internal static class Termination
     {
         var stopping = new CancellationTokenSource();
         var running = command.InvokeAsync(settings, stopping.Token);
-        return running.IsCompleted ? running : EndInOrderAsync(running, stopping);
+
+        // A Connect worker limits its own shutdown, in which its tasks commit their offsets.
+        var timeout = command.CommandResult.Command.Name == "connect" ? Timeout.InfiniteTimeSpan : Patience;
+        return running.IsCompleted ? running : EndInOrderAsync(running, stopping, timeout);
     }
 
-    private static async Task<int> EndInOrderAsync(Task<int> running, CancellationTokenSource stopping)
+    private static async Task<int> EndInOrderAsync(Task<int> running, CancellationTokenSource stopping, TimeSpan timeout)
     {
         var ended = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, ExitCode.Interrupted));
@@ -28,7 +31,7 @@ internal static class Termination
         {
             signal.Cancel = true;
             stopping.Cancel();
-            if (!((IAsyncResult)running).AsyncWaitHandle.WaitOne(Patience))
+            if (!((IAsyncResult)running).AsyncWaitHandle.WaitOne(timeout))
             {
                 ended.TrySetResult(exitCode);
             }

@@ -1,11 +1,12 @@
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Server.Configs;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Start;
 
 /// <summary>The node's log: one line for each event on standard output, time in UTC. Written by hand because a node's start cannot wait for a logging framework.</summary>
-internal sealed class ConsoleLog(TextWriter output, LogSeverity minimum, LogFormat format) : ILoggerFactory
+internal sealed class ConsoleLog(TextWriter output, LogSeverity minimum, LogFormat format) : ILoggerFactory, ILogLevelControl
 {
     private readonly Lock gate = new();
     private long lostLines;
@@ -14,6 +15,8 @@ internal sealed class ConsoleLog(TextWriter output, LogSeverity minimum, LogForm
     public LogLevels Levels { get; } = new(minimum);
 
     public ILogger CreateLogger(string categoryName) => new Category(this, categoryName);
+
+    public void SetLevel(string category, LogSeverity level) => Levels.Set(category, level);
 
     /// <summary>Other providers are not taken.</summary>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("The node's log has one destination, standard output.");

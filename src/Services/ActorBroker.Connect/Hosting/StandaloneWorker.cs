@@ -1,0 +1,105 @@
+using System.Net;
+using System.Net.Sockets;
+using ActorBroker.Client;
+using ActorBroker.Connect.Api;
+using ActorBroker.Connect.Herding;
+using ActorBroker.Connect.Store;
+using ActorBroker.Http;
+using ActorBroker.Http.Connections;
+using ActorBroker.Http.Hosting;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Connect.Hosting;
+
+/// <summary>A worker outside a node, with its connectors in memory and its source offsets in a file.</summary>
+/// <param name="listener">The listening socket of the REST API.</param>
+internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILoggerFactory loggers) : IServiceNode
+{
+    private const int AcceptBackoffMs = 1000;
+
+    public BrokerOptions Options { get; init; } = new();
+
+    public ListenerOptions ClientListener { get; } = new();
+
+    public string ClusterId { get; private set; } = "";
+
+    public (bool IsReady, string Text) Health => (true, "the worker is ready");
+
+    public IReadOnlyList<int> LiveBrokers => [];
+
+    public INodeGateway? Gateway => null;
+
+    /// <summary>Creates the connectors, and runs until it is canceled.</summary>
+    /// <exception cref="FormatException">A connector is invalid. None has started.</exception>
+    public async Task RunAsync(IEnumerable<(string File, ConnectorInput Input)> connectors, CancellationToken stopping)
+    {
+        var id = host.LiveWorkers()[0];
+        await using var worker = new ConnectWorker(host, new MemoryWorkerStore(id), new WorkerLoggers(loggers));
+        var editor = new ConnectorEditor(worker, WorkerHost.Operator, stopping);
+        foreach (var (file, input) in connectors)
+        {
+            try
+            {
+                await editor.CreateAsync(input.Name, input.Settings, input.Target).ConfigureAwait(false);
+            }
+            catch (HttpProblem problem)
+            {
+                throw new FormatException($"{file}: {problem.Message.Replace(ConnectorEditor.ValidationHint, "")}", problem);
+            }
+        }
+
+        using (var admin = new KafkaAdmin(host.Access.CreateAdminOptions([])))
+        {
+            HerderTrace.Connecting(worker.Logger, host.Access.Properties["bootstrap.servers"]);
+            ClusterId = (await admin.DescribeClusterAsync(stopping).ConfigureAwait(false)).ClusterId ?? "";
+        }
+
+        HerderTrace.Listening(worker.Logger, id);
+        var (placing, serving) = (worker.RunAsync(stopping), ServeAsync(worker, stopping));
+        try
+        {
+            await Task.WhenAny(placing, serving).Unwrap().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            await Task.WhenAll(placing, serving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Loads the HTTP server at the first connection.</summary>
+    private async Task ServeAsync(ConnectWorker worker, CancellationToken stopping)
+    {
+        var connection = await AcceptAsync(stopping).ConfigureAwait(false);
+        var mount = new ServiceMount(ConfigAppender.ServiceName, "/connect", () => new StandaloneService(worker));
+        var port = new HttpPort((IPEndPoint)listener.LocalEndPoint!, mount.Name, null);
+        await using var server = await HttpHost.StartAsync(this, [mount], loggers).ConfigureAwait(false);
+        while (true)
+        {
+            server.Serve(connection, port);
+            connection = await AcceptAsync(stopping).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<Socket> AcceptAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            try
+            {
+                return await listener.AcceptAsync(stopping).ConfigureAwait(false);
+            }
+            catch (SocketException)
+            {
+                // The process may be out of file descriptors.
+                await Task.Delay(AcceptBackoffMs, stopping).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private sealed class StandaloneService(ConnectWorker worker) : ConnectApiService
+    {
+        protected override ConnectWorker OpenWorker() => worker;
+    }
+}
