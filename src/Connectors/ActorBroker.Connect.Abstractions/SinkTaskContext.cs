@@ -24,6 +24,9 @@ public readonly record struct SinkRecord(ConnectRecord Record, SinkPartition Ori
 /// <param name="Metadata">Text for the partition's next owner. Brokers allow 4,096 characters by default.</param>
 public readonly record struct SinkCheckpoint(long Offset, string Metadata);
 
+/// <summary>A topic for a sink's reports, with the sizes to use if it must be created.</summary>
+internal sealed record SinkReportTopic(string Name, int Partitions, short Replicas);
+
 /// <summary>What the worker provides to a sink task. Use it only during a call from the worker.</summary>
 public abstract class SinkTaskContext : ConnectorTaskContext
 {
@@ -48,4 +51,8 @@ public abstract class SinkTaskContext : ConnectorTaskContext
 
     /// <summary>Commits an offset now. It throws if the group has replaced this task, so it can fence an external write.</summary>
     public abstract ValueTask CommitAsync(SinkPartition partition, SinkCheckpoint checkpoint, CancellationToken cancellationToken);
+
+    /// <summary>Produces a report with a record's key and position. It is stored before the record's offset is committed.</summary>
+    internal virtual Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>
+        throw new NotSupportedException("Only a task that runs in a worker can write to a report topic.");
 }

@@ -46,14 +46,14 @@ internal sealed class JavaRegex
 
     /// <summary>Replaces the first match. <c>$1</c> and <c>${name}</c> are groups, and a backslash escapes a character.</summary>
     /// <exception cref="ConnectDataException">The replacement is malformed or names a missing group.</exception>
-    public string ReplaceFirst(string text, string replacement)
-    {
-        if (anywhere.Match(text) is not { Success: true } match)
-        {
-            return text;
-        }
+    public string ReplaceFirst(string text, string replacement) => anywhere.Replace(text, match => Expand(replacement, match), 1);
 
-        var result = new StringBuilder().Append(text, 0, match.Index);
+    /// <summary>Replaces every match, with the syntax of <see cref="ReplaceFirst"/>.</summary>
+    public string ReplaceAll(string text, string replacement) => anywhere.Replace(text, match => Expand(replacement, match));
+
+    private static string Expand(string replacement, Match match)
+    {
+        var result = new StringBuilder();
         for (var rest = replacement.AsSpan(); !rest.IsEmpty;)
         {
             var (part, length) = rest switch
@@ -67,7 +67,7 @@ internal sealed class JavaRegex
             rest = rest[length..];
         }
 
-        return result.Append(text.AsSpan(match.Index + match.Length)).ToString();
+        return result.ToString();
     }
 
     private static (string Value, int Length) ReadGroup(ReadOnlySpan<char> reference, Match match)

@@ -8,6 +8,7 @@ namespace ActorBroker.Connect.Runtime;
 internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
 {
     private readonly SinkFrameworkOptions options = clients.Spec.Sink;
+    private readonly HashSet<string> reportTopics = [];
     private KafkaProducer? producer;
     private volatile Exception? failure;
     private long unflushedBytes;
@@ -24,7 +25,7 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
 
     public async Task SendAsync(ConsumeResult record, ErrorStage stage, Exception error)
     {
-        if (producer is null)
+        if (producer is null || options.DeadLetterTopic.Length == 0)
         {
             return;
         }
@@ -42,10 +43,41 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
             Report(new DeliveryReport(null, rejection));
         }
 
-        var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), headers);
-        if (failure is not null || Interlocked.Add(ref unflushedBytes, size) > run.Runtime.Memory.ClientBytes)
+        await FlushIfFullAsync(letter, headers);
+    }
+
+    /// <summary>Writes a task's own report about a record, which is flushed like a dead letter. Calls must not overlap.</summary>
+    public async Task PublishAsync(SinkReportTopic topic, ConsumeResult record, byte[] value, CancellationToken cancellation)
+    {
+        if (reportTopics.Add(topic.Name))
         {
-            await FlushAsync();
+            if (run.Runtime.CheckOutputTopic(topic.Name) is { } problem)
+            {
+                throw new InvalidOperationException($"Failed to write a report: {problem}");
+            }
+
+            var replicas = await clients.LimitReplicasAsync(topic.Replicas, cancellation);
+            await clients.TryCreateAsync(new NewTopic(topic.Name, topic.Partitions, replicas), cancellation);
+        }
+
+        RecordHeader[] headers =
+        [
+            Input("topic", record.Partition.Topic), Input("partition", record.Partition.Partition), Input("offset", record.Offset),
+            Input("timestamp", record.TimestampMs),
+        ];
+        var report = new ProducerRecord(topic.Name, record.Key, value, Headers: headers);
+        producer ??= clients.CreateDeadLetterProducer(run.Setup.Id);
+        await producer.EnqueueAsync(report, Check, cancellation);
+        await FlushIfFullAsync(report, headers);
+
+        static RecordHeader Input(string name, object value) => new("input_record_" + name, Encoding.UTF8.GetBytes($"{value}"));
+
+        void Check(DeliveryReport delivery)
+        {
+            if (delivery.Error is { } error)
+            {
+                run.Fail(failure ??= new IOException($"Failed to write a report to {topic.Name}: {error.Message}", error));
+            }
         }
     }
 
@@ -71,6 +103,13 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
         RetriableConnectException => "org.apache.kafka.connect.errors.RetriableException",
         _ => error.GetType().ToString(),
     };
+
+    private Task FlushIfFullAsync(ProducerRecord record, RecordHeader[] headers)
+    {
+        var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), headers);
+        var isFull = Interlocked.Add(ref unflushedBytes, size) > run.Runtime.Memory.ClientBytes;
+        return isFull || failure is not null ? FlushAsync() : Task.CompletedTask;
+    }
 
     private RecordHeader[] Describe(ConsumeResult record, ErrorStage stage, Exception error) =>
     [

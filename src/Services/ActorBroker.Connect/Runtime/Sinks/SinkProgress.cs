@@ -165,6 +165,9 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
         run.Statistics.AddCommit(started);
     }
 
+    internal override Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>
+        deadLetters.PublishAsync(topic, (ConsumeResult)record.Consumed!, value, cancellationToken);
+
     private static TopicPartition ToKafka(SinkPartition partition) => new(partition.Topic, partition.Partition);
 
     private static void UnlessLost(Action usePartition)
