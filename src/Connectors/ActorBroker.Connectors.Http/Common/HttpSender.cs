@@ -1,0 +1,107 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text;
+using ActorBroker.Connect;
+
+namespace ActorBroker.Connectors.Http.Common;
+
+/// <summary>A response. If none arrived, the status is 0 and the body is the reason.</summary>
+/// <param name="Server">The scheme, host and port. Paths and queries can contain secrets.</param>
+internal sealed record HttpReply(string Server, int Status, string Body, TimeSpan? RetryAfter = null)
+{
+    private const int MaxQuotedChars = 500;
+
+    public bool IsSuccess => Status is >= 200 and < 300;
+
+    public bool IsTransient => Status is 0 or 408 or 429 or >= 500;
+
+    public override string ToString() => Status switch
+    {
+        0 => $"Failed to reach {Server}: {Body}",
+        >= 300 and < 400 => $"{Server} returned HTTP {Status}. Redirects are not followed: configure the final URL.",
+        401 or 407 => $"{Server} returned HTTP {Status}. Check the credentials.",
+        _ => $"{Server} returned HTTP {Status}. {Body[..Math.Min(Body.Length, MaxQuotedChars)].ReplaceLineEndings(" ")}".TrimEnd(),
+    };
+}
+
+/// <summary>Sends requests with bounded time and memory. It follows no redirects, so credentials reach only the configured host.</summary>
+internal sealed class HttpSender : IDisposable
+{
+    private readonly HttpMessageInvoker _client;
+    private readonly TimeSpan _timeout;
+
+    public HttpSender(SocketsHttpHandler handler, AddressGuard guard, TimeSpan timeout)
+    {
+        handler.AllowAutoRedirect = false;
+        handler.UseCookies = false;
+        handler.UseProxy = handler.Proxy is not null;
+        handler.ConnectCallback = guard.ConnectAsync;
+        handler.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // DNS changes take effect on new connections.
+        handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
+        _client = new(handler);
+        _timeout = timeout;
+    }
+
+    public static Uri ParseUrl(string setting, string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "", Fragment: "" }
+            ? url
+            : throw new PluginSettingsException(setting, "Expected an http:// or https:// URL without a user name, password or fragment.");
+
+    public static AuthenticationHeaderValue Basic(string user, string password) =>
+        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+
+    public static WebProxy? CreateProxy(string setting, string host, int port, string user, string password)
+    {
+        if (host.Length == 0)
+        {
+            return user.Length + password.Length == 0
+                ? null
+                : throw new PluginSettingsException(setting, "Set the proxy's host, or remove its credentials.");
+        }
+
+        return Uri.CheckHostName(host) == UriHostNameType.Unknown || port == 0
+            ? throw new PluginSettingsException(setting, "Expected a host name or an IP address, with the port in its separate setting.")
+            : new(new UriBuilder("http", host, port).Uri) { Credentials = user.Length > 0 ? new NetworkCredential(user, password) : null };
+    }
+
+    /// <summary>Doubles a delay with each retry, up to a minute, and adds jitter.</summary>
+    public static TimeSpan Backoff(TimeSpan first, int retry) => TimeSpan.FromMilliseconds(Math.Max(
+        first.TotalMilliseconds,
+        Math.Min(first.TotalMilliseconds * Math.Pow(2, Math.Min(retry, 20)), 60_000) * (1 - (Random.Shared.NextDouble() / 4))));
+
+    /// <param name="maxChars">Where the response body is truncated.</param>
+    /// <exception cref="UnauthorizedAccessException">The address is forbidden.</exception>
+    public async Task<HttpReply> SendAsync(HttpRequestMessage request, int maxChars, CancellationToken cancellationToken)
+    {
+        var server = request.RequestUri!.GetLeftPart(UriPartial.Authority);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(_timeout);
+        try
+        {
+            using var response = await _client.SendAsync(request, deadline.Token);
+            using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(deadline.Token));
+            var (body, chunk) = (new StringBuilder(), new char[1024]);
+            while (body.Length < maxChars && await reader.ReadAsync(chunk, deadline.Token) is > 0 and var count)
+            {
+                body.Append(chunk, 0, Math.Min(count, maxChars - body.Length));
+            }
+
+            var headers = response.Headers;
+            var retryAfter = headers.RetryAfter?.Delta ?? headers.RetryAfter?.Date - (headers.Date ?? DateTimeOffset.UtcNow);
+            return new(server, (int)response.StatusCode, body.ToString(), retryAfter);
+        }
+        catch (HttpRequestException error) when (error.InnerException is UnauthorizedAccessException forbidden)
+        {
+            throw forbidden;
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return new(server, 0, deadline.IsCancellationRequested
+                ? $"no response in {_timeout.TotalMilliseconds} ms."
+                : error.GetBaseException().Message.TrimEnd('.') + ".");
+        }
+    }
+
+    public void Dispose() => _client.Dispose();
+}

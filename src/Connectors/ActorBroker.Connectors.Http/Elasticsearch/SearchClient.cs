@@ -1,0 +1,152 @@
+using System.IO.Compression;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+using ActorBroker.Connectors.Http.Common;
+
+namespace ActorBroker.Connectors.Http.Elasticsearch;
+
+/// <summary>Calls the REST API that Elasticsearch and OpenSearch share. Elastic's client library rejects OpenSearch.</summary>
+internal sealed class SearchClient : IDisposable
+{
+    private const string UrlSetting = "connection.url";
+    private const int MaxResponseChars = 16 << 20;
+
+    private readonly ElasticsearchOptions _options;
+    private readonly PluginContext _context;
+    private readonly Uri[] _nodes;
+    private readonly HttpSender _sender;
+    private volatile int _preferred;
+
+    public SearchClient(ElasticsearchOptions options, PluginContext context)
+    {
+        (_options, _context) = (options, context);
+        _nodes = [.. options.Urls.Select(static url =>
+            HttpSender.ParseUrl(UrlSetting, $"{(url.Contains("://") ? "" : "http://")}{url.TrimEnd('/')}/"))];
+        var scheme = options.SecurityProtocol == "SSL" ? "https" : _nodes.FirstOrDefault()?.Scheme;
+        if (_nodes is [] || _nodes.Any(node => node.Scheme != scheme || node.Query.Length > 0))
+        {
+            throw new PluginSettingsException(UrlSetting, $"Expected URLs that all start with {scheme ?? "http"}:// and have no query.");
+        }
+
+        if (options.User is "" != options.Password is "")
+        {
+            throw new PluginSettingsException("connection.password", "Set both connection.username and connection.password, or neither.");
+        }
+
+        var handler = new SocketsHttpHandler
+        {
+            ConnectTimeout = options.ConnectTimeout,
+            PooledConnectionIdleTimeout = options.MaxIdleTime,
+            SslOptions = HttpsSettings.Load(options, "elastic.https.ssl.", context),
+            Proxy = HttpSender.CreateProxy("proxy.host", options.ProxyHost, options.ProxyPort, options.ProxyUser, options.ProxyPassword),
+        };
+        _sender = new(handler, new(context.AllowsAmbientCredentials), options.ConnectTimeout + options.ReadTimeout);
+    }
+
+    public async Task CheckConnectionAsync(CancellationToken cancellationToken)
+    {
+        // A user who may only write gets 403 here.
+        if (await SendOnceAsync(HttpMethod.Head, "", default, cancellationToken) is { IsSuccess: false, Status: not 403 } reply)
+        {
+            throw new PluginSettingsException(reply.Status == 401 ? "connection.username" : UrlSetting, reply.ToString());
+        }
+    }
+
+    /// <summary>Creates an index or data stream if it is missing, and adds a mapping unless it has one, as from a template.</summary>
+    public async Task PrepareAsync(string name, bool isDataStream, ConnectSchema? schema, CancellationToken cancellationToken)
+    {
+        var path = Uri.EscapeDataString(name);
+        if ((await SendAsync(HttpMethod.Head, path, default, cancellationToken)).Status == 404)
+        {
+            var created = _options.Resources is []
+                ? await SendAsync(HttpMethod.Put, isDataStream ? $"_data_stream/{path}" : path, default, cancellationToken)
+                : throw new PluginSettingsException("topic.to.external.resource.mapping", $"{name} does not exist. Create it first.");
+            if (!created.Body.Contains("resource_already_exists_exception"))
+            {
+                Check(created, "create");
+            }
+        }
+
+        if (schema is not null && !isDataStream)
+        {
+            var current = Check(await SendAsync(HttpMethod.Get, $"{path}/_mapping", default, cancellationToken), "read the mapping of");
+            if (JsonNode.Parse(current.Body)!.AsObject().All(static index => index.Value?["mappings"] is JsonObject { Count: 0 }))
+            {
+                var mapping = JsonSerializer.SerializeToUtf8Bytes(SearchMapping.Of(schema, _options.CompactMaps));
+                Check(await SendAsync(HttpMethod.Put, $"{path}/_mapping", mapping, cancellationToken), "set the mapping of");
+            }
+        }
+
+        HttpReply Check(HttpReply reply, string action) =>
+            reply.IsSuccess ? reply : throw new HttpRequestException($"Failed to {action} {name}: {reply}");
+    }
+
+    /// <summary>Sends a request, and retries transient failures.</summary>
+    public async Task<HttpReply> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
+    {
+        body = _options.Compression && !body.IsEmpty ? Compress(body.Span) : body;
+        for (var retries = 0; ; retries++)
+        {
+            var reply = await SendOnceAsync(method, path, body, cancellationToken);
+            if (!reply.IsTransient)
+            {
+                return reply;
+            }
+
+            await BackOffAsync(retries, reply.ToString(), cancellationToken);
+        }
+    }
+
+    /// <summary>Waits before a retry, or throws if none is left.</summary>
+    public Task BackOffAsync(int retries, string reason, CancellationToken cancellationToken)
+    {
+        if (retries >= _options.MaxRetries)
+        {
+            throw new HttpRequestException($"{reason} The request failed after max.retries={retries}.");
+        }
+
+        _context.Logger.RetryingSearchRequest(reason);
+        return Task.Delay(HttpSender.Backoff(_options.RetryBackoff, retries), _context.Time, cancellationToken);
+    }
+
+    public void Dispose() => _sender.Dispose();
+
+    private static byte[] Compress(ReadOnlySpan<byte> body)
+    {
+        using var compressed = new MemoryStream();
+        using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest))
+        {
+            gzip.Write(body);
+        }
+
+        return compressed.ToArray();
+    }
+
+    /// <summary>Tries each node until one responds, starting with the one that responded last.</summary>
+    private async Task<HttpReply> SendOnceAsync(
+        HttpMethod method, string path, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
+    {
+        for (var (node, left) = (_preferred, _nodes.Length); ; node = (node + 1) % _nodes.Length)
+        {
+            using var request = new HttpRequestMessage(method, _nodes[node].AbsoluteUri + path);
+            request.Headers.Authorization = _options.User is "" ? null : HttpSender.Basic(_options.User, _options.Password);
+            if (!body.IsEmpty)
+            {
+                request.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new("application/json") } };
+                if (_options.Compression)
+                {
+                    request.Content.Headers.ContentEncoding.Add("gzip");
+                }
+            }
+
+            var reply = await _sender.SendAsync(request, MaxResponseChars, cancellationToken);
+            if (reply.Status is not (0 or 502 or 503 or 504) || --left == 0)
+            {
+                _preferred = node;
+                return reply;
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using System.Buffers;
+using System.Text;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+
+namespace ActorBroker.Connectors.Http.Requests;
+
+/// <summary>A record as part of a request. A null body is a deletion.</summary>
+internal sealed record RequestPart(SinkRecord Source, string Url, string BatchKey, (string Name, string Value)[] Headers, byte[]? Body)
+{
+    public bool CanJoin(RequestPart other) => Body is not null && other.Body is not null && Url == other.Url && BatchKey == other.BatchKey
+        && Headers.AsSpan().SequenceEqual(other.Headers);
+}
+
+/// <summary>Converts records to HTTP requests.</summary>
+internal sealed class RequestFormatter
+{
+    private readonly HttpSinkOptions _options;
+    private readonly ConnectJsonWriter? _json;
+    private readonly (JavaRegex Pattern, string Replacement)[] _replacements;
+    private readonly string _prefix;
+    private readonly string _separator;
+    private readonly string _suffix;
+
+    public RequestFormatter(HttpSinkOptions options, PluginContext context)
+    {
+        _options = options;
+        _json = options.BodyFormat == "json" ? new() { NumericDecimals = true } : null;
+        _replacements = ParseReplacements(options);
+        var isArray = _json is not null && options.JsonAsArray;
+        _prefix = Untrimmed("batch.prefix", options.BatchPrefix) + (isArray ? "[" : "");
+        _separator = Untrimmed("batch.separator", options.BatchSeparator);
+        _suffix = (isArray ? "]" : "") + Untrimmed("batch.suffix", options.BatchSuffix);
+        Headers = new("headers", options.Headers, options.HeaderSeparator);
+        if (isArray && options.BatchSeparator != ",")
+        {
+            throw new PluginSettingsException("batch.separator", "A JSON array needs commas. Set batch.json.as.array=false.");
+        }
+
+        if (options.IdempotencyHeader.Length > 0 && !RequestHeaderList.IsValid(options.IdempotencyHeader, ""))
+        {
+            throw new PluginSettingsException("idempotency.header", "Expected a header name, such as Idempotency-Key.");
+        }
+
+        // Binding trims values, but a newline is a common separator.
+        string Untrimmed(string setting, string bound) => context.ConnectorSettings.GetValueOrDefault(setting) ?? bound;
+    }
+
+    public RequestHeaderList Headers { get; }
+
+    /// <exception cref="ConnectDataException">The record cannot be sent.</exception>
+    public RequestPart Format(SinkRecord source) => new(
+        source, RecordTemplate.ExpandUrl(_options.Url, source.Record), RecordTemplate.Expand(_options.BatchKey, source.Record),
+        RequestHeaderList.Forwarded(source.Record), source.Record.Value.Value is null ? null : BodyOf(source.Record));
+
+    public HttpRequestMessage CreateRequest(List<RequestPart> batch)
+    {
+        var request = new HttpRequestMessage(batch[0].Body is null ? HttpMethod.Delete : HttpMethod.Parse(_options.Method), batch[0].Url);
+        if (batch[0].Body is not null)
+        {
+            var body = new ArrayBufferWriter<byte>();
+            foreach (var (index, part) in batch.Index())
+            {
+                Encoding.UTF8.GetBytes(index == 0 ? _prefix : _separator, body);
+                body.Write(part.Body);
+            }
+
+            Encoding.UTF8.GetBytes(_suffix, body);
+            request.Content = new ReadOnlyMemoryContent(body.WrittenMemory);
+            request.Content.Headers.ContentType = _json is null ? new("text/plain", "utf-8") : new("application/json");
+        }
+
+        request.Headers.UserAgent.ParseAdd("ActorBroker-Connect");
+        RequestHeaderList.Set(request, batch[0].Headers);
+        RequestHeaderList.Set(request, Headers.Entries);
+        if (_options.IdempotencyHeader.Length > 0)
+        {
+            var ranges = batch.GroupBy(static part => part.Source.Origin, static part => part.Source.Offset).Select(static offsets =>
+                $"{offsets.Key.Topic}+{offsets.Key.Partition}+{offsets.First()}{(offsets.Count() > 1 ? $"-{offsets.Last()}" : "")}");
+            RequestHeaderList.Set(request, (_options.IdempotencyHeader, string.Join(';', ranges)));
+        }
+
+        return request;
+    }
+
+    private static (JavaRegex, string)[] ParseReplacements(HttpSinkOptions options)
+    {
+        if (options is { Patterns: "", Replacements: "" })
+        {
+            return [];
+        }
+
+        var patterns = options.Patterns.Split(options.RegexSeparator, StringSplitOptions.RemoveEmptyEntries);
+        var replacements = options.Replacements.Split(options.RegexSeparator);
+        return patterns.Length == replacements.Length
+            ? [.. patterns.Select(static pattern => JavaRegex.FromSetting("regex.patterns", pattern)).Zip(replacements)]
+            : throw new PluginSettingsException("regex.replacements", "Expected one replacement for each entry of regex.patterns.");
+    }
+
+    private byte[] BodyOf(ConnectRecord record)
+    {
+        var body = _json?.Payload(record.Value).ToArray() ?? record.Value.Value as byte[]
+            ?? Encoding.UTF8.GetBytes(JavaText.Of(record.Value.Value));
+        foreach (var (pattern, template) in _replacements)
+        {
+            var replacement = template.Replace("${topic}", Literal(record.Topic)).Replace("${key}", Literal(record.Key.Value));
+            body = Encoding.UTF8.GetBytes(pattern.ReplaceAll(Encoding.UTF8.GetString(body), replacement));
+        }
+
+        return body;
+
+        static string Literal(object? value) => RecordTemplate.TextOf(value).Replace(@"\", @"\\").Replace("$", @"\$");
+    }
+}
