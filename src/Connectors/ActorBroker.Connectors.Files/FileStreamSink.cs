@@ -28,8 +28,15 @@ internal sealed class FileStreamSink : SinkConnector<FileSinkOptions>
     private Stream? stream;
     private bool isDirty;
 
+    public override Task ValidateAsync(CancellationToken cancellationToken)
+    {
+        FileSetting.RequireUnlessStandalone(Context, Options.File);
+        return Task.CompletedTask;
+    }
+
     public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
     {
+        FileSetting.RequireUnlessStandalone(Context, Options.File);
         stream = string.IsNullOrEmpty(Options.File) ? Console.OpenStandardOutput() : Open(ResolvePath());
         if (stream.CanSeek)
         {

@@ -50,8 +50,17 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     /// <summary>Gets the limit of a line and of a batch, whose strings take twice as much again.</summary>
     private long MaxBytes => Context.BufferLimitBytes / 4;
 
-    public override IAsyncEnumerable<SourceBatch> ReadAsync(SourceTaskContext task, CancellationToken cancellationToken) =>
-        FileName.Length > 0 ? FollowAsync(task, cancellationToken) : ReadStreamAsync(Console.OpenStandardInput(), cancellationToken);
+    public override Task ValidateAsync(CancellationToken cancellationToken)
+    {
+        FileSetting.RequireUnlessStandalone(Context, Options.File);
+        return Task.CompletedTask;
+    }
+
+    public override IAsyncEnumerable<SourceBatch> ReadAsync(SourceTaskContext task, CancellationToken cancellationToken)
+    {
+        FileSetting.RequireUnlessStandalone(Context, Options.File);
+        return FileName.Length > 0 ? FollowAsync(task, cancellationToken) : ReadStreamAsync(Console.OpenStandardInput(), cancellationToken);
+    }
 
     public override Task<bool> AlterOffsetsAsync(IReadOnlyList<SourcePosition> positions, CancellationToken cancellationToken)
     {

@@ -109,6 +109,10 @@ internal sealed class OptionsDefinition
         {
             return new(name, $"Invalid value for configuration {name}: {error.Message}");
         }
+        catch (TargetInvocationException error) when (error.InnerException is PluginSettingsException rejected)
+        {
+            return rejected.Errors[0];
+        }
     }
 
     private string? CheckUndeclared(string name, string value)

@@ -3,7 +3,16 @@ namespace ActorBroker.Connect.Data.Transforms;
 internal sealed class RegexRouterOptions
 {
     [Setting("regex", "A Java regular expression that the whole topic name must match.")]
-    public required string Pattern { get; init; }
+    public required string Pattern
+    {
+        get;
+        init
+        {
+            // Checked here, so that validation reports it together with a missing replacement.
+            _ = JavaRegex.FromSetting("regex", value);
+            field = value;
+        }
+    }
 
     [Setting("replacement", "The new topic name, in which $1 and ${name} are groups of the match.")]
     public required string Replacement { get; init; }
