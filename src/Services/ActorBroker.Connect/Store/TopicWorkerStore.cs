@@ -25,7 +25,13 @@ internal sealed class TopicWorkerStore(ServiceContext context, string workerId, 
 
     public override bool IsActive => opened.Task.IsCompleted && blocker is null;
 
-    public override string? Problem => blocker ?? (topics.Find(configTopic) is { Leader: < 0 } ? $"{configTopic} has no leader" : null);
+    public override string? Problem => blocker ?? topics.Find(configTopic) switch
+    {
+        { Leader: < 0 } => $"{configTopic} has no leader",
+        not null when !context.Node.Gateway!.ReachesAllNodes =>
+            "some brokers accept no requests from services; set cluster.cookie or cluster.tls on all nodes, and finish any upgrade",
+        _ => null,
+    };
 
     public override async Task<ConfigState> ReadAsync(CancellationToken cancellation)
     {
