@@ -20,6 +20,9 @@ internal sealed class FileLineBuffer(Encoding encoding)
     /// <summary>Gets or sets the position after the last line returned.</summary>
     public long Position { get; set; }
 
+    /// <summary>Gets whether an unfinished line fills the buffer, so that the next read may exceed the limit.</summary>
+    public bool IsFull => end - start == buffer.Length;
+
     /// <summary>Gets the size of a code unit in bytes.</summary>
     public int Width => lineFeed.Length;
 

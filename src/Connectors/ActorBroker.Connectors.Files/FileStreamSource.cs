@@ -140,7 +140,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
         {
             cancellation.ThrowIfCancellationRequested();
             lines.Advance(count);
-            while (Collect(lines, isFinal: false) || (count == 0 && records.Count > 0))
+            while (Collect(lines, isFinal: false) || ((count == 0 || lines.IsFull) && records.Count > 0))
             {
                 yield return TakeBatch(MoveTo(file, lines.Position));
             }
