@@ -30,7 +30,7 @@ internal static class CommandLine
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
         "verify-share-consumer",
-        "schemas", "connect", "backup", "restore", "completion",
+        "schemas", "connectors", "connect", "backup", "restore", "completion",
     ];
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
@@ -127,6 +127,7 @@ internal static class CommandLine
         "verify-producer" => VerifyProducerCommand.Build(context),
         "verify-consumer" => VerifyConsumerCommand.Build(context),
         "verify-share-consumer" => VerifyShareConsumerCommand.Build(context),
+        "connectors" => Connectors.ConnectorsCommand.Build(context),
         "schemas" => SchemasCommand.Build(context),
         "connect" => ConnectCommand.Build(context),
         "backup" => BackupCommand.Build(context),

@@ -80,7 +80,7 @@ internal static class RegistryConnection
         .GroupBy(static setting => setting.Key.StartsWith(Prefix, StringComparison.Ordinal) ? setting.Key[Prefix.Length..] : setting.Key)
         .ToDictionary(static group => group.Key, static group => group.Last().Value.Trim());
 
-    private static IEnumerable<string> HostsOf(ClientOptions cluster) => cluster.BootstrapServers
+    public static IEnumerable<string> HostsOf(ClientOptions cluster) => cluster.BootstrapServers
         .Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)
         .Select(static server => new Uri($"http://{server.Split("://")[^1]}").Host).Distinct();
 

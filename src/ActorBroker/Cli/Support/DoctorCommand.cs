@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.Options;
 using ActorBroker.Cli.Transactions;
 using ActorBroker.Client;
@@ -18,6 +19,8 @@ internal sealed class DoctorCommand(CommandContext context)
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<int?> watch = CommonOptions.Number(
         "--watch-ms", "How long to watch groups that may be stuck, in milliseconds. Skipped if there are none. Default: 10000.");
+    private readonly Option<string?> connectUrl = ConnectRestClient.UrlOption(
+        "Check connectors through this worker, which also finds skipped records. By default, Connect's status topic is read.");
 
     public static Command Build(CommandContext context)
     {
@@ -25,7 +28,7 @@ internal sealed class DoctorCommand(CommandContext context)
         var command = new Command(
             "doctor", "Check a cluster, and optionally a local node, and suggest fixes. The command fails if it finds a problem.")
         {
-            self.watch, self.access, self.json,
+            self.watch, self.connectUrl, self.access, self.json,
         };
         self.node.AddTo(command);
         command.SetAction(self.RunAsync);
@@ -45,6 +48,7 @@ internal sealed class DoctorCommand(CommandContext context)
         {
             await using var admin = new KafkaAdmin(settings, inTurn: true);
             await LookAsync(admin, settings.Security?.Tls is not null, TimeSpan.FromMilliseconds(arguments.GetValue(watch) ?? 10_000), found, cancellation);
+            found.AddRange(await CheckConnectorsAsync(admin, settings, arguments, cancellation));
         }
         catch (KafkaException problem)
         {
@@ -132,6 +136,25 @@ internal sealed class DoctorCommand(CommandContext context)
             await Task.Delay(watched, cancellation);
             found.AddRange(GroupHealth.Compare(before, await groups.LookAsync(cancellation), watched));
         }
+    }
+
+    private async Task<List<Finding>> CheckConnectorsAsync(
+        KafkaAdmin admin, ClientOptions settings, ParseResult arguments, CancellationToken cancellation)
+    {
+        if (arguments.GetValue(connectUrl) is { } url)
+        {
+            return await ConnectChecks.OfWorkerAsync(url, settings, cancellation);
+        }
+
+        var name = (node.IsGiven(arguments) ? node.Load(arguments).Connect : new()).StatusTopic;
+        if ((await admin.ListTopicsAsync(includeInternal: true, cancellation)).FirstOrDefault(one => one.Name == name) is not { } topic)
+        {
+            return [];
+        }
+
+        context.Progress("checking connectors");
+        var consumer = access.Settings(arguments).With("enable.auto.commit", false).Consumer();
+        return await ConnectChecks.OfStatusTopicAsync(consumer, topic, cancellation);
     }
 
     private void Show(Finding[] found, bool asJson)
