@@ -41,7 +41,8 @@ internal sealed class WorkerPropertiesFile
             BaseDirectory = ".",
             Excluded = [path, offsets ?? path, .. options.PluginPath],
         };
-        Host = new WorkerHost(options, ReadAccess(), files, new(List("config.providers").Distinct().ToDictionary(static name => name, ReadProvider)))
+        var declared = List("config.providers").Distinct().ToDictionary(static name => name, ReadProvider);
+        Host = new WorkerHost(options, ReadAccess(), files, new(declared))
         {
             OffsetFile = offsets,
         };
@@ -49,7 +50,8 @@ internal sealed class WorkerPropertiesFile
         RequireDefault("connector.client.config.override.policy", "All");
         RequireDefault("exactly.once.source.support", "disabled");
         CheckRemaining();
-        _ = offsets ?? throw Invalid(OffsetFile, "the setting is missing. Set it to the file that stores the offsets of source connectors.");
+        _ = offsets
+            ?? throw Invalid(OffsetFile, "the setting is missing. Set it to the file that stores the offsets of source connectors.");
     }
 
     public WorkerHost Host { get; }
@@ -116,7 +118,8 @@ internal sealed class WorkerPropertiesFile
             ProviderPackage + "EnvVarConfigProvider" => "env",
             ProviderPackage + "FileConfigProvider" => "file",
             ProviderPackage + "DirectoryConfigProvider" => "directory",
-            _ => throw Invalid($"{prefix}.class", $"expected {ProviderPackage}EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider."),
+            _ => throw Invalid(
+                $"{prefix}.class", $"expected {ProviderPackage}EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider."),
         };
         var (paths, pattern) = ($"{prefix}.param.allowed.paths", $"{prefix}.param.allowlist.pattern");
         return new(kind, new PathPolicy(paths, List(paths)) { BaseDirectory = "." }, (pattern, Text(pattern)));
@@ -130,10 +133,12 @@ internal sealed class WorkerPropertiesFile
         if (!url.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) || url.Contains(',')
             || HostPort.TryParse(url[Scheme.Length..]) is not { } address)
         {
-            throw Invalid("listeners", "expected one address, such as http://127.0.0.1:8083. For TLS and logins, run connectors in a node.");
+            throw Invalid(
+                "listeners", "expected one address, such as http://127.0.0.1:8083. For TLS and logins, run connectors in a node.");
         }
 
-        if (Flag(AllowRemote, false) || address.Host == "localhost" || (IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)))
+        if (Flag(AllowRemote, false) || address.Host == "localhost"
+            || (IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)))
         {
             return address;
         }

@@ -52,7 +52,8 @@ internal sealed record ConnectorInput(string Name, Dictionary<string, string> Se
 
     /// <summary>Returns an object's members. As in Kafka, the last of a repeated name wins.</summary>
     public static Dictionary<string, JsonElement> MembersOf(JsonElement json, string subject) => json.ValueKind == JsonValueKind.Object
-        ? json.EnumerateObject().GroupBy(static member => member.Name).ToDictionary(static same => same.Key, static same => same.Last().Value)
+        ? json.EnumerateObject().GroupBy(static member => member.Name)
+            .ToDictionary(static same => same.Key, static same => same.Last().Value)
         : throw new JsonException($"{subject} must be a JSON object.");
 
     /// <exception cref="JsonException">The text is malformed, or has an escape that is not valid Unicode.</exception>
@@ -72,7 +73,8 @@ internal sealed record ConnectorInput(string Name, Dictionary<string, string> Se
     {
         JsonValueKind.Null or JsonValueKind.Undefined => null,
         JsonValueKind.String => value.GetString(),
-        JsonValueKind.Object when name == "config" => throw new JsonException("Send only the settings, without name and config around them."),
+        JsonValueKind.Object when name == "config" =>
+            throw new JsonException("Send only the settings, without name and config around them."),
         JsonValueKind.Object or JsonValueKind.Array =>
             throw new JsonException($"The value of {name} must be a string. Separate the items of a list with commas."),
         _ => value.GetRawText(),

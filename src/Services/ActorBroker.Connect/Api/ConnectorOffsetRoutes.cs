@@ -28,7 +28,8 @@ internal static class ConnectorOffsetRoutes
         var connector = await call.FindAsync().ConfigureAwait(false);
         var positions = await RunAsync(call, connector, setup => call.Worker.Runtime.ReadOffsetsAsync(setup, call.Cancellation))
             .ConfigureAwait(false);
-        var offsets = positions.Select(static one => new JsonObject { ["partition"] = ToJson(one.Partition), ["offset"] = ToJson(one.Offset) });
+        var offsets = positions
+            .Select(static one => new JsonObject { ["partition"] = ToJson(one.Partition), ["offset"] = ToJson(one.Offset) });
         return new JsonObject { ["offsets"] = offsets.ToJsonArray() };
     }
 
@@ -63,7 +64,8 @@ internal static class ConnectorOffsetRoutes
     {
         var connector = await WaitUntilStoppedAsync(call).ConfigureAwait(false);
         await call.Worker.FenceAsync(call.Name, call.Cancellation).ConfigureAwait(false);
-        var isComplete = await RunAsync(call, connector, setup => call.Worker.Runtime.AlterOffsetsAsync(setup, positions, call.Cancellation))
+        var isComplete = await RunAsync(
+            call, connector, setup => call.Worker.Runtime.AlterOffsetsAsync(setup, positions, call.Cancellation))
             .ConfigureAwait(false);
         var action = positions is null ? "reset" : "altered";
         return new JsonObject

@@ -33,7 +33,11 @@ internal static class ConnectorViews
 
     public static JsonObject Status(UnitId unit, UnitStatus status) => new JsonObject
     {
-        ["id"] = unit.Task, ["state"] = status.State, ["worker_id"] = status.WorkerId, ["version"] = status.Version, ["trace"] = status.Trace,
+        ["id"] = unit.Task,
+        ["state"] = status.State,
+        ["worker_id"] = status.WorkerId,
+        ["version"] = status.Version,
+        ["trace"] = status.Trace,
     }.WithoutNulls();
 
     private static string TypeOf(ConnectWorker worker, StoredConnector connector) =>

@@ -17,7 +17,8 @@ internal static class LifecycleRoutes
             ConnectorViews.Status(call.Worker, await call.FindAsync($"No status found for connector {call.Name}").ConfigureAwait(false))),
         new("GET", Connector + "/tasks/{task}/status", "Returns the state of a task.", GetTaskStatusAsync),
         new("PUT", $"{Connector}/pause", "Pauses a connector's tasks.", static call => SetTargetAsync(call, TargetState.Paused)),
-        new("PUT", $"{Connector}/resume", "Resumes a paused or stopped connector.", static call => SetTargetAsync(call, TargetState.Started)),
+        new("PUT", $"{Connector}/resume", "Resumes a paused or stopped connector.",
+            static call => SetTargetAsync(call, TargetState.Started)),
         new("PUT", $"{Connector}/stop", "Shuts down a connector's tasks.", static call => SetTargetAsync(call, TargetState.Stopped)),
         new("POST", $"{Connector}/restart", "Restarts a connector.", RestartAsync) { Query = ["includeTasks", "onlyFailed"] },
         new("POST", Connector + "/tasks/{task}/restart", "Restarts a task.", RestartTaskAsync),
@@ -59,7 +60,8 @@ internal static class LifecycleRoutes
         }
 
         var plan = ConnectorViews.Status(
-            call.Worker, connector, (unit, status) => (includeTasks || unit.Task is null) && (!onlyFailed || status.State == UnitStatus.Failed));
+            call.Worker, connector,
+            (unit, status) => (includeTasks || unit.Task is null) && (!onlyFailed || status.State == UnitStatus.Failed));
         await call.ChangeAsync(_ => [ConfigRecord.Restart(call.Name, includeTasks, onlyFailed)]).ConfigureAwait(false);
         return call.Respond(202, plan);
     }
@@ -79,7 +81,8 @@ internal static class LifecycleRoutes
     {
         Require(call.Worker.Host.Options.TopicTracking, "Topic tracking is disabled.");
         await call.ReadAsync().ConfigureAwait(false);
-        return new JsonObject { [call.Name] = new JsonObject { ["topics"] = call.Worker.Store.Statuses.TopicsOf(call.Name).ToJsonArray() } };
+        var topics = call.Worker.Store.Statuses.TopicsOf(call.Name);
+        return new JsonObject { [call.Name] = new JsonObject { ["topics"] = topics.ToJsonArray() } };
     }
 
     private static async Task<JsonNode?> ResetTopicsAsync(ConnectCall call)

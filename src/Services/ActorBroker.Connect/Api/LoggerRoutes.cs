@@ -36,7 +36,8 @@ internal static class LoggerRoutes
             return loggers.Set(name, level).ToJsonArray();
         }
 
-        await call.Worker.Store.WriteAsync(_ => [ConfigRecord.Logger(name, text.ToUpperInvariant())], call.Cancellation).ConfigureAwait(false);
+        await call.Worker.Store.WriteAsync(_ => [ConfigRecord.Logger(name, text.ToUpperInvariant())], call.Cancellation)
+            .ConfigureAwait(false);
         return call.Respond(204);
     }
 }

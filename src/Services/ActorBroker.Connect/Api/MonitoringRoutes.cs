@@ -64,7 +64,8 @@ internal static class MonitoringRoutes
     private static async Task<List<JsonNode>> GatherAsync(ConnectCall call, WorkerCommand command, UnitId? target) =>
     [
         .. (await call.Worker.BroadcastAsync(command, target, call.Cancellation).ConfigureAwait(false))
-            .SelectMany(static reply => reply.Tasks ?? []).Select(static task => task!.DeepClone()).OrderBy(static task => (int)task["id"]!),
+            .SelectMany(static reply => reply.Tasks ?? []).Select(static task => task!.DeepClone())
+            .OrderBy(static task => (int)task["id"]!),
     ];
 
     private static async Task<JsonNode?> CheckHealthAsync(ConnectCall call)

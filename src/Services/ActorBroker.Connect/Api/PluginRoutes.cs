@@ -16,7 +16,10 @@ internal static class PluginRoutes
     private const string Config = "/connector-plugins/{plugin}/config";
 
     private static readonly PluginKind[] Kinds =
-        [PluginKind.Sink, PluginKind.Source, PluginKind.Transformation, PluginKind.Predicate, PluginKind.Converter, PluginKind.HeaderConverter];
+    [
+        PluginKind.Sink, PluginKind.Source, PluginKind.Transformation, PluginKind.Predicate, PluginKind.Converter,
+        PluginKind.HeaderConverter,
+    ];
 
     public static ConnectRoute[] All =>
     [
@@ -69,7 +72,8 @@ internal static class PluginRoutes
 
     private static async Task<JsonNode?> ValidateAsync(ConnectCall call)
     {
-        var (settings, type) = (ConnectorInput.ReadSettings(await call.ReadJsonAsync().ConfigureAwait(false)), call.Request.Route("plugin"));
+        var settings = ConnectorInput.ReadSettings(await call.ReadJsonAsync().ConfigureAwait(false));
+        var type = call.Request.Route("plugin");
         if (!settings.TryAdd(ClassSetting, type)
             && Resolve(call, PluginKind.Connector, settings[ClassSetting], 400) != Resolve(call, PluginKind.Connector, type, 400))
         {
@@ -95,7 +99,8 @@ internal static class PluginRoutes
                     ["value"] = value is null ? null : secrets.Hide(name, value),
                     ["recommended_values"] = Recommend(call, name, setting).ToJsonArray(),
                     ["errors"] = errors[name].ToJsonArray(),
-                    ["visible"] = errors.Contains(name) || setting?.Definition is not ({ IsPrefix: true } or { AllowedValues: [_], IsRequired: false }),
+                    ["visible"] = errors.Contains(name)
+                        || setting?.Definition is not ({ IsPrefix: true } or { AllowedValues: [_], IsRequired: false }),
                 },
             };
         return new JsonObject
@@ -123,13 +128,16 @@ internal static class PluginRoutes
 
     /// <param name="setting">Null for a setting that no plug-in declares.</param>
     /// <param name="counts">The number of settings so far in each group.</param>
-    private static JsonObject Define(string name, DescribedSetting? setting, SecretSettings secrets, Dictionary<string, int> counts) => new()
+    private static JsonObject Define(
+        string name, DescribedSetting? setting, SecretSettings secrets, Dictionary<string, int> counts) => new()
     {
         ["name"] = name,
         ["type"] = setting?.TypeName ?? "STRING",
         ["required"] = setting?.Definition.IsRequired ?? false,
         ["default_value"] = setting?.Default is { } value ? secrets.Hide(name, value) : null,
-        ["importance"] = setting?.Definition is { IsRequired: false } option ? option.Attribute.Importance.ToString().ToUpperInvariant() : "HIGH",
+        ["importance"] = setting?.Definition is { IsRequired: false } option
+            ? option.Attribute.Importance.ToString().ToUpperInvariant()
+            : "HIGH",
         ["documentation"] = setting?.Definition.Attribute.Description ?? "",
         ["group"] = setting?.Group,
         ["order_in_group"] = setting?.Group is { } group ? counts[group] = counts.GetValueOrDefault(group) + 1 : -1,

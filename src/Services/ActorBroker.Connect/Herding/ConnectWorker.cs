@@ -67,7 +67,8 @@ internal sealed class ConnectWorker : IAsyncDisposable
         try
         {
             return Catalog.Resolve(
-                PluginKind.Connector, connector.ClassName, "connector.class", connector.Settings.GetValueOrDefault("connector.plugin.version"));
+                PluginKind.Connector, connector.ClassName, "connector.class",
+                connector.Settings.GetValueOrDefault("connector.plugin.version"));
         }
         catch (PluginSettingsException)
         {
@@ -112,7 +113,8 @@ internal sealed class ConnectWorker : IAsyncDisposable
     /// <summary>Executes a command on every live worker.</summary>
     /// <param name="target">Null for all connectors.</param>
     /// <returns>The target's tasks on each worker, or null for a worker that is unreachable.</returns>
-    public Task<(string Worker, JsonArray? Tasks)[]> BroadcastAsync(WorkerCommand command, UnitId? target, CancellationToken cancellation) =>
+    public Task<(string Worker, JsonArray? Tasks)[]> BroadcastAsync(
+        WorkerCommand command, UnitId? target, CancellationToken cancellation) =>
         Task.WhenAll(Host.LiveWorkers().Select(async worker =>
         {
             var call = new JsonObject { ["command"] = command.ToString(), ["connector"] = target?.Connector, ["task"] = target?.Task };
@@ -142,7 +144,8 @@ internal sealed class ConnectWorker : IAsyncDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         await Store.Changed.UntilAsync(() => Store.IsActive, stopping).ConfigureAwait(false);
-        sampler = new Timer(_ => Units.OfType<TaskUnit>().ToList().ForEach(static task => task.SampleRate()), null, default, SampleInterval);
+        sampler = new Timer(
+            _ => Units.OfType<TaskUnit>().ToList().ForEach(static task => task.SampleRate()), null, default, SampleInterval);
         group = Host.Join(new WorkKind("connect", RunUnitAsync, (unit, error) => HerderTrace.UnitFailed(Logger, unit, error.Message))
         {
             StopTimeout = StopTimeout + TimeSpan.FromSeconds(1),

@@ -21,9 +21,11 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
     public Task<SettingsReport> ValidateAsync(Dictionary<string, string> settings, StoredConnector? existing) =>
         new TaskThreads("validation").RunAsync(() => CheckAsync(settings, existing)).WaitAsync(cancellation);
 
-    public Task<(StoredConnector Connector, bool IsNew)> CreateAsync(string name, Dictionary<string, string> settings, TargetState? target) =>
+    public Task<(StoredConnector Connector, bool IsNew)> CreateAsync(
+        string name, Dictionary<string, string> settings, TargetState? target) =>
         SaveAsync(
-            name, existing => existing is null ? settings : throw new HttpProblem(409, "ALREADY_EXISTS", $"Connector {name} already exists"),
+            name,
+            existing => existing is null ? settings : throw new HttpProblem(409, "ALREADY_EXISTS", $"Connector {name} already exists"),
             target);
 
     /// <param name="edit">Returns the new settings from the stored connector. It is called again after a concurrent change.</param>
@@ -98,7 +100,11 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
         var errors = new SecretSettings(worker.Catalog, (existing ?? new(name)).Settings).Restore(settings);
         var prepared = new PreparedConnector(worker, new(name) { Settings = settings, Owner = owner });
         errors.AddRange(prepared.Resolved.Errors);
-        if (existing is null && (name is "." or ".." or { Length: > MaxNameLength } || name.Contains('/') || name.Any(char.IsControl)))
+        if (string.IsNullOrWhiteSpace(name))
+        {
+            errors.Add(new("name", "The connector needs a name."));
+        }
+        else if (existing is null && (name is "." or ".." or { Length: > MaxNameLength } || name.Contains('/') || name.Any(char.IsControl)))
         {
             errors.Add(new("name", $"The name must not be a path, contain control characters or exceed {MaxNameLength} characters."));
         }

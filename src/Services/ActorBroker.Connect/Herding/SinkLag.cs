@@ -31,11 +31,14 @@ internal sealed record SinkLag(TopicPartition Partition, long? Committed, long S
         }
     }
 
-    private static async Task<List<TopicPartition>> ListPartitionsAsync(KafkaAdmin admin, PreparedConnector sink, CancellationToken cancellation)
+    private static async Task<List<TopicPartition>> ListPartitionsAsync(
+        KafkaAdmin admin, PreparedConnector sink, CancellationToken cancellation)
     {
         var names = (sink.Setting("topics") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         var pattern = names is [] ? new JavaRegex(sink.Setting("topics.regex") ?? "") : null;
-        var topics = await (pattern is null ? admin.DescribeTopicsAsync(names.Distinct(), cancellation) : admin.ListTopicsAsync(false, cancellation))
+        var topics = await (pattern is null
+            ? admin.DescribeTopicsAsync(names.Distinct(), cancellation)
+            : admin.ListTopicsAsync(false, cancellation))
             .ConfigureAwait(false);
         return
         [

@@ -3,7 +3,7 @@ using ActorBroker.Connect.Store;
 
 namespace ActorBroker.Connect.Herding;
 
-/// <summary>Runs a connector or task on this worker, and restarts it after a change, on request, and with backoff after a failure.</summary>
+/// <summary>Runs a connector or task on this worker, and restarts it after a change, a request or a failure.</summary>
 internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
 {
     private const int MaxTraceLength = 16 * 1024;

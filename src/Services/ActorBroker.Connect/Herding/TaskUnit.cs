@@ -138,7 +138,8 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
             OnStarted = () => started.TrySetResult(),
             OnTopic = Worker.Host.Options.TopicTracking ? topic => Worker.Store.Statuses.AddTopic(Id, topic) : null,
             IsCurrentAsync = async cancellation =>
-                (await Worker.Store.ReadAsync(cancellation).ConfigureAwait(false)).Find(connector.Name)?.TasksVersion == connector.TasksVersion,
+                (await Worker.Store.ReadAsync(cancellation).ConfigureAwait(false))
+                    .Find(connector.Name)?.TasksVersion == connector.TasksVersion,
         });
     }
 

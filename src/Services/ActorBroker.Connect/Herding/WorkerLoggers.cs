@@ -65,7 +65,8 @@ internal sealed class WorkerLoggers(ILoggerFactory factory)
         }
     }
 
-    private static bool IsWithin(string name, string parent) => parent == Root || $"{name}.".StartsWith($"{parent}.", StringComparison.Ordinal);
+    private static bool IsWithin(string name, string parent) =>
+        parent == Root || $"{name}.".StartsWith($"{parent}.", StringComparison.Ordinal);
 
     private sealed class LeveledLogger(ILogger inner) : ILogger
     {

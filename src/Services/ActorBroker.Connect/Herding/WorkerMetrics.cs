@@ -10,7 +10,8 @@ internal static class WorkerMetrics
 
     public static void Declare(Meter meter, ConnectWorker worker)
     {
-        meter.CreateObservableGauge("kafka.connect.worker.connector.count", () => Connectors().Count(), description: "Connectors on this worker");
+        meter.CreateObservableGauge(
+            "kafka.connect.worker.connector.count", () => Connectors().Count(), description: "Connectors on this worker");
         meter.CreateObservableGauge("kafka.connect.worker.task.count", () => Tasks().Count(), description: "Tasks on this worker");
         meter.CreateObservableGauge(
             "kafka.connect.connector.status", () => Connectors().Select(static unit => new Measurement<int>(1, Name(unit), Status(unit))),

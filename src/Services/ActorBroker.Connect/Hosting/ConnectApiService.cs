@@ -62,7 +62,8 @@ internal abstract class ConnectApiService : INodeService
     {
         var version = typeof(ConnectApiService).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>();
         var parts = (version?.InformationalVersion ?? "unknown").Split('+');
-        return new() { ["version"] = parts[0], ["commit"] = parts.ElementAtOrDefault(1) ?? "unknown", ["kafka_cluster_id"] = Context.ClusterId };
+        var commit = parts.ElementAtOrDefault(1) ?? "unknown";
+        return new() { ["version"] = parts[0], ["commit"] = commit, ["kafka_cluster_id"] = Context.ClusterId };
     }
 
     private async Task HandleAsync(ConnectRoute route, ServiceRequest request)

@@ -82,7 +82,8 @@ internal sealed class ConnectService : ConnectApiService
     private static SettingProviders ProvidersOf(ConnectOptions options, string[] excluded)
     {
         var paths = new PathPolicy("connect.providers.allowed-paths", options.ProviderPaths) { Excluded = excluded };
-        var builtIn = new Dictionary<string, string> { ["env"] = "env", ["file"] = "file", ["dir"] = "directory", ["directory"] = "directory" };
+        var builtIn =
+            new Dictionary<string, string> { ["env"] = "env", ["file"] = "file", ["dir"] = "directory", ["directory"] = "directory" };
         return new(options.ProviderAliases.UnionBy(builtIn, static alias => alias.Key).ToDictionary(
             static alias => alias.Key,
             alias => new SettingProvider(alias.Value, paths, ("connect.providers.allowed-variables", options.ProviderVariables))));
@@ -99,6 +100,7 @@ internal sealed class ConnectService : ConnectApiService
                 "A Java worker saved this connector, so it has no principal. Set a default, or save the connector's settings again.");
         }
 
-        return Context.CreateCaller(principal ?? Caller.Anonymous, IPAddress.TryParse(owner?.Address, out var from) ? from : IPAddress.Loopback);
+        return Context.CreateCaller(
+            principal ?? Caller.Anonymous, IPAddress.TryParse(owner?.Address, out var from) ? from : IPAddress.Loopback);
     }
 }

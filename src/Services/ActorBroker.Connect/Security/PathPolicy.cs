@@ -39,7 +39,8 @@ internal sealed class PathPolicy(string setting, IReadOnlyList<string> allowed)
 
         return depth > DepthIn(Excluded, real)
             ? real
-            : throw new UnauthorizedAccessException($"The path {path} belongs to the worker's own data or plug-ins. Use another directory.");
+            : throw new UnauthorizedAccessException(
+                $"The path {path} belongs to the worker's own data or plug-ins. Use another directory.");
     }
 
     /// <summary>Returns the length of the longest root that contains the path, or -1.</summary>

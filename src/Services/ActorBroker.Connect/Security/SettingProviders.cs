@@ -27,7 +27,8 @@ internal sealed partial class SettingProviders(IReadOnlyDictionary<string, Setti
         var count = 0;
         foreach (var (name, value) in settings)
         {
-            resolved.Values[name] = name is "name" or "connector.class" ? value : Placeholder().Replace(value, match => Replace(name, match));
+            resolved.Values[name] =
+                name is "name" or "connector.class" ? value : Placeholder().Replace(value, match => Replace(name, match));
         }
 
         return resolved;
@@ -67,7 +68,9 @@ internal sealed partial class SettingProviders(IReadOnlyDictionary<string, Setti
     private static string ReadVariable(SettingProvider provider, string name, bool isTrusted)
     {
         var (setting, pattern) = provider.Variables;
-        var isAllowed = pattern is null ? isTrusted : Regex.IsMatch(name, $@"\A(?:{pattern})\z", RegexOptions.None, TimeSpan.FromSeconds(1));
+        var isAllowed = pattern is null
+            ? isTrusted
+            : Regex.IsMatch(name, $@"\A(?:{pattern})\z", RegexOptions.None, TimeSpan.FromSeconds(1));
         return isAllowed
             ? Environment.GetEnvironmentVariable(name) ?? throw new FormatException("The variable is not set.")
             : throw new UnauthorizedAccessException($"The variable is not allowed. Add it to {setting}.");

@@ -156,7 +156,9 @@ internal sealed class TopicWorkerStore(ServiceContext context, string workerId, 
             blocker = reason;
             opened.TrySetResult(configs);
             Changed.Raise();
-            await (reason is null ? Changed.UntilAsync(() => State.ForeignOffset != foreign, stopping) : Task.Delay(CheckInterval, stopping))
+            await (reason is null
+                ? Changed.UntilAsync(() => State.ForeignOffset != foreign, stopping)
+                : Task.Delay(CheckInterval, stopping))
                 .ConfigureAwait(false);
         }
     }
