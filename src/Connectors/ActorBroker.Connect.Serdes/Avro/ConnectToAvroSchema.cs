@@ -208,8 +208,8 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
             new JsonObject { ["key"] = Literal(schema?.KeySchema, entry.Key), ["value"] = Literal(schema?.ValueSchema, entry.Value) })]),
         ConnectStruct { Schema.Name: UnionStruct } union =>
             union.Schema.Fields.Select((field, i) => Literal(field.Schema, union.Values[i])).FirstOrDefault(static set => set is not null),
-        ConnectStruct inner =>
-            new JsonObject(inner.Schema.Fields.Select((field, i) => KeyValuePair.Create(Clean(field.Name), Literal(field.Schema, inner[i])))),
+        ConnectStruct inner => new JsonObject(
+            inner.Schema.Fields.Select((field, i) => KeyValuePair.Create(Clean(field.Name), Literal(field.Schema, inner[i])))),
         _ => throw new FormatException($"A default has the unsupported type {value.GetType().Name}."),
     };
 

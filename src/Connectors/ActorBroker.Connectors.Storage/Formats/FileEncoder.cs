@@ -22,6 +22,9 @@ internal abstract class FileEncoder : IDisposable
     /// <summary>Adds the value that was prepared last.</summary>
     public abstract ValueTask AppendAsync();
 
+    /// <summary>Moves buffered values to <see cref="Output"/>, and returns whether there were enough to do so.</summary>
+    public virtual ValueTask<bool> TryCompactAsync() => new(false);
+
     /// <summary>Writes the rest of the file to <see cref="Output"/>. Call it once.</summary>
     public abstract ValueTask FinishAsync();
 

@@ -24,8 +24,7 @@ internal sealed class LineFileEncoder : FileEncoder
 
     public override long WorkingBytes => line.Capacity + (gzip is null ? 0 : GzipStateBytes);
 
-    public static OutputFormat Json(bool numericDecimals, int? gzipLevel) =>
-        Format(".json", new ConnectJsonWriter { NumericDecimals = numericDecimals }.Payload, "\n", gzipLevel);
+    public static OutputFormat Json(ConnectJsonWriter json, int? gzipLevel) => Format(".json", json.Payload, "\n", gzipLevel);
 
     public static OutputFormat Text() => Format(".txt", static data => Encoding.UTF8.GetBytes(JavaText.Of(data.Value)), "\n", null);
 

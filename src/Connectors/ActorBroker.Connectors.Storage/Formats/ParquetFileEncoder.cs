@@ -11,6 +11,7 @@ internal sealed class ParquetFileEncoder : FileEncoder
     // Covers a column's empty buffers, or the footer entry of one column chunk.
     private const int ColumnOverheadBytes = 768;
     private const int EntryBytes = 24;
+    private const int MinRowGroupBytes = 1 << 20;
     private const int PoolBytes = 1 << 20;
 
     private readonly List<ParquetEntry> row = [];
@@ -25,10 +26,11 @@ internal sealed class ParquetFileEncoder : FileEncoder
     private long rowGroups;
 
     /// <param name="column">The name of the only column, if the values are not structs.</param>
-    public ParquetFileEncoder(ConnectSchema? schema, string column, string codec, long maxRowGroupBytes)
+    public ParquetFileEncoder(ConnectSchema? schema, string column, string codec, bool replaceNulls, long maxRowGroupBytes)
     {
         rowSchema = schema is { Fields.Length: > 0 } ? schema : null;
-        fields = rowSchema?.Fields.Select(static field => new ParquetShredder(field.Name, field.Schema)).ToArray() ?? [new(column, schema)];
+        fields = rowSchema?.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, replaceNulls)).ToArray()
+            ?? [new(column, schema, replaceNulls)];
         columns = [.. fields.SelectMany(static field => field.Columns)];
         this.schema = new ParquetSchema(Array.ConvertAll(fields, static field => field.Field));
         this.maxRowGroupBytes = maxRowGroupBytes;
@@ -60,7 +62,7 @@ internal sealed class ParquetFileEncoder : FileEncoder
 
         for (var i = 0; i < fields.Length; i++)
         {
-            fields[i].Shred(row[i], 0, this.row);
+            fields[i].Shred(row.Values[i], 0, this.row);
         }
     }
 
@@ -73,6 +75,17 @@ internal sealed class ParquetFileEncoder : FileEncoder
 
         row.Clear();
         return rowGroupBytes >= maxRowGroupBytes ? WriteRowGroupAsync() : default;
+    }
+
+    public override async ValueTask<bool> TryCompactAsync()
+    {
+        if (rowGroupBytes < MinRowGroupBytes)
+        {
+            return false;
+        }
+
+        await WriteRowGroupAsync();
+        return true;
     }
 
     public override async ValueTask FinishAsync()

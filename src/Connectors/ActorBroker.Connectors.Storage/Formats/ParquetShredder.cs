@@ -10,10 +10,13 @@ internal sealed class ParquetShredder
 {
     private readonly ConnectSchema schema;
     private readonly ParquetShredder[] children = [];
+    private readonly object? fallback;
 
-    public ParquetShredder(string name, ConnectSchema? schema)
+    public ParquetShredder(string name, ConnectSchema? schema, bool replaceNulls)
     {
-        this.schema = schema ?? throw new ConnectDataException($"Parquet needs a schema, and '{name}' has none. Use a converter with schemas.");
+        this.schema = schema
+            ?? throw new ConnectDataException($"Parquet needs a schema, and '{name}' has none. Use a converter with schemas.");
+        fallback = replaceNulls || !schema.IsOptional ? schema.Default : null;
         if (schema.Type < ConnectType.Array)
         {
             Columns = [ParquetColumn.Create(name, schema)];
@@ -25,10 +28,10 @@ internal sealed class ParquetShredder
         var isStringMap = schema.KeySchema is { Type: ConnectType.String, IsOptional: false };
         children = schema switch
         {
-            { Type: ConnectType.Array } => [new(ListField.ElementName, schema.ValueSchema)],
-            { Type: ConnectType.Map } => [new("key", schema.KeySchema), new("value", schema.ValueSchema)],
+            { Type: ConnectType.Array } => [new(ListField.ElementName, schema.ValueSchema, replaceNulls)],
+            { Type: ConnectType.Map } => [new("key", schema.KeySchema, replaceNulls), new("value", schema.ValueSchema, replaceNulls)],
             { Fields: [] } => throw new ConnectDataException($"Parquet cannot hold '{name}', a struct without fields. Exclude it."),
-            _ => [.. schema.Fields.Select(static field => new ParquetShredder(field.Name, field.Schema))],
+            _ => [.. schema.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, replaceNulls))],
         };
         var fields = Array.ConvertAll(children, static child => child.Field);
         Columns = [.. children.SelectMany(static child => child.Columns)];
@@ -47,6 +50,7 @@ internal sealed class ParquetShredder
 
     public void Shred(object? value, int repetition, List<ParquetEntry> entries)
     {
+        value ??= fallback;
         if (value is null ? !schema.IsOptional : !ConnectValidation.HasType(schema, value))
         {
             throw ConnectValidation.Mismatch(schema, value, Field.Name);
@@ -79,7 +83,7 @@ internal sealed class ParquetShredder
             case ConnectStruct inner:
                 for (var i = 0; i < children.Length; i++)
                 {
-                    children[i].Shred(inner[i], repetition, entries);
+                    children[i].Shred(inner.Values[i], repetition, entries);
                 }
 
                 break;

@@ -52,7 +52,7 @@ internal sealed class S3SinkConnector : StorageSink<S3SinkOptions>
             (Options.Compression == "none" || StorageSinkOptions.SimpleName(Options.Format) is "JsonFormat" or "ByteArrayFormat",
                 "s3.compression.type", "It applies only to JSON and byte files. Use avro.codec or parquet.codec."),
         ];
-        var errors = checks.Where(static check => !check.Valid).Select(static check => new PluginSettingError(check.Setting, check.Message));
+        var errors = from check in checks where !check.Valid select new PluginSettingError(check.Setting, check.Message);
         if (errors.Any())
         {
             throw new PluginSettingsException([.. errors]);

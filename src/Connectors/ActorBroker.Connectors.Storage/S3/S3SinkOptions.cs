@@ -51,7 +51,7 @@ internal sealed class S3SinkOptions : StorageSinkOptions
     [Setting("s3.proxy.password", "The proxy's password.", Secret = true, Group = "Connection", Importance = SettingImportance.Low)]
     public string ProxyPassword { get; init; } = "";
 
-    [Setting("s3.part.retries", "How often a request is retried before the task waits for retry.backoff.ms.", Min = 0, Group = "Connection")]
+    [Setting("s3.part.retries", "How often a request is retried before retry.backoff.ms applies.", Min = 0, Group = "Connection")]
     public int Retries { get; init; } = 3;
 
     [Setting("s3.retry.backoff.ms", "The delay before the first of these retries. It doubles up to 5 times.", Min = 0, Max = 3_600_000,

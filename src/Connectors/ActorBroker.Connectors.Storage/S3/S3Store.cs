@@ -72,12 +72,13 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
         return (await UnlessMissingAsync(lookup))?.ContentLength == file.Length;
     }
 
-    public Task DiscardAsync(StagedFile file, CancellationToken cancellationToken) => UnlessMissingAsync(
-        CallAsync("abort an upload", token => client.AbortMultipartUploadAsync(options.Bucket, file.Path, file.Id, token), cancellationToken));
+    public Task DiscardAsync(StagedFile file, CancellationToken cancellationToken) => UnlessMissingAsync(CallAsync(
+        "abort an upload", token => client.AbortMultipartUploadAsync(options.Bucket, file.Path, file.Id, token), cancellationToken));
 
     public async Task<List<StagedFile>> ListStagedAsync(SinkPartition partition, CancellationToken cancellationToken)
     {
-        var request = new ListMultipartUploadsRequest { BucketName = options.Bucket, Prefix = layout.Root == "" ? null : layout.Root + "/" };
+        var prefix = layout.Root == "" ? null : layout.Root + "/";
+        var request = new ListMultipartUploadsRequest { BucketName = options.Bucket, Prefix = prefix };
         var staged = new List<StagedFile>();
         try
         {
@@ -159,7 +160,8 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
     {
         // A completion can fail after its 200 has been sent.
         AmazonServiceException { ErrorCode: "RequestTimeout" or "InternalError" or "SlowDown" or "OperationAborted" } => true,
-        AmazonServiceException { StatusCode: >= HttpStatusCode.Moved } failed => (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501),
+        AmazonServiceException { StatusCode: >= HttpStatusCode.Moved } failed =>
+            (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501),
         HttpRequestException { InnerException: System.Security.Authentication.AuthenticationException } => false,
         HttpRequestException or IOException or SocketException or TimeoutException or OperationCanceledException => true,
         _ => error.InnerException is { } cause && IsTransient(cause),
@@ -171,8 +173,8 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
         {
             return await call;
         }
-        catch (IOException error)
-            when (error.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
+        catch (IOException error) when (error.InnerException is AmazonS3Exception
+            and ({ StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" } or { ErrorCode: "InvalidPart" }))
         {
             return default;
         }

@@ -74,7 +74,8 @@ internal sealed class FileCommitter(SinkPartition partition, IStagingStore store
     public Task DiscardAsync(IEnumerable<StagedFile> files, CancellationToken cancellationToken) =>
         CleanUpAsync(ForEachAsync(files, async (file, token) => await store.DiscardAsync(file, token), cancellationToken));
 
-    public static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, ValueTask> call, CancellationToken cancellationToken) =>
+    public static Task ForEachAsync<T>(
+        IEnumerable<T> items, Func<T, CancellationToken, ValueTask> call, CancellationToken cancellationToken) =>
         // A failure must not cancel the other requests, since an interrupted append cannot be repeated.
         Parallel.ForEachAsync(
             items,
@@ -91,7 +92,8 @@ internal sealed class FileCommitter(SinkPartition partition, IStagingStore store
             manifest = name;
         }
 
-        await task.CommitAsync(partition, new(first, manifest is null ? InlinePrefix + json : ManifestPrefix + manifest), cancellationToken);
+        var metadata = manifest is null ? InlinePrefix + json : ManifestPrefix + manifest;
+        await task.CommitAsync(partition, new(first, metadata), cancellationToken);
         return intent;
     }
 

@@ -77,7 +77,7 @@ internal sealed class FileLayout(StorageSinkOptions options, OutputFormat values
             : null;
     }
 
-    private static string? TextOf(ConnectData header) => header.Value is null ? null : JavaText.Of(header.Value);
+    private static string? TextOf(ConnectData header) => header.Value is null ? null : HeaderText.Of(header.Value);
 
     private string Stem(string topic) => StoragePath.Escape(topic) + delimiter;
 

@@ -37,7 +37,9 @@ internal static class FileSchemaProjector
         _ when to is null => value,
         null => to.IsOptional ? null : to.Default,
         ConnectStruct inner => new ConnectStruct(to, [.. to.Fields.Select(field =>
-            inner.Schema.IndexOf(field.Name) is >= 0 and var i ? Convert(inner[i], field.Schema) : field.Schema.Default)]),
+            inner.Schema.IndexOf(field.Name) is >= 0 and var i
+                ? Convert(inner.Schema.Fields[i].Schema.IsOptional ? inner.Values[i] : inner[i], field.Schema)
+                : field.Schema.Default)]),
         ConnectMap map => ConvertMap(map, to),
         IReadOnlyList<object?> items => items.Select(item => Convert(item, to.ValueSchema)).ToArray(),
         sbyte or short or int or long or float => Widen((IConvertible)value, to.Type),

@@ -78,9 +78,15 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
         }
     }
 
-    /// <summary>Frees memory without closing a file, if one has buffered enough for a part.</summary>
-    public async Task<bool> TryUploadPartAsync(CancellationToken cancellationToken)
+    /// <summary>Frees memory without closing a file, if one has buffered enough for a row group or a part.</summary>
+    public async Task<bool> TryFreeMemoryAsync(CancellationToken cancellationToken)
     {
+        if (await Files.MaxBy(static file => file.Encoder.WorkingBytes)!.Encoder.TryCompactAsync())
+        {
+            MemoryBytes = MemoryOf([.. Files]);
+            return true;
+        }
+
         if (Files.MaxBy(static file => file.PendingBytes) is not { PendingBytes: >= FileLayout.MinPartBytes } largest)
         {
             return false;
@@ -203,7 +209,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
     private async Task UploadPartAsync(OutputFile file, CancellationToken cancellationToken)
     {
         await file.UploadAsync(store, cancellationToken);
-        MemoryBytes = Files.Sum(static open => open.MemoryBytes);
+        MemoryBytes = MemoryOf([.. Files]);
         deadline = file.Staged!.Parts.Length >= MaxParts ? long.MinValue : deadline;
     }
 }

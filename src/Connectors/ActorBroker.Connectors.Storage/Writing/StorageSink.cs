@@ -124,7 +124,7 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
         while (MemoryBytes > Context.BufferLimitBytes)
         {
             var largest = writers.Values.MaxBy(static writer => writer.MemoryBytes)!;
-            if (!await largest.TryUploadPartAsync(cancellationToken))
+            if (!await largest.TryFreeMemoryAsync(cancellationToken))
             {
                 await largest.CommitAsync(cancellationToken);
                 if (!warnedOfBudget)

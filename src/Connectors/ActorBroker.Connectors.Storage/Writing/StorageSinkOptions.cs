@@ -105,6 +105,9 @@ internal abstract class StorageSinkOptions
     [Setting("json.decimal.format", "How JSON files hold a Decimal.", OneOf = ["BASE64", "NUMERIC"], Group = "Format")]
     public string JsonDecimals { get; init; } = "BASE64";
 
+    [Setting("replace.null.with.default", "Whether a null optional field is written as its default.", Group = "Format")]
+    public bool ReplaceNulls { get; init; } = true;
+
     [Setting("connect.meta.data", "Whether Avro schemas get connect.* properties.", Group = "Format", Importance = SettingImportance.Low)]
     public bool ConnectMetaData { get; init; } = true;
 
@@ -132,10 +135,12 @@ internal abstract class StorageSinkOptions
         EnhancedSchemaSupport = EnhancedAvro,
         ScrubInvalidNames = ScrubInvalidNames,
         AllowOptionalMapKeys = AllowOptionalMapKeys,
+        IgnoreDefaultForNullables = !ReplaceNulls,
     });
 
-    public OutputFormat JsonFormat(int? gzipLevel) => LineFileEncoder.Json(JsonDecimals == "NUMERIC", gzipLevel);
+    public OutputFormat JsonFormat(int? gzipLevel) =>
+        LineFileEncoder.Json(new() { NumericDecimals = JsonDecimals == "NUMERIC", ReplaceNullWithDefault = ReplaceNulls }, gzipLevel);
 
     public OutputFormat ParquetFormat(string extension, string column, PluginContext context) =>
-        new(extension, schema => new ParquetFileEncoder(schema, column, ParquetCodec, context.BufferLimitBytes / 4));
+        new(extension, schema => new ParquetFileEncoder(schema, column, ParquetCodec, ReplaceNulls, context.BufferLimitBytes / 4));
 }
