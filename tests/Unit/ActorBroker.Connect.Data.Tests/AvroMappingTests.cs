@@ -38,7 +38,8 @@ public sealed class AvroMappingTests
         var unnamed = Struct([new("on", Date)]);
         ConnectData[] samples =
         [
-            new(Int8, (sbyte)-1), new(ConnectSchema.Int16, (short)300), new(ConnectSchema.Int32, 7), new(ConnectSchema.Int64, long.MinValue),
+            new(Int8, (sbyte)-1), new(ConnectSchema.Int16, (short)300), new(ConnectSchema.Int32, 7),
+            new(ConnectSchema.Int64, long.MinValue),
             new(Float32, 1.1f), new(Float64, 1e300), new(ConnectSchema.Boolean, true), "é😀", new(Bytes, new byte[] { 0, 255 }),
             new(Decimal(2), ConnectDecimal.Parse("-123456789012345678901234567890.12")), new(Date, ConnectInstant.FromDays(-1)),
             new(Time, new ConnectInstant(5)), new(Timestamp, new ConnectInstant(-5)),
