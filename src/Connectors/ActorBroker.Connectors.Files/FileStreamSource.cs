@@ -16,7 +16,8 @@ internal sealed class FileSourceOptions
     [Setting("batch.size", "The maximum number of lines in a batch.", Min = 1, Importance = SettingImportance.Low)]
     public int BatchSize { get; init; } = 2000;
 
-    [Setting("file.encoding", "The encoding of a file without a byte order mark, such as windows-1252.", Importance = SettingImportance.Low)]
+    [Setting("file.encoding", "The encoding of a file without a byte order mark, such as windows-1252.",
+        Importance = SettingImportance.Low)]
     public string EncodingName { get; init; } = "UTF-8";
 
     [Setting("file.fingerprint", "Whether offsets include a checksum, to detect a file that is replaced while the task is stopped.",
@@ -92,7 +93,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
         }
         catch (Exception error) when (error is ArgumentException or NotSupportedException)
         {
-            throw new PluginSettingsException("file.encoding", "Unknown file.encoding. Use a name such as UTF-8, UTF-16LE or windows-1252.");
+            throw new PluginSettingsException("file.encoding", "Unknown file.encoding. Use a name such as UTF-16LE or windows-1252.");
         }
     }
 

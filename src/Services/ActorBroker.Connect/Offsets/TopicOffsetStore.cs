@@ -20,7 +20,13 @@ internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, Pr
     public Task<IReadOnlyList<OffsetRecord>> ReadAsync(CancellationToken cancellation) => ReadAsync(stableOnly: false, cancellation);
 
     /// <summary>Reads up to the first open transaction, so that a task that fails over has little left to read.</summary>
-    public Task PrefetchAsync(CancellationToken cancellation) => ReadAsync(stableOnly: true, cancellation);
+    public async Task PrefetchAsync(CancellationToken cancellation)
+    {
+        // If the topic is replaced meanwhile, its end is never reached.
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(reading.ApiTimeoutMs);
+        await ReadAsync(stableOnly: true, timeout.Token);
+    }
 
     public Task WriteAsync(IReadOnlyList<OffsetRecord> records, CancellationToken cancellation) =>
         Task.WhenAll(records.Select(record => producer.Value.ProduceAsync(new(topic, record.Key, record.Value), cancellation)));
@@ -56,7 +62,8 @@ internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, Pr
                 await CatchUpAsync(ends, cancellation);
             }
 
-            return [.. values.OrderBy(static one => one.Value.TimestampMs).Select(static one => new OffsetRecord(one.Key, one.Value.Value))];
+            var oldestFirst = values.OrderBy(static one => one.Value.TimestampMs);
+            return [.. oldestFirst.Select(static one => new OffsetRecord(one.Key, one.Value.Value))];
         }
         finally
         {

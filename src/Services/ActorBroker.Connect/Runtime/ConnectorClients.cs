@@ -33,9 +33,10 @@ internal sealed class ConnectorClients : IDisposable
 
     public SinkMembers Members { get; }
 
-    public TimeSpan CommitInterval => Spec.IsExactlyOnce && Spec.Source is { Boundary: TransactionBoundary.Interval, BoundaryInterval: { } own }
-        ? own
-        : TimeSpan.FromMilliseconds(runtime.Options.OffsetFlushIntervalMs);
+    public TimeSpan CommitInterval =>
+        Spec.IsExactlyOnce && Spec.Source is { Boundary: TransactionBoundary.Interval, BoundaryInterval: { } own }
+            ? own
+            : TimeSpan.FromMilliseconds(runtime.Options.OffsetFlushIntervalMs);
 
     /// <summary>Opens an offsets topic with the connection settings of the given clients. Their tuning could lose offsets.</summary>
     public static TopicOffsetStore OpenOffsetsTopic(

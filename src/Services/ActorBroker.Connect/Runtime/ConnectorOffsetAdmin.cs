@@ -31,7 +31,8 @@ internal sealed class ConnectorOffsetAdmin(ConnectorClients clients, PluginConte
 
     private async Task<bool> AlterAsync(SinkConnector sink, IReadOnlyList<SourcePosition>? positions, CancellationToken cancellation)
     {
-        var offsets = SinkOffsets.Parse(positions ?? (await group.ReadAsync(cancellation)).Select(static one => one with { Offset = null }));
+        positions ??= [.. (await group.ReadAsync(cancellation)).Select(static one => one with { Offset = null })];
+        var offsets = SinkOffsets.Parse(positions);
         var isComplete = await sink.AlterOffsetsAsync(offsets, cancellation);
         await clients.Members.RemoveFromAsync(0, cancellation);
         await group.AlterAsync(offsets, cancellation);

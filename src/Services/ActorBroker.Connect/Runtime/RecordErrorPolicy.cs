@@ -73,7 +73,8 @@ internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
             ? run.Sanitize($$"""{"partition":{{OffsetJson.ValueOf(partition)}},"offset":{{OffsetJson.ValueOf(offset) ?? "null"}}}""")
             : null;
         var entry = CreateEntry(stage, error) with { Topic = record?.Topic, Partition = record?.Partition, SourcePosition = position };
-        var place = $"a record{(record is null ? "" : $" for {record.Topic}")}{(position is null ? "" : $" in the batch up to {position}")}";
+        var place = (record is null ? "a record" : $"a record for {record.Topic}")
+            + (position is null ? "" : $" in the batch up to {position}");
         var content = options is { LogsErrors: true, LogsRecords: true } && record is not null
             ? $" (key {JavaText.Of(record.Key.Value)}, value {JavaText.Of(record.Value.Value)})"
             : "";

@@ -156,7 +156,8 @@ internal sealed class TaskRun
             }
         }
 
-        return error;
+        // A plug-in's own timeout must not look like a requested stop.
+        return error is OperationCanceledException ? new TimeoutException(error.Message, error) : error;
     }
 
     private void AddTaskError(Exception error) => Statistics.AddError(new TaskErrorEntry(

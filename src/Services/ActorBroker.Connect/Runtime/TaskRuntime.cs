@@ -86,7 +86,8 @@ internal sealed class TaskRuntime : IAsyncDisposable
     /// <param name="positions">The new offsets, or null to reset all.</param>
     /// <returns>Whether the connector took care of any offsets that it keeps elsewhere.</returns>
     /// <exception cref="ArgumentException">A partition or offset is invalid.</exception>
-    public Task<bool> AlterOffsetsAsync(ConnectorSetup connector, IReadOnlyList<SourcePosition>? positions, CancellationToken cancellation) =>
+    public Task<bool> AlterOffsetsAsync(
+        ConnectorSetup connector, IReadOnlyList<SourcePosition>? positions, CancellationToken cancellation) =>
         new TaskThreads("connect-offsets").RunAsync(async () =>
         {
             using var clients = new ConnectorClients(this, connector);

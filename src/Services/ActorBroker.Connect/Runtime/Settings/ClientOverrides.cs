@@ -49,7 +49,8 @@ internal sealed class ClientOverrides
     private readonly Dictionary<string, string> consumer;
     private readonly Dictionary<string, string> admin;
 
-    public ClientOverrides(ConnectorSettingsReader reader, IReadOnlyDictionary<string, string> worker, ClientAccess access, bool isExactlyOnce)
+    public ClientOverrides(
+        ConnectorSettingsReader reader, IReadOnlyDictionary<string, string> worker, ClientAccess access, bool isExactlyOnce)
     {
         (this.reader, this.worker) = (reader, worker);
         admin = Read("admin", CommonNames, [], settings => access.CreateAdminOptions(settings).Validate());

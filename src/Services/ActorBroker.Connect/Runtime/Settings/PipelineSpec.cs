@@ -99,7 +99,8 @@ internal sealed class PipelineSpec
         var alias = reader.Bind<AliasOptions>(prefix, group);
         var settings = reader.Take(prefix, isOwn);
         reader.Amend(prefix + "type", "CLASS", null);
-        if (reader.Errors.Count > errors || reader.Try(prefix, () => catalog.Resolve(kind, alias.Type, "type", alias.Version)) is not { } entry)
+        if (reader.Errors.Count > errors
+            || reader.Try(prefix, () => catalog.Resolve(kind, alias.Type, "type", alias.Version)) is not { } entry)
         {
             return null;
         }

@@ -244,6 +244,7 @@ internal sealed class SinkRunner : IRebalanceListener
 
     private async Task CommitAsync()
     {
+        run.Aborting.ThrowIfCancellationRequested();
         if (consumed.Count == 0)
         {
             progress.AdvanceToConsumer();
