@@ -112,6 +112,13 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "A node component takes more than five seconds to respond to messages" }
 
+      # An average, because automatic restarts clear the gauge briefly.
+      - alert: ConnectorTasksFailed
+        expr: avg_over_time((max by (job, connector) (kafka_connect_worker_connector_failed_task_count) > bool 0)[5m:15s]) > 0.5
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A connector's tasks keep failing: see actorbroker connectors --describe" }
+
       - alert: FilesUsedUp
         expr: process_open_fds > 0.85 * process_max_fds
         for: 5m

@@ -39,6 +39,9 @@ CASES = {
     "MemoryOfRequestsUsedUp": ({f"actorbroker_network_buffers_waiting{{{NODE}}}": "4x60"}, {f"actorbroker_network_buffers_waiting{{{NODE}}}": "0x60"}, "node"),
     "ProcessorsBusy": ({f"kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent{{{NODE}}}": "0.05x60"}, {f"kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent{{{NODE}}}": "0.6x60"}, "node"),
     "ActorsBehind": ({f'actorbroker_actors_answer_time_seconds{{{NODE},part="replicas"}}': "9x60"}, {f'actorbroker_actors_answer_time_seconds{{{NODE},part="replicas"}}': "0.001x60"}, 'part="replicas"'),
+    "ConnectorTasksFailed": (
+        {f'kafka_connect_worker_connector_failed_task_count{{{NODE},connector="orders"}}': "1x56 0 1x2"},
+        {f'kafka_connect_worker_connector_failed_task_count{{{NODE},connector="orders"}}': "0x55 8 0x3"}, "connector"),
     "FilesUsedUp": (
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "1024x60"},
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "65536x60"}, "node"),
@@ -47,7 +50,8 @@ CASES = {
 
 def labels_of(kind):
     """The labels that the rule's expression leaves."""
-    text = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE}.get(kind, f"{NODE},{kind}")
+    known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"'}
+    text = known.get(kind, f"{NODE},{kind}")
     return dict(re.findall(r'(\w+)="([^"]*)"', text))
 
 
