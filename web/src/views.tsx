@@ -1,6 +1,6 @@
 import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { has } from "./api/client";
+import { has, session } from "./api/client";
 import { Failure, Skeleton } from "./ui/parts";
 import { asProblem } from "./api/hooks";
 import type { Problem } from "./api/types";
@@ -12,7 +12,7 @@ export interface View {
     path: string;
     /** Goes there, after `g`. */
     key: string;
-    needs: string | readonly string[];
+    needs: string | readonly string[] | (() => boolean);
     /** Begins a group in the menu. */
     apart?: boolean;
     page: ComponentType;
@@ -40,6 +40,8 @@ const all: readonly View[] = [
     { name: "Overview", path: "", key: "o", needs: "/overview", page: later(async () => (await import("./views/Overview")).Overview) },
     { name: "Topics", path: "topics", key: "t", needs: "/topics", apart: true, page: later(async () => (await import("./views/Topics")).Topics) },
     { name: "Schemas", path: "schemas", key: "h", needs: "/schemas", page: later(async () => (await import("./views/Schemas")).Schemas) },
+    { name: "Connectors", path: "connectors", key: "k", needs: () => session.value?.connect === true,
+        page: later(async () => (await import("./views/Connectors")).Connectors) },
     { name: "Groups", path: "groups", key: "g", needs: "/groups", page: later(async () => (await import("./views/Groups")).Groups) },
     { name: "Share groups", path: "share-groups", key: "s", needs: "/share-groups/{group}", page: later(async () => (await import("./views/ShareGroups")).ShareGroups) },
     { name: "Transactions", path: "transactions", key: "x", needs: "/transactions", page: later(async () => (await import("./views/Transactions")).Transactions) },
@@ -50,4 +52,5 @@ const all: readonly View[] = [
     { name: "Audit", path: "audit", key: "a", needs: "/audit", page: later(async () => (await import("./views/Audit")).Audit) },
 ];
 
-export const views = (): readonly View[] => all.filter((view) => [view.needs].flat().some((route) => has("GET", route)));
+export const views = (): readonly View[] =>
+    all.filter(({ needs }) => (typeof needs === "function" ? needs() : [needs].flat().some((route) => has("GET", route))));

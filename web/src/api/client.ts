@@ -14,6 +14,9 @@ const root = "/api/v1";
 /** Paths with this prefix go to the schema registry instead of the console's API. */
 export const registryRoot = "/registry";
 
+/** Paths with this prefix go to the Connect worker. */
+export const connectRoot = "/connect";
+
 /** Who is logged in here, and what this node allows; null until it has answered. */
 export const session = signal<Session | null>(null);
 
@@ -89,7 +92,14 @@ async function send<T>(method: string, path: string, body: unknown, abort: Abort
         throw new ApiError(answer.status, readProblem(text, answer.status));
     }
 
-    return (text === "" ? undefined : JSON.parse(text)) as T;
+    return (text === "" ? undefined : JSON.parse(text, path.startsWith(`${connectRoot}/`) ? keepDigits : undefined)) as T;
+}
+
+/** Preserves integers beyond 2^53, such as a source connector's offsets, for JSON.stringify. */
+function keepDigits(_: string, value: unknown, context?: { source?: string }): unknown {
+    return Number.isInteger(value) && !Number.isSafeInteger(value) && context?.source
+        ? (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON(context.source)
+        : value;
 }
 
 function readProblem(text: string, status: number): Problem {
@@ -114,7 +124,7 @@ export async function begin(): Promise<void> {
 }
 
 /** The address of a stream or a download. */
-export const address = (path: string): string => (path.startsWith(`${registryRoot}/`) ? path : root + path);
+export const address = (path: string): string => ([registryRoot, connectRoot].some((one) => path.startsWith(`${one}/`)) ? path : root + path);
 
 /** A query without what is empty. */
 export function query(values: Record<string, string | number | boolean | null | undefined>): string {

@@ -621,6 +621,7 @@ export interface components {
             notice: null | string;
             routes: string[];
             externalSchemaRegistry?: boolean;
+            connect?: boolean;
         };
         ShareGroupDetails: {
             sharePartitions: null | components["schemas"]["SharePartitionRow"][];

@@ -40,6 +40,7 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
             context.Options.Console, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
         {
             RegistryHost = context.Options.Registry.Enabled && context.Node is not ExternalNode ? context : null,
+            HasConnect = context.Options.Connect.Enabled && context.Node is not ExternalNode,
         };
         return Task.CompletedTask;
     }

@@ -11,4 +11,6 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
 {
     /// <summary>Gets the context that provides the built-in schema registry, or null if there is none.</summary>
     public ServiceContext? RegistryHost { get; init; }
+
+    public bool HasConnect { get; init; }
 }

@@ -52,4 +52,7 @@ public sealed record SessionInfo(string? Principal, IReadOnlyList<string> MayLog
 {
     /// <summary>Gets whether records use <c>console.schema-registry</c> instead of the built-in registry.</summary>
     public bool ExternalSchemaRegistry { get; init; }
+
+    /// <summary>Gets whether this node serves Connect's REST API.</summary>
+    public bool Connect { get; init; }
 }

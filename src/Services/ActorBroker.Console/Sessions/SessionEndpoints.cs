@@ -38,6 +38,7 @@ internal static class SessionEndpoints
                         select $"{route.Method} {route.Path}";
         var info = services.Sessions.Describe(session, ["GET /openapi.json", .. available]);
         return request.AnswerAsync(
-            info with { ExternalSchemaRegistry = services.Options.SchemaRegistry is not null }, FrameJson.Default.SessionInfo);
+            info with { ExternalSchemaRegistry = services.Options.SchemaRegistry is not null, Connect = services.HasConnect },
+            FrameJson.Default.SessionInfo);
     }
 }
