@@ -59,6 +59,7 @@ public sealed class RoomReferencesTests
         ["Testing.Xunit"] = ["Testing"],
         ["Testing.Xunit3"] = ["Testing"],
         [""] = ["Connect", "Connectors.Postgres", "Connectors.Jdbc", "Connectors.Queues", "Connectors.Storage",
+            "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
             "Client.Serdes", "Schemas", "Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
     };
 
