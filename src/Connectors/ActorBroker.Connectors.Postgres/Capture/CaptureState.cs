@@ -1,0 +1,56 @@
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Postgres.Events;
+using ActorBroker.Connectors.Postgres.Settings;
+
+namespace ActorBroker.Connectors.Postgres.Capture;
+
+/// <summary>The state of a task that outlives its connections.</summary>
+internal sealed class CaptureState(CdcSettings settings, bool isExactlyOnce)
+{
+    private readonly Lock gate = new();
+    private WalStream? stream;
+    private long confirmed;
+
+    public CdcSettings Settings => settings;
+
+    public bool IsExactlyOnce => isExactlyOnce;
+
+    public bool DefinesTransactions { get; } = "connector".Equals(
+        settings.Context.ConnectorSettings.GetValueOrDefault("transaction.boundary")?.Trim(), StringComparison.OrdinalIgnoreCase);
+
+    public Dictionary<string, object?> Partition { get; } = new() { ["server"] = settings.Options.TopicPrefix };
+
+    public ChangeRecordBuffer Records { get; } = new(settings);
+
+    public CaptureOffset Offset { get; set; } = new();
+
+    /// <summary>Gets the offset of the last batch, from which a new connection resumes.</summary>
+    public IReadOnlyDictionary<string, object?>? Yielded { get; private set; }
+
+    /// <summary>Gets whether the last batch ended inside a database transaction, or inside a table that cannot be resumed.</summary>
+    public bool IsMidTransaction { get; private set; }
+
+    public SourceBatch TakeBatch(bool isMidTable = false)
+    {
+        Yielded = Offset.ToStored();
+        IsMidTransaction = isMidTable || Offset.Partial is not null;
+        return new(Records.Take(), new SourcePosition(Partition, Yielded))
+        {
+            Transaction = IsMidTransaction ? SourceTransactionAction.Continue : SourceTransactionAction.Commit,
+        };
+    }
+
+    /// <summary>Lets the server release the WAL before a stored LSN. This method is thread-safe.</summary>
+    /// <param name="newStream">Replaces the stream through which the server is notified.</param>
+    public void Confirm(long lsn, WalStream? newStream = null)
+    {
+        lock (gate)
+        {
+            (confirmed, stream) = (Math.Max(confirmed, lsn), newStream ?? stream);
+            if (settings.Options.FlushMode != "manual")
+            {
+                stream?.Confirm(confirmed);
+            }
+        }
+    }
+}

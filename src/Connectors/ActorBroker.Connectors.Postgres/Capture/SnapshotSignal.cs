@@ -1,0 +1,30 @@
+using System.Text.Json;
+using ActorBroker.Connectors.Postgres.Catalog;
+using ActorBroker.Connectors.Postgres.Settings;
+
+namespace ActorBroker.Connectors.Postgres.Capture;
+
+internal sealed record SignalCondition(string? DataCollection, string? Filter);
+
+/// <summary>The JSON in the third column of the signal table.</summary>
+internal sealed record SnapshotSignal(
+    string?[]? DataCollections, string? Type, SignalCondition?[]? AdditionalConditions, string? SurrogateKey, string? Message)
+{
+    private static readonly JsonSerializerOptions Format = new() { PropertyNamingPolicy = JsonNamingPolicy.KebabCaseLower };
+
+    public static SnapshotSignal Parse(string? data) =>
+        JsonSerializer.Deserialize<SnapshotSignal>(string.IsNullOrWhiteSpace(data) ? "{}" : data, Format)
+            ?? throw new JsonException("Expected a JSON object.");
+
+    public NamePatterns Tables() => Patterns(DataCollections ?? []);
+
+    public IncrementalRequest RequestFor(PgTableName table) => new(
+        table.Id,
+        AdditionalConditions?.FirstOrDefault(condition => Patterns([condition?.DataCollection]).Matches(table.Id))?.Filter,
+        SurrogateKey?.Trim('"'));
+
+    // A name in quotes, such as "public"."My.Table", is not a pattern.
+    private static NamePatterns Patterns(string?[] names) => new(
+        "data-collections",
+        string.Join(',', names.Select(static name => name?.Contains('"') == true ? $@"\Q{name.Replace("\"", "")}\E" : name)));
+}

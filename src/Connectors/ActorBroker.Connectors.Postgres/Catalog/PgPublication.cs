@@ -1,0 +1,99 @@
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Postgres.Settings;
+using Npgsql;
+
+namespace ActorBroker.Connectors.Postgres.Catalog;
+
+/// <summary>Creates, updates and checks the publication and the replica identities of its tables.</summary>
+internal sealed class PgPublication(PgSession session, CdcSettings settings)
+{
+    private const string IsLogged = "relpersistence = 'p'";
+    private const string IsPublished = "(nspname, relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1)";
+    private const string HasNoIdentity = """
+        relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate
+            AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END)
+        """;
+
+    private readonly CdcOptions options = settings.Options;
+
+    /// <summary>Warns about tables that the application cannot update once they are published. Append-only tables are fine.</summary>
+    public async Task CheckAsync()
+    {
+        var unidentified = $"{IsLogged} AND {HasNoIdentity}";
+        var tables = (await FindAsync(), options.PublicationMode) switch
+        {
+            (not true, PublicationMode.Filtered) => await CapturedAsync(unidentified),
+            (null, PublicationMode.AllTables) => await PgCatalog.ListAsync(session, unidentified),
+            _ => await PgCatalog.ListAsync(session, $"{unidentified} AND {IsPublished}", options.PublicationName),
+        };
+        tables.ForEach(table => settings.Logger.NoReplicaIdentity(table.Id));
+    }
+
+    /// <returns>Whether the publication was created.</returns>
+    public async Task<bool> EnsureAsync()
+    {
+        await SetIdentitiesAsync();
+        await CheckAsync();
+        var isForAllTables = await FindAsync();
+        var name = PgSession.Quote(options.PublicationName);
+        try
+        {
+            if (isForAllTables is null)
+            {
+                var scope = options.PublicationMode switch
+                {
+                    PublicationMode.NoTables => "",
+                    PublicationMode.Filtered => $"FOR TABLE {await TableListAsync()}",
+                    _ => "FOR ALL TABLES",
+                };
+                await session.ExecuteAsync($"CREATE PUBLICATION {name} {scope} WITH (publish_via_partition_root={options.PublishViaRoot})");
+            }
+            else if (isForAllTables is false && options.PublicationMode == PublicationMode.Filtered)
+            {
+                await session.ExecuteAsync($"ALTER PUBLICATION {name} SET TABLE {await TableListAsync()}");
+            }
+        }
+        catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new PluginSettingsException("publication.autocreate.mode", $"Failed to set up publication {name}: {error.MessageText}. "
+                + "Create it as a privileged user and set publication.autocreate.mode=disabled.");
+        }
+
+        var missing = await CapturedAsync($"relkind = 'r' AND NOT relispartition AND NOT {IsPublished}", options.PublicationName);
+        missing.ForEach(table => settings.Logger.TableNotPublished(table.Id, options.PublicationName));
+        return isForAllTables is null;
+    }
+
+    /// <summary>Returns whether the publication is for all tables, or null if it is yet to be created.</summary>
+    private async Task<bool?> FindAsync()
+    {
+        var found = await session.ScalarAsync<bool?>("SELECT puballtables FROM pg_publication WHERE pubname = $1", options.PublicationName);
+        return found is not null || options.PublicationMode != PublicationMode.Disabled ? found : throw new PluginSettingsException(
+            "publication.name", "The publication does not exist. Create it, or change publication.autocreate.mode.");
+    }
+
+    private async Task<string> TableListAsync() => await CapturedAsync(IsLogged) is { Count: > 0 } tables
+        ? string.Join(", ", tables.Select(static table => table.Quoted))
+        : throw new PluginSettingsException("table.include.list", "No table matches the filters. Patterns must match all of schema.table.");
+
+    private async Task<List<PgTableName>> CapturedAsync(string condition, params object?[] parameters) =>
+        (await PgCatalog.ListAsync(session, condition, parameters)).FindAll(table => settings.Captures(table.Schema, table.Name));
+
+    private async Task SetIdentitiesAsync()
+    {
+        // ALTER TABLE takes an exclusive lock, so it runs only where the identity differs.
+        const string Differs = """
+            (relreplident <> $1 OR relreplident = 'i' AND NOT EXISTS (
+                SELECT FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = c.oid AND indisreplident AND i.relname = $2))
+            """;
+        foreach (var (tables, kind, index) in settings.ReplicaIdentities)
+        {
+            var identity = kind == "INDEX" ? $"USING INDEX {PgSession.Quote(index)}" : kind;
+            var different = await CapturedAsync(Differs, char.ToLowerInvariant(kind[0]), index);
+            foreach (var table in different.Where(table => tables.Matches(table.Id)))
+            {
+                await session.ExecuteAsync($"ALTER TABLE {table.Quoted} REPLICA IDENTITY {identity}");
+            }
+        }
+    }
+}

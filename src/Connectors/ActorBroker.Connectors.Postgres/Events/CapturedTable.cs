@@ -1,0 +1,134 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Postgres.Catalog;
+using ActorBroker.Connectors.Postgres.Settings;
+using ActorBroker.Connectors.Postgres.Types;
+
+namespace ActorBroker.Connectors.Postgres.Events;
+
+/// <summary>Converts the rows of one version of a table. A row is an array with a cell for each column of the definition.</summary>
+internal sealed class CapturedTable
+{
+    private readonly string schemaName;
+    private readonly int[] valueColumns;
+    private ConnectSchema keySchema;
+    private ConnectSchema valueSchema;
+
+    public CapturedTable(CdcSettings settings, PgTypeMapper mapper, PgTable table)
+    {
+        Definition = table;
+        Topic = settings.Topic(settings.Options.TopicPrefix, Name.Schema, Name.Name);
+        schemaName = settings.SchemaName(Topic);
+        IsSignalTable = Name.Id == settings.Options.SignalTable;
+        KeyColumns = ChooseKey(settings, table);
+        Columns = new CapturedColumn?[table.Columns.Length];
+        var included = new List<int>();
+        foreach (var (index, column) in table.Columns.Index())
+        {
+            var id = $"{Name.Id}.{column.Name}";
+            var isIncluded = IsSignalTable || settings.IncludesColumn(id);
+            var isKey = KeyColumns.Contains(index) || table.UniqueKey.Contains(column.Name);
+            if ((isIncluded || isKey) && mapper.Map(column.Type, column.Modifier, isKey) is { } mapping)
+            {
+                Columns[index] = new(settings, Name, column, mapping);
+                included.AddRange(isIncluded ? [index] : []);
+            }
+            else if (isIncluded)
+            {
+                settings.Logger.UnknownColumnType(id, column.Type.Name);
+            }
+        }
+
+        valueColumns = [.. included];
+        BuildSchemas();
+    }
+
+    public PgTable Definition { get; }
+
+    public PgTableName Name => Definition.Name;
+
+    public string Topic { get; }
+
+    public bool IsSignalTable { get; }
+
+    /// <summary>Gets an entry for each column of the definition, which is null if the column is not needed.</summary>
+    public CapturedColumn?[] Columns { get; }
+
+    public int[] KeyColumns { get; }
+
+    public ConnectSchema Envelope { get; private set; }
+
+    /// <summary>Makes the fields optional that are null in this row, which can be older than a NOT NULL constraint.</summary>
+    public void AllowNullsOf(ReadOnlySpan<object?> row)
+    {
+        for (var index = 0; index < row.Length; index++)
+        {
+            if (row[index] is null && Columns[index] is { ValueField.Schema.IsOptional: false } column)
+            {
+                column.MakeOptional();
+                BuildSchemas();
+            }
+        }
+    }
+
+    public ConnectStruct? Key(object?[]? row)
+    {
+        if (row is null || KeyColumns.Length == 0)
+        {
+            return null;
+        }
+
+        var values = new object?[KeyColumns.Length];
+        for (var field = 0; field < values.Length; field++)
+        {
+            values[field] = Columns[KeyColumns[field]]!.ToKey(row[KeyColumns[field]]);
+        }
+
+        return new(keySchema, values);
+    }
+
+    public ConnectStruct? Value(object?[]? row)
+    {
+        if (row is null)
+        {
+            return null;
+        }
+
+        var values = new object?[valueColumns.Length];
+        for (var field = 0; field < values.Length; field++)
+        {
+            values[field] = Columns[valueColumns[field]]!.ToValue(row[valueColumns[field]]);
+        }
+
+        return new(valueSchema, values);
+    }
+
+    /// <summary>Returns whether the old key is known and differs from the new key.</summary>
+    public bool KeyChanged(object?[] before, object?[] after) =>
+        Differ(KeyColumns, before, after) && Array.TrueForAll(KeyColumns, column => before[column] != CapturedColumn.Absent);
+
+    public bool ValueChanged(object?[] before, object?[] after) => Differ(valueColumns, before, after);
+
+    private static bool Differ(int[] columns, object?[] before, object?[] after) =>
+        Array.Exists(columns, column => !ConnectValueComparer.Instance.Equals(before[column], after[column]));
+
+    private static int[] ChooseKey(CdcSettings settings, PgTable table)
+    {
+        var custom = settings.CustomKeys.Where(key => key.Tables.Matches(table.Name.Id))
+            .SelectMany(key => table.Columns.Select(static column => column.Name).Where(key.Columns.Matches).OrderBy(key.Columns.IndexOf))
+            .Distinct().ToArray();
+        return Array.ConvertAll(custom.Length > 0 ? custom : table.UniqueKey, table.IndexOf);
+    }
+
+    [MemberNotNull(nameof(keySchema), nameof(valueSchema), nameof(Envelope))]
+    private void BuildSchemas()
+    {
+        keySchema = ConnectSchema.Struct(KeyColumns.Select(index => Columns[index]!.KeyField)) with { Name = schemaName + ".Key" };
+        valueSchema = ConnectSchema.Struct(valueColumns.Select(index => Columns[index]!.ValueField)) with
+        {
+            Name = schemaName + ".Value",
+            IsOptional = true,
+        };
+        Envelope = EnvelopeSchemas.Envelope(schemaName + ".Envelope", valueSchema);
+    }
+}

@@ -1,0 +1,41 @@
+using ActorBroker.Connect;
+
+namespace ActorBroker.Connectors.Postgres.Unwrap;
+
+/// <summary>An entry of <c>add.fields</c> or <c>add.headers</c>.</summary>
+/// <param name="Parent">The struct that contains the field, or null for the envelope itself.</param>
+/// <param name="Name">The name in the output.</param>
+internal sealed record EnvelopeField(string? Parent, string Field, string Name)
+{
+    public static EnvelopeField Parse(string setting, string entry, string prefix)
+    {
+        var parts = entry.Split(':', StringSplitOptions.TrimEntries);
+        var path = parts[0].Split('.');
+        if (parts.Length > 2 || path.Length > 2 || parts.Concat(path).Contains(""))
+        {
+            throw new PluginSettingsException(setting, "Expected entries such as op, source.ts_ms or table:name.");
+        }
+
+        var parent = path switch
+        {
+            [var named, _] => named,
+            ["op" or "ts_ms" or "ts_us" or "ts_ns" or "before" or "after" or "source" or "transaction"] => null,
+            ["id" or "total_order" or "data_collection_order"] => "transaction",
+            _ => "source",
+        };
+        return new(parent, path[^1], prefix + (parts is [_, var name] ? name : string.Join('_', path)));
+    }
+
+    public ConnectSchema SchemaIn(ConnectSchema envelope) =>
+        Child(Parent is null ? envelope : Child(envelope, Parent), Field) with { IsOptional = true, Default = null };
+
+    public object? ValueIn(ConnectStruct envelope, ConnectSchema schema)
+    {
+        var value = (Parent is null ? envelope : envelope[Parent] as ConnectStruct)?.GetWithoutDefault(Field);
+        return value is ConnectStruct inner ? new ConnectStruct(schema, inner.Values.ToArray()) : value;
+    }
+
+    private static ConnectSchema Child(ConnectSchema schema, string name) => schema.IndexOf(name) is >= 0 and var index
+        ? schema.Fields[index].Schema
+        : throw new ConnectDataException($"{schema} has no field named '{name}'. Check add.fields and add.headers.");
+}

@@ -1,0 +1,110 @@
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+
+namespace ActorBroker.Connectors.Postgres.Unwrap;
+
+/// <summary>Replaces Debezium's envelope with the row. Records without an envelope pass unchanged.</summary>
+[Plugin("io.debezium.transforms.ExtractNewRecordState")]
+internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
+{
+    private readonly ConnectSchemaCache<RowLayout> layouts;
+    private EnvelopeField[] fields = [];
+    private EnvelopeField[] headers = [];
+    private string mode = "";
+    private bool rewrites;
+    private bool keepsTombstones;
+    private (object? Key, string Topic, IReadOnlyList<ConnectHeader> Headers)? lastDelete;
+
+    public ExtractNewRecordState() => layouts = new(Plan);
+
+    public override ConnectRecord? Apply(ConnectRecord record)
+    {
+        var delete = lastDelete;
+        lastDelete = null;
+        if (record.Value.Value is null)
+        {
+            // A tombstone has no envelope, so it takes the topic and the headers of the delete that it follows.
+            var (_, topic, inherited) = delete is { } previous && record.Offset is null && ReferenceEquals(previous.Key, record.Key.Value)
+                ? previous
+                : (null, record.Topic, record.Headers);
+            var operation = headers.Where(static header => header.Field == "op").Select(static header => new ConnectHeader(header.Name, "d"));
+            return keepsTombstones ? record with { Topic = topic, Headers = [.. inherited, .. operation] } : null;
+        }
+
+        return record.Value.Value is ConnectStruct envelope && envelope.Schema.Name?.EndsWith(".Envelope", StringComparison.Ordinal) == true
+            ? Unwrap(record, envelope)
+            : record;
+    }
+
+    protected override void Configure()
+    {
+        fields = [.. Options.Fields.Select(entry => EnvelopeField.Parse("add.fields", entry, Options.FieldPrefix))];
+        headers = [.. Options.Headers.Select(entry => EnvelopeField.Parse("add.headers", entry, Options.HeaderPrefix))];
+        mode = Options.Mode ?? Options.LegacyMode ?? (Options.DropTombstones is null ? "tombstone" : "drop");
+        rewrites = mode.StartsWith("rewrite", StringComparison.Ordinal);
+        keepsTombstones = Options.Mode is null ? Options.DropTombstones == false : mode == "rewrite-with-tombstone";
+    }
+
+    private ConnectRecord? Unwrap(ConnectRecord record, ConnectStruct envelope)
+    {
+        var isDelete = envelope["after"] is null;
+        if (envelope[isDelete ? "before" : "after"] is not ConnectStruct row)
+        {
+            // A truncation has no row.
+            return null;
+        }
+
+        var layout = layouts.Get(envelope.Schema);
+        var topic = Options.RouteField.Length > 0 && row[Options.RouteField] is { } route ? JavaText.Of(route) : "";
+        var unwrapped = record with
+        {
+            Topic = topic.Length > 0 ? topic : record.Topic,
+            Headers = headers.Length == 0 ? record.Headers : [.. record.Headers, .. AddedHeaders(envelope, layout)],
+            Value = !isDelete || rewrites
+                ? Flatten(envelope, row, layout.Value, isDelete)
+                : new ConnectData(mode == "delete-to-tombstone" ? null : row.Schema, null),
+        };
+        lastDelete = isDelete ? (record.Key.Value, unwrapped.Topic, unwrapped.Headers) : null;
+        return isDelete && mode == "drop" ? null : unwrapped;
+    }
+
+    private IEnumerable<ConnectHeader> AddedHeaders(ConnectStruct envelope, RowLayout layout) =>
+        headers.Zip(layout.Headers, (header, schema) => new ConnectHeader(header.Name, new(schema, header.ValueIn(envelope, schema))));
+
+    private ConnectStruct Flatten(ConnectStruct envelope, ConnectStruct row, ConnectSchema schema, bool isDelete)
+    {
+        var values = new object?[schema.Fields.Length];
+        var usesDefaults = rewrites && Options.ReplaceNullWithDefault;
+        var index = 0;
+        for (; index < row.Values.Length; index++)
+        {
+            values[index] = usesDefaults ? row[index] : row.Values[index];
+        }
+
+        if (rewrites)
+        {
+            values[index++] = isDelete ? "true" : "false";
+        }
+
+        foreach (var field in fields)
+        {
+            values[index] = field.ValueIn(envelope, schema.Fields[index].Schema);
+            index++;
+        }
+
+        return new(schema, values);
+    }
+
+    private RowLayout Plan(ConnectSchema envelope)
+    {
+        var row = envelope.Fields[envelope.IndexOf("after")].Schema;
+        ConnectField[] deleted = rewrites ? [new("__deleted", ConnectSchema.String.Optional())] : [];
+        var added = fields.Select(field => new ConnectField(field.Name, field.SchemaIn(envelope)));
+        var value = ConnectSchema.Struct([.. row.Fields, .. deleted, .. added]);
+        return new(
+            value with { Name = row.Name, Version = row.Version, Doc = row.Doc, Parameters = row.Parameters },
+            Array.ConvertAll(headers, header => header.SchemaIn(envelope)));
+    }
+
+    private sealed record RowLayout(ConnectSchema Value, ConnectSchema[] Headers);
+}

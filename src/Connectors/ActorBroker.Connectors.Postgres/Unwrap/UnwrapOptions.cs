@@ -1,0 +1,37 @@
+using ActorBroker.Connect;
+
+namespace ActorBroker.Connectors.Postgres.Unwrap;
+
+[FixedSetting("drop.fields.from.key", "false")]
+[FixedSetting("drop.fields.keep.schema.compatible", "true")]
+[FixedSetting("drop.fields.header.name", Advice = "Use ReplaceField to drop fields.")]
+internal sealed class UnwrapOptions
+{
+    [Setting("delete.tombstone.handling.mode", "What becomes of a delete and its tombstone. The default is tombstone.",
+        OneOf = ["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"])]
+    public string? Mode { get; init; }
+
+    [Setting("delete.handling.mode", "The older setting for deletes.", OneOf = ["drop", "rewrite", "none"])]
+    public string? LegacyMode { get; init; }
+
+    [Setting("drop.tombstones", "The older setting for tombstones.")]
+    public bool? DropTombstones { get; init; }
+
+    [Setting("add.fields", "Fields of the envelope to add to the value, each as field or field:name.")]
+    public IReadOnlyList<string> Fields { get; init; } = [];
+
+    [Setting("add.fields.prefix", "Starts the names of the added fields.")]
+    public string FieldPrefix { get; init; } = "__";
+
+    [Setting("add.headers", "Fields of the envelope to add as headers, each as field or field:name.")]
+    public IReadOnlyList<string> Headers { get; init; } = [];
+
+    [Setting("add.headers.prefix", "Starts the names of the added headers.")]
+    public string HeaderPrefix { get; init; } = "__";
+
+    [Setting("route.by.field", "The column whose value becomes the topic.")]
+    public string RouteField { get; init; } = "";
+
+    [Setting("replace.null.with.default", "Whether the rewrite modes replace a null with the column's default.")]
+    public bool ReplaceNullWithDefault { get; init; } = true;
+}
