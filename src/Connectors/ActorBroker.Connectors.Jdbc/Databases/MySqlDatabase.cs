@@ -52,24 +52,29 @@ internal sealed class MySqlDatabase : SqlDatabase
         };
 
         // These values describe what the connector always does.
-        string[] enabled = ["useUnicode", "autoReconnect", "tcpKeepAlive", "rewriteBatchedStatements", "useCursorFetch", "nullCatalogMeansCurrent"];
+        string[] enabled =
+            ["useUnicode", "autoReconnect", "tcpKeepAlive", "rewriteBatchedStatements", "useCursorFetch", "nullCatalogMeansCurrent"];
         string[] disabled = ["allowLoadLocalInfile", "allowLocalInfile", "tinyInt1isBit", "useLegacyDatetimeCode"];
         Array.ForEach(enabled, name => url.Take(name, "true"));
         Array.ForEach(disabled, name => url.Take(name, "false"));
         url.Take("characterEncoding", "UTF-8", "utf8", "utf8mb4");
         url.Take("zeroDateTimeBehavior", "CONVERT_TO_NULL", "convertToNull");
-        if (new[] { url.Take("serverTimezone"), url.Take("connectionTimeZone") }.Any(zone => zone is not (null or "UTC") && zone != options.TimeZone))
+        if (new[] { url.Take("serverTimezone"), url.Take("connectionTimeZone") }.Any(zone =>
+            zone is not (null or "UTC") && zone != options.TimeZone))
         {
-            throw JdbcUrl.Invalid("The time zone in the URL differs from db.timezone. Set db.timezone to the zone of the DATETIME columns.");
+            throw JdbcUrl.Invalid(
+                "The time zone in the URL differs from db.timezone. Set db.timezone to the zone of the DATETIME columns.");
         }
     }
 
     public override Task BeginAsync(string? isolation, CancellationToken cancellationToken) =>
-        ExecuteAsync((isolation is null ? "" : $"SET TRANSACTION ISOLATION LEVEL {isolation}; ") + "START TRANSACTION", [], cancellationToken);
+        ExecuteAsync(
+            (isolation is null ? "" : $"SET TRANSACTION ISOLATION LEVEL {isolation}; ") + "START TRANSACTION", [], cancellationToken);
 
     // The driver's own errors have no positive number. The others: disk full, shutdown, read-only, killed and idle timeout.
     public override bool IsTransient(Exception error) => error is IOException or SocketException
-        or MySqlException { IsTransient: true } or MySqlException { Number: <= 0 or 1021 or 1114 or 1053 or 1290 or 1836 or 1317 or 1927 or 4031 };
+        or MySqlException { IsTransient: true }
+        or MySqlException { Number: <= 0 or 1021 or 1114 or 1053 or 1290 or 1836 or 1317 or 1927 or 4031 };
 
     // Data, integrity and SIGNAL. The numbers: truncation, a missing value, a wrong value and CHECK.
     public override bool IsBadRow(Exception error) =>
@@ -127,7 +132,8 @@ internal sealed class MySqlDatabase : SqlDatabase
         var computed = await SelectAsync("column_name", "columns", "AND generation_expression <> ''");
         var columns = (await DescribeSourceAsync(Quote(name), cancellationToken))
             .ConvertAll(column => column with { IsComputed = computed.Exists(row => row[0] == column.Name) });
-        var keys = (await SelectAsync("index_name, column_name, sub_part", "statistics", "AND non_unique = 0")).GroupBy(static row => row[0])
+        var keys = (await SelectAsync("index_name, column_name, sub_part", "statistics", "AND non_unique = 0"))
+            .GroupBy(static row => row[0])
             .Select(static index => new SqlUniqueKey([.. index.Select(static row => row[1])], index.All(static row => row[2] == "")));
         return new(name, type, columns, [.. keys]);
 
@@ -179,7 +185,8 @@ internal sealed class MySqlDatabase : SqlDatabase
     }
 
     public override async Task<SqlClock> ReadClockAsync(CancellationToken cancellationToken) =>
-        new(ParseInteger((await QueryAsync("SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))", [], cancellationToken))[0][0]));
+        new(ParseInteger(
+            (await QueryAsync("SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))", [], cancellationToken))[0][0]));
 
     public override object? ReadValue(DbDataReader reader, int ordinal, SqlKind kind) => kind == SqlKind.Decimal
         ? ConnectDecimal.Parse(((MySqlDataReader)reader).GetMySqlDecimal(ordinal).ToString())

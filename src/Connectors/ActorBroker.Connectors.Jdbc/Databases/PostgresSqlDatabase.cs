@@ -63,7 +63,8 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
         };
         if (servers.Count > 1 && url.Take("targetServerType", "any", "primary", "secondary", "preferSecondary") is { } target)
         {
-            settings.TargetSessionAttributes = target switch { "secondary" => "standby", "preferSecondary" => "prefer-standby", _ => target };
+            settings.TargetSessionAttributes =
+                target switch { "secondary" => "standby", "preferSecondary" => "prefer-standby", _ => target };
         }
 
         // These values describe what the connector always does.
@@ -155,7 +156,8 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
             JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1])
             WHERE indrelid = $1 AND indisunique AND indisvalid AND indpred IS NULL AND indexprs IS NULL
             """;
-        var found = await QueryAsync($"SELECT oid, {TableType} FROM pg_class WHERE oid = to_regclass($1)", [Quote(name)], cancellationToken);
+        var found =
+            await QueryAsync($"SELECT oid, {TableType} FROM pg_class WHERE oid = to_regclass($1)", [Quote(name)], cancellationToken);
         if (found is not [[var id, var type]])
         {
             return null;
@@ -206,14 +208,16 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
         {
             SqlOperation.Delete => $"DELETE FROM {table} USING {input} WHERE {KeyCondition(write, Value, "t.")}",
             SqlOperation.Update => $"UPDATE {table} SET {Assignments(write, Value)} FROM {input} WHERE {KeyCondition(write, Value, "t.")}",
-            _ => $"INSERT INTO {table} ({Quote(write.Columns)}) OVERRIDING SYSTEM VALUE SELECT {List(Value)} FROM {input}{OnConflict(write)}",
+            _ => $"INSERT INTO {table} ({Quote(write.Columns)}) OVERRIDING SYSTEM VALUE "
+                + $"SELECT {List(Value)} FROM {input}{OnConflict(write)}",
         };
         return ExecuteAsync(sql, [.. indexes.Select(index => rows.Select(row => Encode(row[index])).ToArray())], cancellationToken);
 
         string List(Func<int, string> item) => string.Join(", ", indexes.Select(item));
 
         // The text form of money depends on the server's locale.
-        string Value(int index) => $"r.c{index}::{(write.Columns[index].CastType is "money" ? "numeric::money" : write.Columns[index].CastType)}";
+        string Value(int index) =>
+            $"r.c{index}::{(write.Columns[index].CastType is "money" ? "numeric::money" : write.Columns[index].CastType)}";
     }
 
     public override async Task<SqlClock> ReadClockAsync(CancellationToken cancellationToken)
@@ -269,7 +273,8 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
 
         if (settings.SslCertificate is null && !Context.AllowsAmbientCredentials)
         {
-            builder.UseSslClientAuthenticationOptionsCallback(static tls => (tls.ClientCertificates, tls.ClientCertificateContext) = (null, null));
+            builder.UseSslClientAuthenticationOptionsCallback(static tls =>
+                (tls.ClientCertificates, tls.ClientCertificateContext) = (null, null));
         }
 
         dataSource = builder.Build();
@@ -277,7 +282,8 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
     }
 
     protected override Task InitializeAsync(CancellationToken cancellationToken) => isSource
-        ? ExecuteAsync("SET TimeZone = 'UTC'; SET DateStyle = ISO; SET bytea_output = hex; SET extra_float_digits = 3", [], cancellationToken)
+        ? ExecuteAsync(
+            "SET TimeZone = 'UTC'; SET DateStyle = ISO; SET bytea_output = hex; SET extra_float_digits = 3", [], cancellationToken)
         : Task.CompletedTask;
 
     private static SqlKind KindOf(string type) => type switch

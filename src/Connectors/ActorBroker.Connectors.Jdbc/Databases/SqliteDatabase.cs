@@ -223,7 +223,9 @@ internal sealed partial class SqliteDatabase : SqlDatabase
 
     /// <summary>An expression has no declared type. Alphabetical order picks the widest: text, then real, then integer.</summary>
     private async Task<string> InferTypeAsync(string source, string column, CancellationToken cancellationToken) => (await QueryAsync(
-        $"SELECT max(t) FROM (SELECT typeof({column}) AS t FROM {source} WHERE {column} IS NOT NULL LIMIT 1000)", [], cancellationToken))[0][0];
+        $"SELECT max(t) FROM (SELECT typeof({column}) AS t FROM {source} WHERE {column} IS NOT NULL LIMIT 1000)",
+        [],
+        cancellationToken))[0][0];
 
     private long? ToLocalMicros(object? value) => value switch
     {

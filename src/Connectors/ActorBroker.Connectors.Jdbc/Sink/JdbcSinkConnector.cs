@@ -69,12 +69,15 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
 
             // An outage fails the task at worst. It never sends good records to the dead-letter topic.
             throw retries++ < Options.MaxRetries
-                ? new RetriableConnectException($"Failed to write to the database: {error.Message}", error) { RetryAfter = Options.RetryBackoff }
-                : new IOException($"Failed to write to the database after {Options.MaxRetries} retries (max.retries): {error.Message}", error);
+                ? new RetriableConnectException(
+                    $"Failed to write to the database: {error.Message}", error) { RetryAfter = Options.RetryBackoff }
+                : new IOException(
+                    $"Failed to write to the database after {Options.MaxRetries} retries (max.retries): {error.Message}", error);
         }
     }
 
-    public override async Task<bool> AlterOffsetsAsync(IReadOnlyDictionary<SinkPartition, long?> offsets, CancellationToken cancellationToken)
+    public override async Task<bool> AlterOffsetsAsync(
+        IReadOnlyDictionary<SinkPartition, long?> offsets, CancellationToken cancellationToken)
     {
         if (offsetTable is not null)
         {
@@ -97,8 +100,10 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         PluginSettingError? error = Options switch
         {
             { DeletesRows: true, KeyMode: not JdbcKeyMode.RecordKey } => new("delete.enabled", "Deletes need pk.mode=record_key."),
-            { InsertMode: not JdbcInsertMode.Insert, KeyMode: JdbcKeyMode.None } => new("pk.mode", "Upserts and updates need a key. Set pk.mode."),
-            { KeyMode: JdbcKeyMode.None, KeyFields.Count: > 0 } => new("pk.fields", "It has no effect with pk.mode=none. Set pk.mode, or remove it."),
+            { InsertMode: not JdbcInsertMode.Insert, KeyMode: JdbcKeyMode.None } =>
+                new("pk.mode", "Upserts and updates need a key. Set pk.mode."),
+            { KeyMode: JdbcKeyMode.None, KeyFields.Count: > 0 } =>
+                new("pk.fields", "It has no effect with pk.mode=none. Set pk.mode, or remove it."),
             { KeyMode: JdbcKeyMode.Kafka, KeyFields.Count: not (0 or 3) } =>
                 new("pk.fields", "With pk.mode=kafka, name three columns: the topic, the partition and the offset."),
             { TableNameFormat: "" } => new("table.name.format", "The name must not be empty."),
@@ -109,7 +114,8 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         database = error is null ? SqlDatabase.Create(Options, Context, isSource: false) : throw new PluginSettingsException([error]);
         mapper = new(Options, database, Context);
         writer = new(database, Math.Max(Options.BatchSize, 1));
-        offsetTable = Options.OffsetsTable is "" ? null : new(database, database.ParseTableName(Options.OffsetsTable), Context.ConnectorName);
+        offsetTable =
+            Options.OffsetsTable is "" ? null : new(database, database.ParseTableName(Options.OffsetsTable), Context.ConnectorName);
     }
 
     private async Task WriteBatchAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
@@ -146,8 +152,10 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
 
         // Grouping by table can violate a foreign key, so the second attempt keeps the records' order.
         await (isolatesErrors
-            ? writer.WriteIsolatingAsync(rows.ToArray(), (row, error) => ReportAsync(row.Record, Explain(row, error), cancellationToken), cancellationToken)
-            : writer.WriteAsync(rows.GroupBy(static row => row.Write.Table).SelectMany(static table => table).ToArray(), cancellationToken));
+            ? writer.WriteIsolatingAsync(
+                rows.ToArray(), (row, error) => ReportAsync(row.Record, Explain(row, error), cancellationToken), cancellationToken)
+            : writer.WriteAsync(
+                rows.GroupBy(static row => row.Write.Table).SelectMany(static table => table).ToArray(), cancellationToken));
         await database.CommitAsync(cancellationToken);
     }
 

@@ -80,9 +80,10 @@ internal sealed class SinkFieldReader(JdbcSinkOptions options)
         }
     }
 
-    private static JdbcField Find(List<JdbcField> fields, string name) => fields.Find(field => field.Name == name) is { Name: not null } found
-        ? found
-        : throw new ConnectDataException($"The record has no field '{name}', which pk.fields names.");
+    private static JdbcField Find(List<JdbcField> fields, string name) =>
+        fields.Find(field => field.Name == name) is { Name: not null } found
+            ? found
+            : throw new ConnectDataException($"The record has no field '{name}', which pk.fields names.");
 
     private List<JdbcField> Expand(ConnectData data)
     {

@@ -12,12 +12,13 @@ internal sealed record JdbcRow(SinkRecord Record, SqlWrite Write, object?[] Valu
 /// <summary>Maps records to tables and columns, and creates those that are missing. Use it outside a transaction.</summary>
 internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase database, PluginContext context)
 {
-    private const int MaxCachedTables = 1000;
+    private const int MaxCacheEntries = 3000;
 
     private static readonly TimeSpan CacheLifetime = TimeSpan.FromMinutes(1);
 
     private readonly SinkFieldReader reader = new(options);
     private readonly SinkValueEncoder encoder = new(options, database);
+    private readonly ToastPlaceholder placeholder = new(options.Placeholder);
     private readonly Dictionary<SqlTableName, SqlTable> tables = [];
     private readonly Dictionary<(string Topic, bool IsDelete), RowLayout> layouts = [];
     private long clearedAt;
@@ -31,7 +32,7 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
 
     public void ExpireCache()
     {
-        if (tables.Count + layouts.Count > 3 * MaxCachedTables || context.Time.GetElapsedTime(clearedAt) > CacheLifetime)
+        if (tables.Count + layouts.Count > MaxCacheEntries || context.Time.GetElapsedTime(clearedAt) > CacheLifetime)
         {
             ClearCache();
         }
@@ -59,7 +60,7 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
         {
             var field = reader.Fields[layout.Sources[index]];
             values[index] = encoder.Encode(field, write.Columns[index]);
-            if (write.Operation != SqlOperation.Insert && index >= write.KeyCount && encoder.IsUnavailable(field.Value))
+            if (write.Operation != SqlOperation.Insert && index >= write.KeyCount && placeholder.Matches(field.Value))
             {
                 (unavailable ??= []).Add(index);
             }
@@ -121,7 +122,8 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
                 : "Add it, set auto.evolve=true, or leave the field out with fields.whitelist."));
         }
 
-        var table = await ChangeAsync(name, $"ALTER TABLE {database.Quote(name)} ADD {Define(field, isKey: false)}", field, cancellationToken);
+        var table =
+            await ChangeAsync(name, $"ALTER TABLE {database.Quote(name)} ADD {Define(field, isKey: false)}", field, cancellationToken);
         context.Logger.ColumnAdded(field.Name, name);
         return table;
     }
@@ -139,7 +141,8 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
             failure = error;
         }
 
-        return await database.DescribeTableAsync(name, cancellationToken) is { } table && (added is null || Find(table, added.Value) is not null)
+        return await database.DescribeTableAsync(name, cancellationToken) is { } table
+            && (added is null || Find(table, added.Value) is not null)
             ? table
             : throw new InvalidOperationException($"Failed to create or alter the table {name}: {failure?.Message}", failure);
     }
@@ -181,7 +184,8 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
         };
         int[] sources = [.. Enumerable.Range(0, columns.Count).Where(index => index < reader.KeyCount || !columns[index].IsComputed)];
         var write = new SqlWrite(operation, table.Name, Array.ConvertAll(sources, index => columns[index]), reader.KeyCount);
-        return new(reader.Fields.ConvertAll(static field => field.Name), sources, write, operation == SqlOperation.Upsert && !CanUpsert(table, write));
+        var updatesFirst = operation == SqlOperation.Upsert && !CanUpsert(table, write);
+        return new(reader.Fields.ConvertAll(static field => field.Name), sources, write, updatesFirst);
     }
 
     private bool CanUpsert(SqlTable table, SqlWrite write)
@@ -193,7 +197,8 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
 
         var names = write.Keys.Select(static column => column.Name);
         return database.CanUpsert(table, table.UniqueKeys.Find(key => key.Columns.SetEquals(names)) ?? throw new InvalidOperationException(
-            $"An upsert into {table.Name} needs a primary key or unique index on ({string.Join(", ", names)}). Add one, or change pk.fields."));
+            $"An upsert into {table.Name} needs a primary key or unique index on ({string.Join(", ", names)}). "
+            + "Add one, or change pk.fields."));
     }
 
     /// <param name="Sources">For each column, the position of its field.</param>

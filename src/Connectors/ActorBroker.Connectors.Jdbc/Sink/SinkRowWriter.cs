@@ -24,7 +24,8 @@ internal sealed class SinkRowWriter(SqlDatabase database, int batchSize)
     }
 
     /// <summary>Writes the rows that the database accepts, and finds the others by bisection.</summary>
-    public async Task WriteIsolatingAsync(ArraySegment<JdbcRow> rows, Func<JdbcRow, Exception, ValueTask> reject, CancellationToken cancellationToken)
+    public async Task WriteIsolatingAsync(
+        ArraySegment<JdbcRow> rows, Func<JdbcRow, Exception, ValueTask> reject, CancellationToken cancellationToken)
     {
         try
         {
@@ -64,7 +65,8 @@ internal sealed class SinkRowWriter(SqlDatabase database, int batchSize)
     private async Task UpdateOrInsertAsync(JdbcRow row, CancellationToken cancellationToken)
     {
         var update = row.Write with { Operation = SqlOperation.Update, Columns = Available(row.Write.Columns) };
-        if (await database.WriteAsync(update, [Available(row.Values)], cancellationToken) == 0 && row.Write.Operation == SqlOperation.Upsert)
+        if (await database.WriteAsync(update, [Available(row.Values)], cancellationToken) == 0
+            && row.Write.Operation == SqlOperation.Upsert)
         {
             await database.WriteAsync(row.Write with { Operation = SqlOperation.Insert }, [row.Values], cancellationToken);
         }

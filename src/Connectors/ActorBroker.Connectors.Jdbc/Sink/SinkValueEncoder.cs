@@ -16,13 +16,12 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
     // Debezium writes an infinite timestamp as a number at or near the end of the range.
     private const long NearInfinity = 9_223_372_036_825_200_000;
 
-    private readonly byte[] placeholderBytes = Encoding.UTF8.GetBytes(options.Placeholder);
     private readonly ConnectJsonWriter json = new() { NumericDecimals = true, ReplaceNullWithDefault = options.ReplacesNullWithDefault };
 
     /// <summary>Returns the column that suits a field.</summary>
     public SqlColumn ColumnFor(string name, ConnectSchema schema)
     {
-        if (schema is { Type: ConnectType.Array, ValueSchema: { Type: not (ConnectType.Array or ConnectType.Map or ConnectType.Struct) } item })
+        if (schema is { Type: ConnectType.Array, ValueSchema: { Type: <= ConnectType.Bytes } item })
         {
             return ColumnFor(name, item) with { IsArray = true };
         }
@@ -47,18 +46,6 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         };
     }
 
-    /// <summary>Returns whether a value is Debezium's placeholder, which takes a different form in each type.</summary>
-    public bool IsUnavailable(object? value) => placeholderBytes.Length > 0 && value switch
-    {
-        string text => text == options.Placeholder,
-        byte[] bytes => bytes.AsSpan().SequenceEqual(placeholderBytes),
-        IReadOnlyList<object?> and [var only] => IsUnavailable(only),
-        IReadOnlyList<object?> items => items.Count == placeholderBytes.Length
-            && items.Zip(placeholderBytes).All(static pair => Convert.ToString(pair.First, CultureInfo.InvariantCulture) == $"{pair.Second}"),
-        ConnectMap { Entries: [var only] } => IsUnavailable(only.Key),
-        _ => false,
-    };
-
     /// <exception cref="ConnectDataException">The value does not suit the column.</exception>
     public object? Encode(JdbcField field, SqlColumn column) => field.Value switch
     {
@@ -66,7 +53,7 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         string text => EncodeText(field, text, column),
         sbyte or short or int or long => EncodeInteger(field, Convert.ToInt64(field.Value, CultureInfo.InvariantCulture), column),
         bool flag => column.Kind is SqlKind.Text or SqlKind.Json ? (flag ? "true" : "false") : (flag ? 1L : 0L),
-        float number when column.Kind == SqlKind.Float32 => EncodeFloat(number, column),
+        float number when column.Kind == SqlKind.Float32 && database is not SqliteDatabase => EncodeFloat(number, column),
         // Through text, so that 0.1f does not become 0.10000000149.
         float number => EncodeFloat(double.Parse(number.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture), column),
         double number => EncodeFloat(number, column),
@@ -119,7 +106,7 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
 
         if (column.Kind == SqlKind.Bytes)
         {
-            return field.Schema is not null || IsUnavailable(text) ? Encoding.UTF8.GetBytes(text)
+            return field.Schema is not null || text == options.Placeholder ? Encoding.UTF8.GetBytes(text)
                 : Base64.IsValid(text) ? Convert.FromBase64String(text)
                 : throw Unsuitable(column, "text that is not base64");
         }
@@ -137,7 +124,8 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
 
         if (options.TimestampFields.Contains(field.Name))
         {
-            return EncodeTimestamp(options.TimestampUnit == "nanoseconds" ? SqlTime.FloorDivide(number, 1000) : number, isUtc: true, column);
+            return EncodeTimestamp(
+                options.TimestampUnit == "nanoseconds" ? SqlTime.FloorDivide(number, 1000) : number, isUtc: true, column);
         }
 
         // A plain number has the unit that JsonConverter gives the column's type.
@@ -193,18 +181,21 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         }
 
         var digits = string.Concat(Enumerable.Reverse(bits).Select(static octet => $"{octet:B8}")).TrimStart('0');
-        return int.TryParse(schema.GetParameter("length"), CultureInfo.InvariantCulture, out var length) && length is > 0 and <= MaxDeclaredBits
+        return int.TryParse(schema.GetParameter("length"), CultureInfo.InvariantCulture, out var length)
+            && length is > 0 and <= MaxDeclaredBits
             ? digits.PadLeft(length, '0')
             : digits;
     }
 
-    private string EncodeArray(JdbcField field, IReadOnlyList<object?> items, SqlColumn column) => "{" + string.Join(',', items.Select(item =>
-        PostgresSqlDatabase.Encode(Encode(new(field.Name, field.Schema?.ValueSchema, item), column)) switch
-        {
-            null => "NULL",
-            var nested when item is IReadOnlyList<object?> => nested,
-            var text => $"\"{text.Replace(@"\", @"\\").Replace("\"", "\\\"")}\"",
-        })) + "}";
+    private string EncodeArray(JdbcField field, IReadOnlyList<object?> items, SqlColumn column) =>
+        "{" + string.Join(',', items.Select(item => EncodeElement(new(field.Name, field.Schema?.ValueSchema, item), column))) + "}";
+
+    private string EncodeElement(JdbcField element, SqlColumn column) => PostgresSqlDatabase.Encode(Encode(element, column)) switch
+    {
+        null => "NULL",
+        var nested when element.Value is IReadOnlyList<object?> => nested,
+        var text => $"\"{text.Replace(@"\", @"\\").Replace("\"", "\\\"")}\"",
+    };
 
     private string EncodeJson(JdbcField field) => Encoding.UTF8.GetString(json.Payload(new(field.Schema, field.Value)));
 }

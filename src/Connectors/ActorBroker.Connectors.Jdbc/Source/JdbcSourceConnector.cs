@@ -43,7 +43,8 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
         }
     }
 
-    public override async IAsyncEnumerable<TaskPlan> PlanTasksAsync(int maxTasks, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public override async IAsyncEnumerable<TaskPlan> PlanTasksAsync(
+        int maxTasks, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (Options.Query is not "")
         {
@@ -64,14 +65,16 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
                 }
 
                 var shares = tables.Index().GroupBy(table => table.Index % maxTasks, static table => table.Item);
-                yield return new([.. shares.Select(static share => new Dictionary<string, string> { [TablesKey] = JsonSerializer.Serialize(share) })]);
+                yield return new(
+                    [.. shares.Select(static share => new Dictionary<string, string> { [TablesKey] = JsonSerializer.Serialize(share) })]);
             }
 
             await Task.Delay(Options.TablePollInterval, Context.Time, cancellationToken);
         }
     }
 
-    public override async IAsyncEnumerable<SourceBatch> ReadAsync(SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public override async IAsyncEnumerable<SourceBatch> ReadAsync(
+        SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var clock = new CommitHorizon(Options, database, Context);
         var tables = Options.Query is "" ? JsonSerializer.Deserialize<List<SqlTableName?>>(task.Assignment[TablesKey])! : [null];
@@ -100,7 +103,8 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
         {
             if (partition.GetValueOrDefault(Options.Query is "" ? "table" : "query") is not string)
             {
-                throw new ArgumentException("""A partition is {"protocol":"1","table":"schema.table"}, or {"query":"query"} for a query.""");
+                throw new ArgumentException(
+                    """A partition is {"protocol":"1","table":"schema.table"}, or {"query":"query"} for a query.""");
             }
 
             _ = TableCursor.FromOffset(offset!, database.Zone);
@@ -124,8 +128,10 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
             { PlainQuery: not "", MaskedQuery: not "" } => new("query", "Set either query or query.masked."),
             { Query: not "" } when tableSettings > 0 => new("query", "A query cannot be combined with table lists or column mappings."),
             { Query: not "", TopicPrefix: "" } => new("topic.prefix", "A query needs this setting, which names its topic."),
-            { UsesTimestamp: true, TimestampColumns: [], TimestampMapping: [] } => new("timestamp.column.name", "This mode needs a timestamp column."),
-            { TimestampColumns: not [], TimestampMapping: not [] } => new("timestamp.column.name", "Set either this or timestamp.columns.mapping."),
+            { UsesTimestamp: true, TimestampColumns: [], TimestampMapping: [] } =>
+                new("timestamp.column.name", "This mode needs a timestamp column."),
+            { TimestampColumns: not [], TimestampMapping: not [] } =>
+                new("timestamp.column.name", "Set either this or timestamp.columns.mapping."),
             { IncrementingColumn: not "", IncrementingMapping: not [] } =>
                 new("incrementing.column.name", "Set either this or incrementing.column.mapping."),
             _ => null,
@@ -153,7 +159,8 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
     }
 
     /// <summary>Returns false at the end of a poll, and after a failure that the next poll retries.</summary>
-    private async Task<bool> TryMoveNextAsync(TablePoller poller, IAsyncEnumerator<SourceBatch> batches, CancellationToken cancellationToken)
+    private async Task<bool> TryMoveNextAsync(
+        TablePoller poller, IAsyncEnumerator<SourceBatch> batches, CancellationToken cancellationToken)
     {
         try
         {

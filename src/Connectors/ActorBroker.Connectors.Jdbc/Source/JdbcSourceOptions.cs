@@ -29,7 +29,8 @@ internal sealed class JdbcSourceOptions : JdbcOptions
     [Setting("mode", "How new rows are found.", OneOf = ["bulk", "incrementing", "timestamp", "timestamp+incrementing"])]
     public required string Mode { get; init; }
 
-    [Setting("topic.prefix", "The topic is this prefix and the table's name, or only the prefix for a query.", Importance = SettingImportance.High)]
+    [Setting("topic.prefix", "The topic is this prefix and the table's name, or only the prefix for a query.",
+        Importance = SettingImportance.High)]
     public string TopicPrefix { get; init; } = "";
 
     [Setting("table.whitelist", "The names of the tables to read.", Group = "Tables", Importance = SettingImportance.High)]
@@ -66,7 +67,8 @@ internal sealed class JdbcSourceOptions : JdbcOptions
     [Setting("query.suffix", "Text to append to each query, such as LIMIT 10000.", Group = "Query")]
     public string QuerySuffix { get; init; } = "";
 
-    [Setting("query.retry.attempts", "How many times to retry a query after a transient error, or -1 for no limit.", Min = -1, Group = "Query")]
+    [Setting("query.retry.attempts", "How many times to retry a query after a transient error, or -1 for no limit.", Min = -1,
+        Group = "Query")]
     public int QueryRetries { get; init; } = -1;
 
     [Setting("transaction.isolation.mode", "The isolation level of queries.", Group = "Query",
@@ -106,7 +108,8 @@ internal sealed class JdbcSourceOptions : JdbcOptions
     [Setting("numeric.mapping", "Whether NUMERIC and DECIMAL columns become integers and floats.", Group = "Types")]
     public JdbcNumericMapping? NumericMapping { get; init; }
 
-    [Setting("numeric.precision.mapping", "The older form of numeric.mapping=precision_only.", Group = "Types", Importance = SettingImportance.Low)]
+    [Setting("numeric.precision.mapping", "The older form of numeric.mapping=precision_only.", Group = "Types",
+        Importance = SettingImportance.Low)]
     public bool MapsByPrecision { get; init; }
 
     [Setting("timestamp.granularity", "How timestamps are represented.", Group = "Types")]

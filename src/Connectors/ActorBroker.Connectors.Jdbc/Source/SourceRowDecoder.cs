@@ -40,7 +40,8 @@ internal sealed class SourceRowDecoder
             catch (Exception error) when (error is FormatException or OverflowException or ConnectDataException)
             {
                 throw new ConnectDataException(
-                    $"Failed to read the column '{column.Name}' of {schema.Name ?? "the query"}: {error.Message} Cast it in a query or a view.", error);
+                    $"Failed to read the column '{column.Name}' of {schema.Name ?? "the query"}: {error.Message} Cast it in a query.",
+                    error);
             }
 
             bytes += 32 + values[index] switch { string text => 2L * text.Length, byte[] binary => binary.Length, _ => 0 };

@@ -61,7 +61,8 @@ internal sealed class SourceTableSelector(JdbcSourceOptions options, SqlDatabase
     }
 
     private bool IsNamed(IReadOnlyList<string> names, SqlTableName table, bool allowsUnqualified) => names.Any(name =>
-        (allowsUnqualified && name == table.Name) || name == $"{table}" || name == $"{database.Catalog}.{table}" || name == database.Quote(table));
+        (allowsUnqualified && name == table.Name) || name == $"{table}" || name == $"{database.Catalog}.{table}"
+            || name == database.Quote(table));
 
     private bool Matches(JavaRegex pattern, SqlTableName table) =>
         pattern.IsMatch($"{table}") || (database is PostgresSqlDatabase && pattern.IsMatch($"{database.Catalog}.{table}"));

@@ -6,10 +6,12 @@ using ActorBroker.Connectors.Jdbc.Databases;
 namespace ActorBroker.Connectors.Jdbc.Source;
 
 /// <summary>Polls one table or query, and remembers how far it has been read.</summary>
-internal sealed class TablePoller(JdbcSourceOptions options, SqlDatabase database, TableQuery query, CommitHorizon clock, long maxBatchBytes)
+internal sealed class TablePoller(
+    JdbcSourceOptions options, SqlDatabase database, TableQuery query, CommitHorizon clock, long maxBatchBytes)
 {
     private readonly string topic = options.TopicPrefix + query.Table?.Name;
-    private readonly Dictionary<string, object?> partition = query.Table is null ? new() { ["query"] = "query" } : PartitionOf($"{query.Table}");
+    private readonly Dictionary<string, object?> partition =
+        query.Table is null ? new() { ["query"] = "query" } : PartitionOf($"{query.Table}");
 
     private SourceRowDecoder? decoder;
     private TableCursor? cursor;
@@ -22,7 +24,8 @@ internal sealed class TablePoller(JdbcSourceOptions options, SqlDatabase databas
     public override string ToString() => query.ToString();
 
     /// <summary>Streams the result of one query. After a failure, the next poll continues from the last batch's position.</summary>
-    public async IAsyncEnumerable<SourceBatch> PollAsync(SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<SourceBatch> PollAsync(
+        SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (cursor is null)
         {
@@ -84,6 +87,11 @@ internal sealed class TablePoller(JdbcSourceOptions options, SqlDatabase databas
                 }
 
                 records.Add(new() { Topic = topic, Value = rows.Decode(reader, ref bytes) });
+            }
+
+            if (await reader.NextResultAsync(cancellationToken))
+            {
+                throw new PluginSettingsException("query.suffix", "The query and its suffix must form a single statement.");
             }
 
             isFinished = true;

@@ -91,7 +91,8 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
         // Without an id, a limit must not end among the rows of one timestamp.
         return database.CreateCommand(
             id is null && LimitKeyword().IsMatch(options.QuerySuffix)
-                ? $"{select} AND {timestamp} <= (SELECT MAX(t) FROM (SELECT {timestamp} AS t {rows} {order} {options.QuerySuffix}\n) AS l) {order}"
+                ? $"{select} AND {timestamp} <= "
+                    + $"(SELECT MAX(t) FROM (SELECT {timestamp} AS t {rows} {order} {options.QuerySuffix}\n) AS l) {order}"
                 : $"{select} {order} {options.QuerySuffix}",
             values);
 
@@ -105,7 +106,8 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
     public TableCursor ReadCursor(DbDataReader reader) => new(
         timestamp is null ? null : database.ReadTimestampKey(reader, reader.FieldCount - 1),
         id is null ? null
-        : !reader.IsDBNull(reader.FieldCount - 2) && database.ReadValue(reader, reader.FieldCount - 2, SqlKind.Int64) is long number ? number
+        : !reader.IsDBNull(reader.FieldCount - 2)
+            && database.ReadValue(reader, reader.FieldCount - 2, SqlKind.Int64) is long number ? number
         : throw new ConnectDataException($"A row of {this} has no integer in its incrementing column."));
 
     private void FindId(List<SqlColumn> columns)
@@ -136,12 +138,14 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
         var zoned = columns.Count(static column => column.Kind == SqlKind.ZonedTimestamp);
         if (zoned > 0 && zoned < columns.Count && !database.Zone.HasSameRules(TimeZoneInfo.Utc))
         {
-            throw new PluginSettingsException(Setting, $"Only some timestamp columns of {this} have a time zone, which needs db.timezone=UTC.");
+            throw new PluginSettingsException(
+                Setting, $"Only some timestamp columns of {this} have a time zone, which needs db.timezone=UTC.");
         }
 
         RequireNonNull(Setting, columns);
         Zone = zoned > 0 ? TimeZoneInfo.Utc : database.Zone;
-        timestamp = database.TimestampKey(columns is [var only] ? Reference(only) : $"COALESCE({string.Join(", ", columns.Select(Reference))})");
+        timestamp =
+            database.TimestampKey(columns is [var only] ? Reference(only) : $"COALESCE({string.Join(", ", columns.Select(Reference))})");
         resolution = columns.Max(column => column.Kind == SqlKind.Date ? SqlTime.Day
             : database is SqliteDatabase ? SqlTime.Second
             : (long)Math.Pow(10, 6 - Math.Clamp(column.Precision ?? 6, 0, 6)));
@@ -158,8 +162,8 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
     {
         if (options.ValidatesNonNull && table is not null && columns.TrueForAll(static column => column.IsNullable))
         {
-            throw new PluginSettingsException(setting, $"The column '{columns[0].Name}' of {this} allows NULL, and such rows are never read. "
-                + "Make it NOT NULL, or set validate.non.null=false.");
+            throw new PluginSettingsException(setting, $"The column '{columns[0].Name}' of {this} allows NULL, "
+                + "and such rows are never read. Make it NOT NULL, or set validate.non.null=false.");
         }
     }
 
