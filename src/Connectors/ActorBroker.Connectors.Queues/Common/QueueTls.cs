@@ -1,0 +1,46 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+
+namespace ActorBroker.Connectors.Queues.Common;
+
+/// <summary>The stores of a queue source. The host name is always verified.</summary>
+internal interface IQueueTlsOptions : IHttpsOptions
+{
+    string IHttpsOptions.HostVerification => "https";
+
+    string IHttpsOptions.Protocol => "TLSv1.3";
+
+    IReadOnlyList<string> IHttpsOptions.EnabledProtocols => [];
+}
+
+/// <summary>Adapts TLS options to the AMQP libraries, which take only certificates and a validation callback.</summary>
+internal sealed class QueueTls(SslClientAuthenticationOptions options)
+{
+    public X509CertificateCollection ClientCertificates =>
+        options.ClientCertificateContext is { } identity ? [identity.TargetCertificate] : [];
+
+    /// <summary>Returns null if TLS is disabled.</summary>
+    public static QueueTls? Load(IQueueTlsOptions stores, string prefix, bool isEnabled, PluginContext context) =>
+        isEnabled ? new(HttpsSettings.Load(stores, prefix, context))
+        : stores is { TrustStore: "", KeyStore: "" } ? null
+        : throw new PluginSettingsException(
+            prefix + (stores.TrustStore is "" ? "keystore.location" : "truststore.location"),
+            "TLS is not enabled. Enable it, or remove this.");
+
+    public bool Validate(object sender, X509Certificate? certificate, X509Chain? presented, SslPolicyErrors errors)
+    {
+        if (options.CertificateChainPolicy is not { } policy)
+        {
+            return errors == SslPolicyErrors.None;
+        }
+
+        const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+        using var chain = new X509Chain { ChainPolicy = policy.Clone() };
+        chain.ChainPolicy.ApplicationPolicy.Add(new(ServerAuthentication));
+        chain.ChainPolicy.ExtraStore.AddRange(presented?.ChainPolicy.ExtraStore ?? []);
+        return errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors
+            && certificate is X509Certificate2 leaf && chain.Build(leaf);
+    }
+}

@@ -1,0 +1,34 @@
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Queues.Common;
+
+namespace ActorBroker.Connectors.Queues.Rabbit;
+
+/// <summary>Reads RabbitMQ queues over AMQP 0-9-1.</summary>
+[Plugin("io.confluent.connect.rabbitmq.RabbitMQSourceConnector")]
+internal sealed class RabbitSourceConnector : QueueSourceConnector<RabbitSourceOptions>
+{
+    private int prefetch;
+
+    protected override string ServerSetting => "rabbitmq.host";
+
+    protected override void Configure()
+    {
+        base.Configure();
+        if (Options.Queues.Count == 0)
+        {
+            throw new PluginSettingsException("rabbitmq.queue", "Name at least one queue.");
+        }
+
+        prefetch = Options.Prefetch == 0 ? ushort.MaxValue : Options.Prefetch;
+    }
+
+    protected override QueueSubscription CreateSubscription() => new RabbitSubscription(Options, Context, (ushort)prefetch, ReducePrefetch);
+
+    protected override TimeSpan? ReconnectDelay(TimeSpan waited) => Options.Reconnects ? Options.ReconnectDelay : null;
+
+    private void ReducePrefetch()
+    {
+        prefetch = Math.Max(1, prefetch / 2);
+        Context.Logger.PrefetchReduced(prefetch);
+    }
+}
