@@ -9,7 +9,7 @@ internal sealed class ConnectJsonOptions : PlainConverterOptions
     [Setting("schemas.enable", "Whether each payload is in an envelope with its schema.", Importance = SettingImportance.High)]
     public bool HasEnvelope { get; init; } = true;
 
-    [Setting("schemas.cache.size", "The number of schemas to cache.", Min = 0, Importance = SettingImportance.Low)]
+    [Setting("schemas.cache.size", "The number of schemas to cache.", Importance = SettingImportance.Low)]
     public int CacheSize { get; init; } = 1000;
 
     [Setting("schema.content", "The schema with which to read payloads that have no envelope. Needs schemas.enable=true.")]
@@ -27,7 +27,7 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
 {
     private ConnectJsonWriter writer = null!;
     private ConnectJsonReader payloads = null!;
-    private JsonEnvelopeReader? envelopes;
+    private JsonEnvelopeReader envelopes = null!;
     private ConnectSchema? configuredSchema;
 
     protected override void Configure()
@@ -35,10 +35,11 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
         var useDefaults = Options.ReplaceNullWithDefault;
         writer = new(Options.CacheSize) { NumericDecimals = Options.DecimalFormat == "NUMERIC", ReplaceNullWithDefault = useDefaults };
         payloads = new() { ReplaceNullWithDefault = useDefaults };
-        envelopes = Options.HasEnvelope ? new(payloads, Options.CacheSize) : null;
+        envelopes = new(payloads, Options.CacheSize);
         try
         {
-            configuredSchema = Options.SchemaContent is { Length: > 0 } json ? envelopes?.ReadSchema(Encoding.UTF8.GetBytes(json)) : null;
+            var schema = Options.SchemaContent is { Length: > 0 } json ? envelopes.ReadSchema(Encoding.UTF8.GetBytes(json)) : null;
+            configuredSchema = Options.HasEnvelope ? schema : null;
         }
         catch (Exception error) when (error is JsonException or ConnectDataException)
         {
@@ -49,9 +50,9 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
     protected override bool IsTombstone(ConnectData data) => data is (null, null);
 
     protected override void Write(ConnectData data, IBufferWriter<byte> output) =>
-        output.Write(envelopes is null ? writer.Payload(data) : writer.Envelope(data));
+        output.Write(Options.HasEnvelope ? writer.Envelope(data) : writer.Payload(data));
 
-    protected override ConnectData Read(ReadOnlySpan<byte> bytes) => envelopes is null || configuredSchema is not null
+    protected override ConnectData Read(ReadOnlySpan<byte> bytes) => !Options.HasEnvelope || configuredSchema is not null
         ? new(configuredSchema, payloads.Payload(bytes, configuredSchema))
         : envelopes.Read(bytes);
 }

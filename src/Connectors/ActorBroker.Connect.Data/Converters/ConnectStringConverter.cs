@@ -51,7 +51,7 @@ internal sealed class ConnectStringConverter : LocalConverter<ConnectStringOptio
             output.Write(encoding.Preamble);
         }
 
-        if (!isUnicode && encoding.IsSingleByte && text.Any(char.IsSurrogate))
+        if (!isUnicode && text.Any(char.IsSurrogate) && encoding.WebName != "gb18030")
         {
             // Java replaces a surrogate pair with one question mark, and .NET with two.
             text = string.Concat(text.EnumerateRunes().Select(static rune => rune.IsBmp ? (char)rune.Value : '?'));

@@ -16,8 +16,9 @@ internal abstract class ExtractFieldTransform(bool isKey) : DataTransform<Extrac
     public override ConnectRecord Apply(ConnectRecord record)
     {
         var (schema, value) = Read(record);
-        foreach (var name in path)
+        for (var i = 0; i < path.Length; i++)
         {
+            var (name, useDefault) = (path[i], Options.UseDefaults || i < path.Length - 1);
             if (schema is null)
             {
                 value = value is null ? null : RequireMap(value)[name];
@@ -26,7 +27,7 @@ internal abstract class ExtractFieldTransform(bool isKey) : DataTransform<Extrac
 
             var input = value is null ? null : RequireStruct(value);
             var index = StructProjection.RequireField(input?.Schema ?? schema, name);
-            (schema, value) = input is null ? new(schema.Fields[index].Schema, null) : StructProjection.Field(input, index, Options.UseDefaults);
+            (schema, value) = input is null ? new(schema.Fields[index].Schema, null) : StructProjection.Field(input, index, useDefault);
         }
 
         return Replace(record, new ConnectData(schema, value));

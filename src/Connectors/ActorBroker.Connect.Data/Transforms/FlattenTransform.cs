@@ -41,7 +41,7 @@ internal abstract class FlattenTransform(bool isKey) : DataTransform<FlattenOpti
         {
             if (schema.Fields[i].Schema is { Type: ConnectType.Struct } nested)
             {
-                position = CopyLeaves(nested, (ConnectStruct?)input?[i], result, position);
+                position = CopyLeaves(nested, (ConnectStruct?)input?.Values[i], result, position);
                 continue;
             }
 

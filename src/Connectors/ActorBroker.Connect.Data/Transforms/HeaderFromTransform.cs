@@ -28,6 +28,10 @@ internal abstract class HeaderFromTransform(bool isKey) : DataTransform<HeaderFr
             headers.Add(new(Options.Headers[i], input is null
                 ? new(null, RequireMap(value)[Options.Fields[i]])
                 : StructProjection.Field(input, StructProjection.RequireField(input.Schema, Options.Fields[i]), Options.UseDefaults)));
+            if (headers[^1].Data is ({ IsOptional: false } required, null))
+            {
+                throw ConnectValidation.Mismatch(required, null, Options.Fields[i]);
+            }
         }
 
         record = record with { Headers = headers };

@@ -85,7 +85,12 @@ internal abstract partial class ReplaceFieldTransform(bool isKey) : DataTransfor
     {
         var retained = original.Fields.Where(field => IsRetained(field.Name)).ToList();
         var schema = ConnectSchema.Struct(retained.Select(field => field with { Name = Rename(field.Name) }));
-        return new(StructProjection.Annotate(schema, original), retained.Select(field => original.IndexOf(field.Name)));
+
+        // As in Kafka, a field that already has the new name of a missing field is an error.
+        var sources = retained.Select(field => renames.ContainsKey(field.Name)
+            ? field.Name
+            : renames.FirstOrDefault(pair => pair.Value == field.Name && original.IndexOf(pair.Key) < 0).Key ?? field.Name);
+        return new(StructProjection.Annotate(schema, original), sources.Select(name => StructProjection.RequireField(original, name)));
     }
 }
 
