@@ -66,7 +66,8 @@ internal ref struct HeaderTextParser(ReadOnlySpan<char> text)
             null => null,
             ConnectInstant => item.Schema == schema ? item.Value : null,
             _ when schema.LogicalType == ConnectLogicalType.Date => ConnectInstant.FromDays((int)JavaNumbers.Cast(item.Value, schema.Type)),
-            _ when schema.LogicalType != ConnectLogicalType.None => new ConnectInstant((long)JavaNumbers.Cast(item.Value, ConnectType.Int64)),
+            _ when schema.LogicalType != ConnectLogicalType.None =>
+                new ConnectInstant((long)JavaNumbers.Cast(item.Value, ConnectType.Int64)),
             _ => JavaNumbers.Cast(item.Value, schema.Type),
         }).ToArray();
         return schema is not null && values.Any(static value => value is null) ? null : values;

@@ -39,7 +39,9 @@ internal static class JacksonInput
         catch (JsonException)
         {
             // The parser's own message would put part of the record in the log.
-            var advice = json is [0, _, _, _, _, ..] ? " It may start with a schema id: try the Avro, Protobuf or JSON Schema converter." : "";
+            var advice = json is [0, _, _, _, _, ..]
+                ? " It may start with a schema id: try the Avro, Protobuf or JSON Schema converter."
+                : "";
             throw new ConnectDataException(
                 $"The data is not valid JSON at line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1}.{advice}");
         }

@@ -92,7 +92,8 @@ internal sealed class JavaDateFormat
         }
     }
 
-    private static StringBuilder AppendName(StringBuilder text, string name, int count) => text.Append(name, 0, count > 3 ? name.Length : 3);
+    private static StringBuilder AppendName(StringBuilder text, string name, int count) =>
+        text.Append(name, 0, count > 3 ? name.Length : 3);
 
     private static StringBuilder AppendNumber(StringBuilder text, long number, int width)
     {

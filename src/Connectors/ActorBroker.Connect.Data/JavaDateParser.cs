@@ -152,7 +152,8 @@ internal ref struct JavaDateParser(ReadOnlySpan<char> text, Span<(long Value, in
     }
 
     /// <summary>Returns the order of two fields that count only together.</summary>
-    private readonly int Order(char first, char second) => Order(first) > 0 && Order(second) > 0 ? Math.Max(Order(first), Order(second)) : 0;
+    private readonly int Order(char first, char second) =>
+        Order(first) > 0 && Order(second) > 0 ? Math.Max(Order(first), Order(second)) : 0;
 
     private readonly long Resolve(long year)
     {

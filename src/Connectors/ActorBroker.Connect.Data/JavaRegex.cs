@@ -88,6 +88,7 @@ internal sealed class JavaRegex
 
         return length > 1
             ? (match.Groups[number].Value, length)
-            : throw new ConnectDataException(@"The replacement refers to a group that the pattern does not have. Write \$ for a literal $.");
+            : throw new ConnectDataException(
+                @"The replacement refers to a group that the pattern does not have. Write \$ for a literal $.");
     }
 }

@@ -180,7 +180,9 @@ public sealed record ConnectSchema
     /// <summary>Returns a copy in which a parameter is replaced or appended.</summary>
     public ConnectSchema WithParameter(string name, string value) => this with
     {
-        Parameters = GetParameter(name) is { } old ? Parameters.Replace(new(name, old), new(name, value)) : Parameters.Add(new(name, value)),
+        Parameters = GetParameter(name) is { } old
+            ? Parameters.Replace(new(name, old), new(name, value))
+            : Parameters.Add(new(name, value)),
     };
 
     /// <summary>Returns a parameter, or null if it is not set.</summary>

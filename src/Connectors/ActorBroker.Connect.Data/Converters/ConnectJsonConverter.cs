@@ -41,7 +41,7 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
             var schema = Options.SchemaContent is { Length: > 0 } json ? envelopes.ReadSchema(Encoding.UTF8.GetBytes(json)) : null;
             configuredSchema = Options.HasEnvelope ? schema : null;
         }
-        catch (Exception error) when (error is JsonException or ConnectDataException)
+        catch (Exception error) when (error is JsonException or InvalidOperationException or ConnectDataException)
         {
             throw new PluginSettingsException("schema.content", error is JsonException ? "The schema is not valid JSON." : error.Message);
         }

@@ -11,15 +11,19 @@ internal sealed class JsonEnvelopeReader(ConnectJsonReader payloads, int cacheSi
     private (byte[] Json, ConnectSchema? Schema) last = ("null"u8.ToArray(), null);
     private int cachedBytes;
 
-    public ConnectData Read(ReadOnlySpan<byte> json)
+    public ConnectData Read(ReadOnlySpan<byte> json, bool isRepaired = false)
     {
         try
         {
             return TryReadWithLastSchema(json, out var data) ? data : ReadMembers(json);
         }
-        catch (JsonException error)
+        catch (JsonException error) when (!isRepaired)
         {
-            return ReadMembers(JacksonInput.Repair(json, error));
+            return Read(JacksonInput.Repair(json, error), isRepaired: true);
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            throw new ConnectDataException("The envelope is not valid JSON in UTF-8.");
         }
     }
 

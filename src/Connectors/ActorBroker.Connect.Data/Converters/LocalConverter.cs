@@ -29,7 +29,8 @@ internal abstract class LocalConverter<TOptions> : RecordConverter<TOptions>
         return new(true);
     }
 
-    public sealed override ValueTask<ConnectData> ReadAsync(string topic, ReadOnlyMemory<byte>? bytes, CancellationToken cancellationToken) =>
+    public sealed override ValueTask<ConnectData> ReadAsync(
+        string topic, ReadOnlyMemory<byte>? bytes, CancellationToken cancellationToken) =>
         new(bytes is { } present ? Read(present.Span) : new ConnectData(NullSchema, null));
 
     protected virtual bool IsTombstone(ConnectData data) => data.Value is null;

@@ -25,7 +25,8 @@ internal abstract class CastTransform(bool isKey) : DataTransform<CastOptions>(i
 
         if (whole is { } type)
         {
-            return Replace(record, new ConnectData(schema is null ? null : plans.Get(schema).Projection.Schema, Cast(new(schema, value), type)));
+            var cast = schema is null ? null : plans.Get(schema).Projection.Schema;
+            return Replace(record, new ConnectData(cast, Cast(new(schema, value), type)));
         }
 
         if (schema is not null)
@@ -50,7 +51,8 @@ internal abstract class CastTransform(bool isKey) : DataTransform<CastOptions>(i
         {
             var type = (ConnectType)Array.IndexOf(Targets, parts[^1].ToLowerInvariant());
             TransformSettings.Require(type >= 0 && parts.Length <= 2, "spec", $"Use field:type with one of: {string.Join(", ", Targets)}.");
-            TransformSettings.Require(parts.Length == 2 || Options.Spec.Count == 1, "spec", "A type without a field must be the only item.");
+            TransformSettings.Require(
+                parts.Length == 2 || Options.Spec.Count == 1, "spec", "A type without a field must be the only item.");
             whole = parts.Length == 1 ? type : null;
             fields[parts[0]] = type;
         }

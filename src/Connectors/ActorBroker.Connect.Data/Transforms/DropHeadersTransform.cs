@@ -12,7 +12,9 @@ internal sealed class DropHeadersTransform : Transform<DropHeadersOptions>
     private HashSet<string> names = [];
 
     public override ConnectRecord Apply(ConnectRecord record) =>
-        record.Headers.Count == 0 ? record : record with { Headers = record.Headers.Where(header => !names.Contains(header.Name)).ToArray() };
+        record.Headers.Count == 0
+            ? record
+            : record with { Headers = record.Headers.Where(header => !names.Contains(header.Name)).ToArray() };
 
     protected override void Configure() => names = TransformSettings.Names("headers", Options.Headers);
 }

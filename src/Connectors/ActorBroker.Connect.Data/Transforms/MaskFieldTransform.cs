@@ -55,12 +55,14 @@ internal abstract class MaskFieldTransform(bool isKey) : DataTransform<MaskField
         (sbyte or short or int or long or float or double, { } text) when ConnectDecimal.TryParse(text, out var number) =>
             JavaNumbers.Cast(number, ConnectValues.TypeOf(value)),
         (ConnectDecimal, var text) when ConnectDecimal.TryParse(text ?? "0", out var number) => number,
-        (_, not null) => throw new ConnectDataException($"The replacement does not suit '{name}', which is {ConnectValues.Describe(value)}."),
+        (_, not null) =>
+            throw new ConnectDataException($"The replacement does not suit '{name}', which is {ConnectValues.Describe(value)}."),
         (bool, _) => ConnectValues.Box(false),
         (ConnectInstant, _) => default(ConnectInstant),
         (ConnectMap, _) => new ConnectMap(0),
         (IReadOnlyList<object?>, _) => Array.Empty<object?>(),
-        _ => throw new ConnectDataException($"Cannot mask '{name}', which is {ConnectValues.Describe(value)}. Exclude it with ReplaceField."),
+        _ =>
+            throw new ConnectDataException($"Cannot mask '{name}', which is {ConnectValues.Describe(value)}. Exclude it with ReplaceField."),
     };
 }
 

@@ -15,7 +15,8 @@ internal sealed class HasHeaderKeyOptions
 [Plugin("org.apache.kafka.connect.transforms.predicates.HasHeaderKey")]
 internal sealed class HasHeaderKeyPredicate : RecordPredicate<HasHeaderKeyOptions>
 {
-    public override bool Test(ConnectRecord record) => record.Headers.Count > 0 && record.Headers.Any(header => header.Name == Options.Name);
+    public override bool Test(ConnectRecord record) =>
+        record.Headers.Count > 0 && record.Headers.Any(header => header.Name == Options.Name);
 
     protected override void Configure() => TransformSettings.Require(Options.Name.Length > 0, "name", "The name must not be empty.");
 }

@@ -23,7 +23,8 @@ internal sealed class RegexRouterTransform : Transform<RegexRouterOptions>
 {
     private TopicResultCache<string?> routes = null!;
 
-    public override ConnectRecord Apply(ConnectRecord record) => routes.Get(record.Topic) is { } topic ? record with { Topic = topic } : record;
+    public override ConnectRecord Apply(ConnectRecord record) =>
+        routes.Get(record.Topic) is { } topic ? record with { Topic = topic } : record;
 
     protected override void Configure()
     {

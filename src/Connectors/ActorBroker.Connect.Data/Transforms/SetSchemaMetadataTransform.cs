@@ -25,7 +25,8 @@ internal abstract class SetSchemaMetadataTransform(bool isKey) : DataTransform<S
     {
         TransformSettings.Require(Options is not { Name: null, Version: null }, "schema.name", "Set schema.name, schema.version or both.");
         projections = new(schema =>
-            StructProjection.ByName(schema with { Name = Options.Name ?? schema.Name, Version = Options.Version ?? schema.Version }, schema));
+            StructProjection.ByName(
+                schema with { Name = Options.Name ?? schema.Name, Version = Options.Version ?? schema.Version }, schema));
     }
 }
 

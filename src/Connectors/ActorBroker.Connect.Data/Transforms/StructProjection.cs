@@ -34,7 +34,8 @@ internal sealed class StructProjection
         {
             if (sources[i] != Computed)
             {
-                values[i] = input.Values[sources[i]] ?? ConnectValues.ResolveNull(Schema.Fields[i].Schema, useDefaults, Schema.Fields[i].Name);
+                values[i] = input.Values[sources[i]]
+                    ?? ConnectValues.ResolveNull(Schema.Fields[i].Schema, useDefaults, Schema.Fields[i].Name);
             }
         }
 
