@@ -92,14 +92,14 @@ internal sealed class RegistryService : INodeService, ISchemaRegistry
     }
 
     public async Task<RegistrySchema> RegisterAsync(
-        Caller caller, string subject, SchemaFormat format, string text, CancellationToken cancellation)
+        Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation)
     {
         var (name, request) = (SubjectName.Parse(subject), new SchemaSubmission(text, format.ToString().ToUpperInvariant()));
-        var call =
-            new ServiceCall(caller, "POST", $"/subjects/{Uri.EscapeDataString(subject)}/versions", RegistryApiJson.Serialize(request));
+        var path = $"/subjects/{Uri.EscapeDataString(subject)}/versions{(normalize ? "?normalize=true" : "")}";
+        var call = new ServiceCall(caller, "POST", path, RegistryApiJson.Serialize(request));
         var write = new RegistryWrite(call, IsForwarded: false, state =>
         {
-            var (added, records) = As(caller, cancellation).Register(state, name, request, normalize: false, force: false);
+            var (added, records) = As(caller, cancellation).Register(state, name, request, normalize, force: false);
             return new(_ => RegistryApiJson.Serialize(RegistryEntry.Of(added)), records);
         });
         var (status, body) = await TranslateAsync<(int, byte[])>(new(store.Writer.ExecuteAsync(write, cancellation))).ConfigureAwait(false);
@@ -119,6 +119,18 @@ internal sealed class RegistryService : INodeService, ISchemaRegistry
 
         return (FindLoaded(subject, entry.Id.Value) ?? throw RegistryResponses.ProblemOf(RegistryRejection.NoVersion(entry.Version)))
             with { Version = entry.Version };
+    }
+
+    public async Task<RegistrySchema?> LookUpAsync(
+        Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation)
+    {
+        var state = await ReadAsync(cancellation).ConfigureAwait(false);
+        var name = new SubjectAccess(caller).Resolve(state, SubjectName.Parse(subject), AclOperation.Describe);
+        var request = new SchemaSubmission(text, format.ToString().ToUpperInvariant());
+        var search = store.Work.ComputeAsync(
+            () => As(caller, cancellation).Parse(state, name, request, normalize, allowDeleted: true).FindInSubject(false).FirstOrDefault(),
+            cancellation);
+        return Expose((state, await TranslateAsync<StoredVersion?>(new(search)).ConfigureAwait(false)));
     }
 
     public ValueTask DisposeAsync()
@@ -146,5 +158,9 @@ internal sealed class RegistryService : INodeService, ISchemaRegistry
 
     private RegistrySchema? Expose((RegistryState State, StoredVersion? Version) found) => found is (var state, { } version)
         ? new(version.Id, version.Subject, version.Version, version.Content.Format, () => store.Parser.Parse(state, version))
+        {
+            HasWriteRules = version.Content.RuleSet is { } rules
+                && rules.AllRules().Any(static rule => rule is { Mode: "WRITE" or "WRITEREAD", Disabled: not true }),
+        }
         : null;
 }

@@ -52,6 +52,7 @@ internal sealed class ConnectService : ConnectApiService
         {
             Meter = Context.Meters.Create(WorkerLoggers.Category),
             AccessOf = owner => AccessOf(CallerOf(owner)),
+            ServicesOf = owner => new NodePluginServices(Context, CallerOf(owner)),
             Join = Context.Node.JoinWorkers,
             LiveWorkers = () => [.. Context.Node.LiveWorkers.Select(static node => WorkerPrefix + node)],
             CallAsync = (worker, call, cancellation) => ConfigAppender.CallAsync(

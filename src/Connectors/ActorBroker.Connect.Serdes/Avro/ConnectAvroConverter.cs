@@ -1,0 +1,49 @@
+using ActorBroker.Schemas;
+
+namespace ActorBroker.Connect.Serdes;
+
+[Plugin("io.confluent.connect.avro.AvroConverter")]
+internal sealed class ConnectAvroConverter() : RegistryConverter<AvroConverterOptions>(SchemaFormat.Avro)
+{
+    private readonly MemoryStream buffer = new();
+
+    private AvroMappingOptions Mapping => new()
+    {
+        ConnectMetaData = Options.ConnectMetaData,
+        EnhancedSchemaSupport = Options.EnhancedSchemaSupport,
+        ScrubInvalidNames = Options.ScrubInvalidNames,
+        IgnoreDefaultForNullables = Options.IgnoreDefaultForNullables,
+        AllowOptionalMapKeys = Options.AllowOptionalMapKeys,
+    };
+
+    public override ValueTask DisposeAsync()
+    {
+        buffer.Dispose();
+        return base.DisposeAsync();
+    }
+
+    protected override (ParsedSchema Schema, string? RecordName, Func<ParsedSchema, PayloadWriter> Bind) Derive(ConnectSchema? schema)
+    {
+        var writer = new ConnectAvroWriter(schema, Mapping);
+        return (writer.Schema, writer.Schema.RecordName(), target => Bind(writer, (AvroSchema)target));
+    }
+
+    protected override PayloadReader CreateReader(ParsedSchema schema, int? version)
+    {
+        var reader = new ConnectAvroReader((AvroSchema)schema, Mapping, version);
+        return payload => reader.Read(schema.ToPayload(payload));
+    }
+
+    private PayloadWriter Bind(ConnectAvroWriter writer, AvroSchema target)
+    {
+        var resolver = target == writer.Schema ? null : new AvroResolver(writer.Schema, target);
+        return value =>
+        {
+            buffer.SetLength(0);
+            writer.Write(buffer, value);
+            var written = new ArraySegment<byte>(buffer.GetBuffer(), 0, (int)buffer.Length);
+            var payload = resolver?.Resolve(written) ?? written;
+            return target.Root.Kind == AvroKind.Bytes ? target.Frame(0, payload).AsSpan(ConfluentFraming.IdPrefixBytes) : payload;
+        };
+    }
+}

@@ -1,0 +1,44 @@
+namespace ActorBroker.Connect.Serdes;
+
+/// <summary>The settings that Confluent's three converters share.</summary>
+[FixedSetting("generalized.sum.type.support", "false")]
+internal class RegistryConverterOptions : RegistryConnectionOptions
+{
+    public const string ByTopic = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+    public const string ByRecord = "io.confluent.kafka.serializers.subject.RecordNameStrategy";
+    public const string ByTopicAndRecord = "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy";
+
+    [Setting("auto.register.schemas", "Whether schemas are registered. Otherwise they must be in the registry already.")]
+    public bool AutoRegister { get; init; } = true;
+
+    [Setting("normalize.schemas", "Whether the registry normalizes schemas before it compares them.")]
+    public bool Normalize { get; init; }
+
+    [Setting("use.schema.id", "The id of the schema to write with, if auto.register.schemas is false.", Min = -1)]
+    public int SchemaId { get; init; } = -1;
+
+    [Setting("id.compatibility.strict", "Whether use.schema.id must be backward compatible with the record's schema.")]
+    public bool ChecksSchemaId { get; init; } = true;
+
+    [Setting("use.latest.version", "Whether to write with the subject's latest schema, if auto.register.schemas is false.")]
+    public bool UseLatest { get; init; }
+
+    [Setting("latest.compatibility.strict", "Whether the latest schema must be backward compatible with the record's schema.")]
+    public bool ChecksLatest { get; init; } = true;
+
+    [Setting("latest.cache.ttl.sec", "The seconds after which the latest schema is fetched again, or -1 for never.", Min = -1)]
+    public int LatestTtlSeconds { get; init; } = -1;
+
+    [Setting("key.subject.name.strategy", "How the subjects of keys are named.", OneOf = [ByTopic, ByRecord, ByTopicAndRecord])]
+    public string KeyStrategy { get; init; } = ByTopic;
+
+    [Setting("value.subject.name.strategy", "How the subjects of values are named.", OneOf = [ByTopic, ByRecord, ByTopicAndRecord])]
+    public string ValueStrategy { get; init; } = ByTopic;
+
+    [Setting("ignore.default.for.nullables", "Whether a null optional field stays null despite its default.")]
+    public bool IgnoreDefaultForNullables { get; init; }
+
+    [Setting("schemas.cache.config", "The number of schemas to cache.",
+        Min = 1, Aliases = ["schemas.cache.size", "max.schemas.per.subject"])]
+    public int CacheSize { get; init; } = 1000;
+}
