@@ -1,11 +1,12 @@
 // The checks of tests/Console/run.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, statSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { barriers, launch, open, overflow } from "./browser.mjs";
 import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
 import { logins } from "./logins.mjs";
+import { connectors } from "./connectors.mjs";
 import { schemas } from "./schemas.mjs";
 import { hostileValues, losesNode, newcomer, tail } from "./stories.mjs";
 import { paging, transfers, uncommitted } from "./transfers.mjs";
@@ -193,6 +194,7 @@ async function everything() {
     await part("older records are loaded", () => paging(stories));
     await part("records are imported, exported and copied", () => transfers(stories));
     await part("schemas are registered, used and deleted", () => schemas(stories));
+    await part("a connector is created, repaired and deleted", () => connectors(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));
@@ -209,6 +211,8 @@ async function everything() {
 
 try {
     cluster.start("console.client-metrics=true", "audit.topic=audit", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
+        `connect.allowed-paths=${mkdtempSync(join(work, "files-"))}`, "connect.offset-flush-interval=200ms",
+        "connect.offset-partitions=1", "connect.status-partitions=1",
         "offsets.topic.num.partitions=6", "transaction.state.log.num.partitions=3", "share.coordinator.state.topic.num.partitions=3");
     await eventually(() => get(base, "/session"), () => true);
     if (!process.argv.includes("--topics")) {

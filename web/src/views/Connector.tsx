@@ -118,5 +118,6 @@ function Errors({ name }: { name: string }): JSX.Element {
 function Place({ error: { topic, partition, offset, source_partition, source_offset } }: { error: RecordError }): JSX.Element | null {
     return topic !== undefined && partition !== undefined && offset !== undefined
         ? <a href={recordLink(topic, partition, offset)}>{topic}, partition {partition}, offset {offset}</a>
-        : source_offset ? <code>{visible(`${JSON.stringify(source_partition ?? {})} at ${JSON.stringify(source_offset)}`)}</code> : null;
+        : !source_offset ? null
+        : <p>{visible(`${JSON.stringify(source_partition ?? {})}, in the batch up to ${JSON.stringify(source_offset)}`)}</p>;
 }

@@ -91,7 +91,7 @@ export function ConnectorForm({ name, stored = {} }: { name?: string; stored?: C
                 <button type="button" aria-pressed={json !== null} onClick={toggleJson}>Edit as JSON</button>
             </div>
             {json !== null ? <Editor label="Configuration" text={json} language="json" onChange={setJson} />
-                : validation ? <SettingGroups settings={validation.configs} config={config} submitted={submitted} onInput={setConfig}
+                : validation ? <SettingGroups validated={validation.configs} config={config} submitted={submitted} onInput={setConfig}
                     onCommit={commit} fixed={name === undefined ? [classKey] : [classKey, "name"]} />
                 : checking.busy && <Skeleton />}
             <footer>

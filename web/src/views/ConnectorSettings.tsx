@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useId, useRef, useState } from "preact/hooks";
-import type { Config, Setting } from "../api/connect";
+import { type Config, connectPath, type Setting } from "../api/connect";
+import { useApi } from "../api/hooks";
 import { Field, Section } from "../ui/parts";
 
 interface Editing {
@@ -12,8 +13,23 @@ interface Editing {
     onCommit: (config: Config) => void;
 }
 
+const unchecked = (name: string): Setting["value"] => ({ name, recommended_values: [], errors: [], visible: true });
+
+/** Adds the settings of a chosen converter after it. Validation lists them only if they have errors. */
+function useConverterSettings(role: string, config: Config, settings: Setting[]): Setting[] {
+    const path = config[role] ? connectPath("connector-plugins", config[role], "config") : null;
+    const added = (useApi<NonNullable<Setting["definition"]>[]>(path).data ?? []).filter(({ name }) => !name.endsWith(".")).map((one) => ({
+        definition: { ...one, group: role === "key.converter" ? "Key converter" : "Value converter" },
+        value: settings.find(({ value }) => value.name === `${role}.${one.name}`)?.value ?? unchecked(`${role}.${one.name}`),
+    }));
+    return settings.filter((setting) => !added.some(({ value }) => value === setting.value))
+        .flatMap((setting) => (setting.value.name === role ? [setting, ...added] : [setting]));
+}
+
 /** The fields of a connector's settings, in groups. Those that are rarely needed are hidden at first. */
-export function SettingGroups({ settings, fixed, ...editing }: Editing & { settings: Setting[]; fixed: string[] }): JSX.Element {
+export function SettingGroups({ validated, fixed, ...editing }: Editing & { validated: Setting[]; fixed: string[] }): JSX.Element {
+    const withKeys = useConverterSettings("key.converter", editing.config, validated);
+    const settings = useConverterSettings("value.converter", editing.config, withKeys);
     const [search, setSearch] = useState("");
     const [showsAll, setShowsAll] = useState(false);
 
@@ -22,9 +38,9 @@ export function SettingGroups({ settings, fixed, ...editing }: Editing & { setti
     Object.keys(editing.config).forEach((name) => used.add(name));
     settings.filter(({ value }) => value.errors.length > 0).forEach(({ value }) => used.add(value.name));
     const undeclared = Object.keys(editing.config).filter((name) => !settings.some(({ value }) => value.name === name))
-        .map((name): Setting => ({ definition: null, value: { name, recommended_values: [], errors: [], visible: true } }));
+        .map((name): Setting => ({ definition: null, value: unchecked(name) }));
     const isCommon = ({ definition, value }: Setting) => definition?.required || definition?.importance === "HIGH"
-        || /^(transforms|predicates\..*|transforms\..*|(key|value)\.converter(\.schemas\.enable)?)$/.test(value.name);
+        || /^(transforms|(transforms|predicates)\..*(?<!plugin\.version)|(key|value)\.converter(\.schemas\.enable)?)$/.test(value.name);
     const term = search.trim().toLowerCase();
     const shown = [...settings, ...undeclared]
         .filter(({ value }) => !fixed.includes(value.name) && value.name.toLowerCase().includes(term))

@@ -73,8 +73,8 @@ function Trace({ of, trace = "", restartMs }: { of: string; trace?: string; rest
     return (
         <div class="failure">
             <p><strong>{of} failed.</strong>{restartMs !== undefined && ` It restarts ${ago(Math.max(restartMs, Date.now()))}.`}</p>
-            <p>{visible(message)}</p>
-            {rest.length > 0 && <details><summary>Stack trace</summary><p class="text">{visible(rest.join("\n"))}</p></details>}
+            <p>{visible(message.replace(/^[\w.]+Exception: /, ""))}</p>
+            {rest.length > 0 && <details><summary>Stack trace</summary><p class="text">{visible(trace.replaceAll("\r", ""))}</p></details>}
         </div>
     );
 }

@@ -37,7 +37,7 @@ internal sealed class ConnectorPrinter(CommandContext context, bool asJson)
             .Prepend((Of: "The connector", connector.Trace));
         Lines(connector,
         [
-            .. traces.Where(static one => one.Trace is not null).Select(static one => $"{one.Of} failed: {one.Trace}"), "",
+            .. traces.Where(static one => one.Trace is not null).Select(static one => $"{one.Of} failed: {CauseIn(one.Trace)}"), "",
             .. (connector.Config as JsonObject ?? []).Select(static one => $"{one.Key}={one.Value}".ReplaceLineEndings(@"\n")).Order(),
         ]);
     }
@@ -47,7 +47,7 @@ internal sealed class ConnectorPrinter(CommandContext context, bool asJson)
         [
             $"{DateTimeOffset.FromUnixTimeMilliseconds((long)error["time_ms"]!):u}", error["task"],
             error["offset"] is null
-                ? $"{Cell(error["source_partition"])} {Cell(error["source_offset"])}"
+                ? $"{Cell(error["source_partition"])} up to {Cell(error["source_offset"])}"
                 : $"{error["topic"]}-{error["partition"]}@{error["offset"]}",
             error["stage"], error["outcome"], error["message"],
         ]));

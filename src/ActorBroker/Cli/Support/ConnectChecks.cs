@@ -103,7 +103,7 @@ internal static class ConnectChecks
         return state switch
         {
             "FAILED" => Finding.Problem(
-                $"{subject} has failed: {ConnectorSummary.FirstLine(trace).TrimEnd('.')}",
+                $"{subject} has failed: {ConnectorSummary.CauseIn(trace).TrimEnd('.')}",
                 $"Fix the cause, then run {CommandFor("--restart --only-failed", connector)}"),
             "UNASSIGNED" => Finding.Warning(
                 $"{subject} is not running on any worker", "If this persists, check that a worker node is running, and read its log"),
