@@ -1,4 +1,5 @@
 using ActorBroker.Http;
+using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.WebConsole.Http;
 using Microsoft.AspNetCore.Http;
@@ -36,8 +37,11 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     public Task StartAsync(ServiceContext context, CancellationToken stopping)
     {
         var sessions = new SessionTable(context.Node, node, asksForCertificates);
-        services = new ConsoleServices(
-            context.Options.Console, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
+
+        // The settings of connectors contain passwords.
+        var secrets = MaskingRule.TryParse($"{context.Options.Connect.ConfigTopic}:value.properties")!;
+        var options = context.Options.Console with { Masking = [.. context.Options.Console.Masking, secrets] };
+        services = new ConsoleServices(options, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
         {
             RegistryHost = context.Options.Registry.Enabled && context.Node is not ExternalNode ? context : null,
             HasConnect = context.Options.Connect.Enabled && context.Node is not ExternalNode,
