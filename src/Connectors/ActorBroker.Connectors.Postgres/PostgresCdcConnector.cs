@@ -163,7 +163,7 @@ internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
         }
 
         var delayMs = (long)Math.Min(FirstBackoffMs * Math.Pow(2, retries), Options.MaxBackoff.TotalMilliseconds);
-        Context.Logger.Reconnecting(error.GetBaseException().Message.TrimEnd('.'), delayMs);
+        Context.Logger.Reconnecting(error.Message.TrimEnd('.'), delayMs);
         await Task.Delay(TimeSpan.FromMilliseconds(delayMs), Context.Time, cancellationToken);
     }
 

@@ -91,18 +91,19 @@ internal sealed class WalStream(CdcSettings settings, CancellationToken cancella
             {
                 throw new EndOfStreamException("The server ended the replication stream.");
             }
-        }
-        catch (NpgsqlException error) when (error is not PostgresException)
-        {
-            // A server that shuts down ends the stream with a message that Npgsql does not expect.
-            throw new IOException("The replication stream ended.", error);
-        }
 
-        hasHeader = true;
-        var data = messages.Current.Data;
-        var length = (int)data.Length;
-        MessageLsn = (long)(ulong)messages.Current.WalStart;
-        Message = length <= buffer.Length ? buffer.AsMemory(0, length) : new byte[length];
-        await data.ReadExactlyAsync(Message, stopping.Token);
+            hasHeader = true;
+            var data = messages.Current.Data;
+            var length = (int)data.Length;
+            MessageLsn = (long)(ulong)messages.Current.WalStart;
+            Message = length <= buffer.Length ? buffer.AsMemory(0, length) : new byte[length];
+            await data.ReadExactlyAsync(Message, stopping.Token);
+        }
+        catch (Exception error) when (error is not (PostgresException or OutOfMemoryException))
+        {
+            // Npgsql throws arbitrary exceptions if the server shuts down, or if a status update finds the connection dead.
+            stopping.Token.ThrowIfCancellationRequested();
+            throw new IOException("The replication stream was interrupted.", error);
+        }
     }
 }
