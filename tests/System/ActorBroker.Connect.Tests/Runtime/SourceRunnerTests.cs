@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Client;
+using ActorBroker.Connect.Offsets;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Protocol;
 
@@ -36,7 +37,8 @@ public sealed class SourceRunnerTests(RuntimeNode node) : RuntimeTest(node)
         await task.UntilAsync(script => script.Committed.Contains(8));
 
         Assert.Equal([7], task.Script.Starts);
-        Assert.Equal([key, key], (await Kafka.RecordsAsync(OffsetTopic)).Select(record => record.KeyText!).Where(one => one.Contains(Name)));
+        var keys = (await Kafka.RecordsAsync(OffsetTopic)).Select(record => record.KeyText!);
+        Assert.Equal([key, key], keys.Where(one => one.Contains(Name)));
     }
 
     [Fact]
@@ -210,6 +212,28 @@ public sealed class SourceRunnerTests(RuntimeNode node) : RuntimeTest(node)
         Assert.False(await isOnPool.Task);
 
         static async Task YieldAsync() => await Task.Yield();
+    }
+
+    [Fact]
+    public async Task A_timeout_inside_the_source_is_a_failure()
+    {
+        var task = Start(Source);
+        task.Script.Batches.Writer.TryWrite(() => throw new TaskCanceledException());
+
+        await task.FailsAsync<TimeoutException>();
+    }
+
+    [Fact]
+    public void The_offsets_file_has_the_bytes_that_Kafka_4_3_writes()
+    {
+        var java = File.ReadAllBytes(Path.Combine(Checkout.Root, "tests/System/ActorBroker.Connect.Tests/Runtime/java-standalone.offsets"));
+        OffsetRecord[] records = [new("""["file-in",{"filename":"in.txt"}]""", """{"position":8}""")];
+        using var ours = new MemoryStream();
+
+        OffsetFileFormat.Write(ours, records);
+
+        Assert.Equal(java, ours.ToArray());
+        Assert.Equal(records, OffsetFileFormat.Read(java));
     }
 
     [Fact]
