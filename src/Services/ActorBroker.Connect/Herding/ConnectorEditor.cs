@@ -18,7 +18,7 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
 
     /// <summary>Restores the masked secrets in the settings, and checks them. The errors contain no secrets.</summary>
     /// <exception cref="HttpProblem">The connector's class is missing or unknown (400).</exception>
-    public Task<SettingsReport> ValidateAsync(Dictionary<string, string> settings, StoredConnector? existing) =>
+    public Task<ConnectorCheck> ValidateAsync(Dictionary<string, string> settings, StoredConnector? existing) =>
         new TaskThreads("validation").RunAsync(() => CheckAsync(settings, existing)).WaitAsync(cancellation);
 
     public Task<(StoredConnector Connector, bool IsNew)> CreateAsync(
@@ -89,7 +89,7 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
     }
 
     /// <summary>The awaits keep their context, so that the plug-ins' code stays off the shared thread pool.</summary>
-    private async Task<SettingsReport> CheckAsync(Dictionary<string, string> settings, StoredConnector? existing)
+    private async Task<ConnectorCheck> CheckAsync(Dictionary<string, string> settings, StoredConnector? existing)
     {
         var name = settings.GetValueOrDefault("name", "");
         if (!settings.ContainsKey(ClassSetting))
@@ -114,7 +114,7 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
             errors.Add(new("tasks.max", $"tasks.max must be at most {worker.Host.Options.MaxTasks} (connect.max-tasks)."));
         }
 
-        SettingsReport report;
+        ConnectorCheck report;
         try
         {
             report = await worker.Runtime.ValidateAsync(prepared.Setup.Context).ConfigureAwait(true);

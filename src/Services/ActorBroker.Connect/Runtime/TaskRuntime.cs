@@ -49,7 +49,7 @@ internal sealed class TaskRuntime : IAsyncDisposable
 
     /// <summary>Checks the settings of a connector and its pipeline, without connecting to anything.</summary>
     /// <exception cref="PluginSettingsException">The connector's class is not installed.</exception>
-    public Task<SettingsReport> ValidateAsync(PluginContext context) => new ConnectorSpec(this, context).ValidateAsync();
+    public Task<ConnectorCheck> ValidateAsync(PluginContext context) => new ConnectorSpec(this, context).ValidateAsync();
 
     /// <exception cref="PluginSettingsException">The settings are invalid.</exception>
     public Connector CreateConnector(PluginContext context)

@@ -11,7 +11,7 @@ internal sealed record DescribedSetting(string Name, string? Group, OptionDefini
 }
 
 /// <summary>The result of a validation. An error may name a setting that has no description.</summary>
-internal sealed record SettingsReport(
+internal sealed record ConnectorCheck(
     PluginEntry Plugin, IReadOnlyList<DescribedSetting> Settings, IReadOnlyList<PluginSettingError> Errors);
 
 /// <summary>Distributes a connector's settings to their owners, and collects all descriptions and errors.</summary>

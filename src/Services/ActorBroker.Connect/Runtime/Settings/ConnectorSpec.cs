@@ -85,7 +85,7 @@ internal sealed class ConnectorSpec
     }
 
     /// <summary>Configures every plug-in once, to add its errors.</summary>
-    public async Task<SettingsReport> ValidateAsync()
+    public async Task<ConnectorCheck> ValidateAsync()
     {
         foreach (var spec in Pipeline.All.Append(Plugin))
         {
@@ -96,7 +96,7 @@ internal sealed class ConnectorSpec
             }
         }
 
-        return new SettingsReport(Plugin.Entry, reader.Described, reader.Errors);
+        return new ConnectorCheck(Plugin.Entry, reader.Described, reader.Errors);
     }
 
     /// <summary>Adds an error for each guarantee that the settings require and the worker or connector cannot give.</summary>
