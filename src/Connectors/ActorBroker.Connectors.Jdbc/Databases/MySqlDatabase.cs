@@ -42,6 +42,8 @@ internal sealed class MySqlDatabase : SqlDatabase
             ConnectionTimeout = (uint)(url.TakeAsSeconds("connectTimeout") ?? 30),
             DefaultCommandTimeout = (uint)(url.TakeAsSeconds("socketTimeout") ?? 0),
             Keepalive = 30,
+            // Cancelling a query takes a new connection, which a busy server can be slow to accept.
+            CancellationTimeout = 15,
             AllowLoadLocalInfile = false,
             AllowUserVariables = isSource,
             AllowZeroDateTime = true,
