@@ -96,7 +96,7 @@ internal static class JmsRecords
             ("text", "text", Encoding.UTF8.GetString(bytes)),
         byte[] bytes => (contentType == "application/x-java-serialized-object" ? "object" : "bytes", "bytes", bytes),
         Map map => ("map", "map", ToProperties(map)),
-        var other => (message.BodySection is AmqpSequence ? "stream" : "object", "bytes", Encode(other)),
+        var other => (other is List ? "stream" : "object", "bytes", Encode(other)),
     };
 
     private static object? BodyOf(Message message) =>

@@ -12,7 +12,6 @@ internal sealed class JmsSubscription(JmsSourceOptions options, PluginContext co
     : QueueSubscription
 {
     private const int MaxCredit = 100;
-    private const int RecordOverheadBytes = 1024;
     private const uint DurableUnsettledState = 2;
     private const ulong SelectorDescriptor = 0x0000468C_00000004;
 
@@ -171,6 +170,16 @@ internal sealed class JmsSubscription(JmsSourceOptions options, PluginContext co
         GrantCredit();
     }
 
+    // The library's own estimate leaves out text and map bodies.
+    private static long SizeOf(object? value) => 24 + value switch
+    {
+        string text => 2L * text.Length,
+        byte[] bytes => bytes.Length,
+        ConnectStruct fields => fields.Values.ToArray().Sum(SizeOf),
+        ConnectMap map => map.Sum(static entry => SizeOf(entry.Key) + SizeOf(entry.Value)),
+        _ => 0,
+    };
+
     private static string Describe(Error? error) => error is null ? "the connection closed" : $"{error.Condition} {error.Description}";
 
     private void OnClosed(IAmqpObject sender, Error? error)
@@ -186,14 +195,16 @@ internal sealed class JmsSubscription(JmsSourceOptions options, PluginContext co
     {
         try
         {
+            var record = JmsRecords.Create(options, message);
+
             // The frame stays in memory next to the decoded body until the message is accepted.
-            var bytes = (2L * message.GetEstimatedMessageSize()) + RecordOverheadBytes;
+            var bytes = 2 * SizeOf(record.Value.Value);
             lock (gate)
             {
                 (credit, pending, pendingBytes, lastBytes) = (credit - 1, pending + 1, pendingBytes + bytes, bytes);
             }
 
-            Deliver(new(JmsRecords.Create(options, message), message, bytes));
+            Deliver(new(record, message, bytes));
         }
         catch (Exception error)
         {

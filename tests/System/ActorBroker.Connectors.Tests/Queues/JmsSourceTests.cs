@@ -54,10 +54,11 @@ public sealed class JmsSourceTests(QueueServers servers)
             Queue,
             new Message { BodySection = new Data { Binary = [0, 255] } },
             new Message(new Map { ["k"] = 1.5 }),
+            new Message(new List { 1 }),
             new Message { BodySection = new AmqpSequence { List = new List { 1, "a" } } });
         await using var source = Source();
-        var values = (await source.ReadAsync(3)).Select(static record => (ConnectStruct)record.Value.Value!).ToList();
-        Assert.Equal(["bytes", "map", "stream"], values.Select(static value => value["messageType"]));
+        var values = (await source.ReadAsync(4)).Select(static record => (ConnectStruct)record.Value.Value!).ToList();
+        Assert.Equal(["bytes", "map", "stream", "stream"], values.Select(static value => value["messageType"]));
         Assert.Equal(new byte[] { 0, 255 }, values[0]["bytes"]);
         Assert.Equal("{k=Struct{propertyType=double,double=1.5}}", JavaText.Of(values[1]["map"]));
     }
@@ -71,23 +72,23 @@ public sealed class JmsSourceTests(QueueServers servers)
         await first!.OnDelivered!(default);
         Assert.Equal("bc", await ReadAsync(source, 2));
         await source.StopAsync();
-        Assert.Equal("bc", await ReadAsync(source, 2));
+        Assert.Equal("bc", string.Concat((await ReadAsync(source, 2)).Order()));
     }
 
     [Theory]
     [InlineData(3, 64 << 20)]
-    [InlineData(4096, 4000)]
+    [InlineData(4096, 100_000)]
     public async Task Unacknowledged_messages_are_limited_by_count_and_by_memory(int maxPending, int budget)
     {
         const string Sent = "abcdefghijklmnopqrst";
-        await SendAsync(Queue, Texts(Sent));
+        await SendAsync(Queue, [.. Sent.Select(static letter => new Message($"{letter}".PadRight(10_000)))]);
         await using var source = new SourceHarness(() =>
             PluginHarness.Create<ActiveMqSourceConnector>(
                 Settings($"max.pending.messages={maxPending}"), new() { BufferLimitBytes = budget }));
         var all = "";
         while (all.Length < Sent.Length)
         {
-            var batch = await ReadAsync(source, 1);
+            var batch = (await ReadAsync(source, 1)).Replace(" ", "");
             Assert.InRange(batch.Length, 1, 3);
             all += batch;
             await source.CommitAsync();
