@@ -21,6 +21,7 @@ public sealed partial class ComposeTests : IDisposable
     [Theory]
     [InlineData("docker-compose.yml")]
     [InlineData("deploy/compose/single-node.yml")]
+    [InlineData("deploy/compose/postgres-to-s3.yml")]
     [InlineData("deploy/compose/secure.yml")]
     [InlineData("deploy/compose/separate-controllers.yml")]
     [InlineData("deploy/compose/three-racks.yml")]
