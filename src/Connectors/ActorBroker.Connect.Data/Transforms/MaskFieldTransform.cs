@@ -62,7 +62,7 @@ internal abstract class MaskFieldTransform(bool isKey) : DataTransform<MaskField
         (ConnectMap, _) => new ConnectMap(0),
         (IReadOnlyList<object?>, _) => Array.Empty<object?>(),
         _ =>
-            throw new ConnectDataException($"Cannot mask '{name}', which is {ConnectValues.Describe(value)}. Exclude it with ReplaceField."),
+            throw new ConnectDataException($"Cannot mask '{name}', {ConnectValues.Describe(value)}. Exclude it with ReplaceField."),
     };
 }
 
