@@ -1,6 +1,6 @@
 # ActorBroker in a container:  docker build -f deploy/Dockerfile -t actorbroker .
 # By default it runs one node on port 9092. docker-compose.yml adds a cluster, external addresses and the console.
-# For an image without a shell, add --build-arg RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiselled.
+# For an image without a shell, add --build-arg RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra.
 # deploy/release builds both images.
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
