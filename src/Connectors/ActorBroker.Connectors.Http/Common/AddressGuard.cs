@@ -12,12 +12,12 @@ internal sealed class AddressGuard(bool allowsInstanceMetadata)
 
     private static readonly IPNetwork[] InstanceMetadata = [IPNetwork.Parse("169.254.0.0/16"), IPNetwork.Parse("fd00:ec2::/32")];
 
-    private readonly List<(IPNetwork Range, string? Reason)> _rules = [];
+    private readonly List<(IPNetwork Range, string? Reason)> rules = [];
 
     /// <summary>Adds rules. The first rule that contains an address decides.</summary>
     public AddressGuard Add(string setting, IEnumerable<string> ranges, bool allow = false)
     {
-        _rules.AddRange(ranges.Select(text => IPNetwork.TryParse(text, out var range)
+        rules.AddRange(ranges.Select(text => IPNetwork.TryParse(text, out var range)
             ? (range, allow ? null : $"{setting} forbids it")
             : throw new PluginSettingsException(setting, "Expected address ranges, such as 10.1.0.0/16.")));
         return this;
@@ -29,7 +29,7 @@ internal sealed class AddressGuard(bool allowsInstanceMetadata)
         address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
         return !allowsInstanceMetadata && InstanceMetadata.Any(range => range.Contains(address))
             ? "it may serve the worker's cloud credentials, and connect.allow-ambient-credentials is off"
-            : _rules.Where(rule => rule.Range.Contains(address)).Select(static rule => rule.Reason).FirstOrDefault();
+            : rules.Where(rule => rule.Range.Contains(address)).Select(static rule => rule.Reason).FirstOrDefault();
     }
 
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)

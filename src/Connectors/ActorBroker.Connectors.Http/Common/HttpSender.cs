@@ -27,8 +27,8 @@ internal sealed record HttpReply(string Server, int Status, string Body, TimeSpa
 /// <summary>Sends requests with bounded time and memory. It follows no redirects, so credentials reach only the configured host.</summary>
 internal sealed class HttpSender : IDisposable
 {
-    private readonly HttpMessageInvoker _client;
-    private readonly TimeSpan _timeout;
+    private readonly HttpMessageInvoker client;
+    private readonly TimeSpan timeout;
 
     public HttpSender(SocketsHttpHandler handler, AddressGuard guard, TimeSpan timeout)
     {
@@ -38,8 +38,8 @@ internal sealed class HttpSender : IDisposable
         handler.ConnectCallback = guard.ConnectAsync;
         handler.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // DNS changes take effect on new connections.
         handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
-        _client = new(handler);
-        _timeout = timeout;
+        client = new(handler);
+        this.timeout = timeout;
     }
 
     public static Uri ParseUrl(string setting, string text) =>
@@ -75,10 +75,10 @@ internal sealed class HttpSender : IDisposable
     {
         var server = request.RequestUri!.GetLeftPart(UriPartial.Authority);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(_timeout);
+        deadline.CancelAfter(timeout);
         try
         {
-            using var response = await _client.SendAsync(request, deadline.Token);
+            using var response = await client.SendAsync(request, deadline.Token);
             using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(deadline.Token));
             var (body, chunk) = (new StringBuilder(), new char[1024]);
             while (body.Length < maxChars && await reader.ReadAsync(chunk, deadline.Token) is > 0 and var count)
@@ -98,10 +98,10 @@ internal sealed class HttpSender : IDisposable
         {
             cancellationToken.ThrowIfCancellationRequested();
             return new(server, 0, deadline.IsCancellationRequested
-                ? $"no response in {_timeout.TotalMilliseconds} ms."
+                ? $"no response in {timeout.TotalMilliseconds} ms."
                 : error.GetBaseException().Message.TrimEnd('.') + ".");
         }
     }
 
-    public void Dispose() => _client.Dispose();
+    public void Dispose() => client.Dispose();
 }

@@ -6,7 +6,7 @@ namespace ActorBroker.Connectors.Http.Common;
 /// <summary>Applies a <c>behavior.on.*</c> setting to records that cannot be written.</summary>
 internal sealed class RejectedRecords(PluginContext context, SinkTaskContext task)
 {
-    private readonly bool _toleratesErrors =
+    private readonly bool toleratesErrors =
         "all".Equals(context.ConnectorSettings.GetValueOrDefault("errors.tolerance")?.Trim(), StringComparison.OrdinalIgnoreCase);
 
     /// <param name="behavior"><c>fail</c>, <c>ignore</c>, or another value to log. As in Java, <c>fail</c> beats errors.tolerance.</param>
@@ -18,7 +18,7 @@ internal sealed class RejectedRecords(PluginContext context, SinkTaskContext tas
         {
             var error = new ConnectDataException(
                 $"Failed to write offset {record.Offset} of {record.Origin}: {reason} To skip such records, set {skipSetting}.");
-            if (!_toleratesErrors)
+            if (!toleratesErrors)
             {
                 await task.ReportAsync(record, error, cancellationToken); // Lists the record among the connector's errors.
             }
@@ -31,7 +31,7 @@ internal sealed class RejectedRecords(PluginContext context, SinkTaskContext tas
             context.Logger.RecordSkipped(record.Offset, record.Origin, reason);
         }
 
-        if (_toleratesErrors)
+        if (toleratesErrors)
         {
             await task.ReportAsync(record, new ConnectDataException(reason), cancellationToken);
         }

@@ -10,30 +10,30 @@ internal sealed class BulkActionFactory
     private const string ResourcesSetting = "topic.to.external.resource.mapping";
     private const int MaxNameLength = 255;
 
-    private readonly ElasticsearchOptions _options;
-    private readonly Dictionary<string, string> _resources = [];
-    private readonly string? _streamName;
-    private readonly SearchDocumentWriter _documents;
+    private readonly ElasticsearchOptions options;
+    private readonly Dictionary<string, string> resources = [];
+    private readonly string? streamName;
+    private readonly SearchDocumentWriter documents;
 
     public BulkActionFactory(ElasticsearchOptions options)
     {
-        _options = options;
+        this.options = options;
         var hasType = options.StreamType.ToLowerInvariant() is not ("none" or "");
-        _streamName = hasType ? $"{options.StreamType}-{options.StreamDataset}-{options.StreamNamespace}" : null;
+        streamName = hasType ? $"{options.StreamType}-{options.StreamDataset}-{options.StreamNamespace}" : null;
         IsDataStream = hasType || options.ResourceUsage is "DATASTREAM" or "ALIAS_DATASTREAM";
-        _documents = new(options, IsDataStream);
+        documents = new(options, IsDataStream);
         foreach (var pair in options.Resources)
         {
             Require(
-                pair.Split(':', StringSplitOptions.TrimEntries) is [var topic, var name] && IsName(name) && _resources.TryAdd(topic, name),
+                pair.Split(':', StringSplitOptions.TrimEntries) is [var topic, var name] && IsName(name) && resources.TryAdd(topic, name),
                 ResourcesSetting, "Expected one topic:name pair for each topic.");
         }
 
         var isAppendOnly = IsDataStream || options.GeneratedIds;
-        Require(options.ResourceUsage is "DISABLED" == (_resources.Count == 0), ResourcesSetting, "Set it with external.resource.usage.");
+        Require(options.ResourceUsage is "DISABLED" == (resources.Count == 0), ResourcesSetting, "Set it with external.resource.usage.");
         Require(hasType == (options.StreamDataset.Length > 0), "data.stream.dataset", "Set it together with data.stream.type.");
-        Require(!hasType || IsName(_streamName!), "data.stream.dataset", "The data stream's name contains an invalid character.");
-        Require(!hasType || _resources.Count == 0, "data.stream.type", "It cannot be used with external.resource.usage.");
+        Require(!hasType || IsName(streamName!), "data.stream.dataset", "The data stream's name contains an invalid character.");
+        Require(!hasType || resources.Count == 0, "data.stream.type", "It cannot be used with external.resource.usage.");
         Require(IsDataStream || options.TimestampFields is [], "data.stream.timestamp.field", "It applies only to data streams.");
         Require(!isAppendOnly || options.WriteMethod == "insert", "write.method", "Data streams and generated ids allow only insert.");
         Require(!isAppendOnly || options.OnNull != "delete", "behavior.on.null.values", "Data streams and generated ids allow no deletes.");
@@ -46,7 +46,7 @@ internal sealed class BulkActionFactory
 
     /// <summary>Returns the schema for the index's mapping, or null to leave the mapping to the server.</summary>
     public ConnectSchema? MappedSchemaOf(ConnectRecord record) =>
-        record.Value.Value is ConnectStruct value && !_options.IgnoreSchema && !_options.IgnoreSchemaTopics.Contains(record.Topic)
+        record.Value.Value is ConnectStruct value && !options.IgnoreSchema && !options.IgnoreSchemaTopics.Contains(record.Topic)
             ? value.Schema
             : null;
 
@@ -54,20 +54,20 @@ internal sealed class BulkActionFactory
     public BulkAction Create(SinkRecord source)
     {
         var record = source.Record;
-        var usesKey = !_options.GeneratedIds && !_options.IgnoreKey && !_options.IgnoreKeyTopics.Contains(record.Topic);
+        var usesKey = !options.GeneratedIds && !options.IgnoreKey && !options.IgnoreKeyTopics.Contains(record.Topic);
 
         // Topics that a transform routes to one index have overlapping offsets, so the id contains the original topic.
         var id = usesKey ? IdOf(record.Key.Value)
-            : _options.GeneratedIds ? null
+            : options.GeneratedIds ? null
             : $"{source.Origin.Topic}+{source.Origin.Partition}+{source.Offset}";
-        var document = record.Value.Value is null ? null : _documents.Write(record, MappedSchemaOf(record) is not null);
-        var isUpsert = _options.WriteMethod == "upsert";
+        var document = record.Value.Value is null ? null : documents.Write(record, MappedSchemaOf(record) is not null);
+        var isUpsert = options.WriteMethod == "upsert";
         var operation = document is null ? "delete" : IsDataStream ? "create" : isUpsert ? "update" : "index";
         return new(source, operation, new(IndexOf(record.Topic), id), document)
         {
             // Upserts advance the server's version counter, so deletes among them cannot use offsets either.
-            Version = !usesKey || isUpsert || IsDataStream ? null : _options.VersionHeader is "" ? source.Offset : VersionOf(record),
-            HasExplicitVersion = _options.VersionHeader is not "",
+            Version = !usesKey || isUpsert || IsDataStream ? null : options.VersionHeader is "" ? source.Offset : VersionOf(record),
+            HasExplicitVersion = options.VersionHeader is not "",
         };
     }
 
@@ -89,21 +89,21 @@ internal sealed class BulkActionFactory
 
     private string IndexOf(string topic)
     {
-        if (_resources.Count > 0)
+        if (resources.Count > 0)
         {
-            return _resources.GetValueOrDefault(topic) ?? throw new PluginSettingsException(ResourcesSetting, $"Add the topic {topic}.");
+            return resources.GetValueOrDefault(topic) ?? throw new PluginSettingsException(ResourcesSetting, $"Add the topic {topic}.");
         }
 
-        var name = (_streamName?.Replace("${topic}", topic) ?? topic).ToLowerInvariant();
+        var name = (streamName?.Replace("${topic}", topic) ?? topic).ToLowerInvariant();
         name = name[..Math.Min(name.Length, MaxNameLength)].TrimStart('-', '_');
         return IsName(name) ? name : throw new ConnectDataException($"\"{name}\" is not a valid index name.");
     }
 
     private long VersionOf(ConnectRecord record)
     {
-        var value = record.Headers.LastOrDefault(header => header.Name == _options.VersionHeader).Data.Value;
+        var value = record.Headers.LastOrDefault(header => header.Name == options.VersionHeader).Data.Value;
         return long.TryParse(value is byte[] bytes ? Encoding.UTF8.GetString(bytes) : JavaText.Of(value), out var version) && version >= 0
             ? version
-            : throw new ConnectDataException($"The header {_options.VersionHeader} is missing, or is not an integer of at least 0.");
+            : throw new ConnectDataException($"The header {options.VersionHeader} is missing, or is not an integer of at least 0.");
     }
 }

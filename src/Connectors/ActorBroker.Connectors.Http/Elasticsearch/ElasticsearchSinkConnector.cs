@@ -18,49 +18,49 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
     private static readonly TimeSpan IdleWriteInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxConflictAge = TimeSpan.FromSeconds(5);
 
-    private readonly List<BulkAction> _buffer = [];
-    private readonly HashSet<(string Index, bool IsMapped)> _prepared = [];
+    private readonly List<BulkAction> buffer = [];
+    private readonly HashSet<(string Index, bool IsMapped)> prepared = [];
 
     /// <summary>Each document's last action, if it had a conflict, with the version that overwrites the document.</summary>
-    private readonly Dictionary<DocumentAddress, BulkAction> _conflicts = [];
-    private BulkActionFactory _actions = null!;
-    private BulkWriter _writer = null!;
-    private SinkTaskContext _task = null!;
-    private RejectedRecords _rejected = null!;
-    private SearchClient? _client;
-    private long _heldBytes;
-    private long _bufferedSince;
-    private long _conflictsSince;
+    private readonly Dictionary<DocumentAddress, BulkAction> conflicts = [];
+    private BulkActionFactory actions = null!;
+    private BulkWriter writer = null!;
+    private SinkTaskContext task = null!;
+    private RejectedRecords rejected = null!;
+    private SearchClient? client;
+    private long heldBytes;
+    private long bufferedSince;
+    private long conflictsSince;
 
     [GeneratedRegex(@"current version \[(\d+)\]", RegexOptions.RightToLeft)]
     private static partial Regex CurrentVersion { get; }
 
     /// <summary>An action is in memory four times: as consumed bytes, record, document and request.</summary>
-    private bool IsFull => _buffer.Count + _conflicts.Count >= Options.MaxBufferedRecords || _heldBytes >= Context.BufferLimitBytes / 4;
+    private bool IsFull => buffer.Count + conflicts.Count >= Options.MaxBufferedRecords || heldBytes >= Context.BufferLimitBytes / 4;
 
-    public override Task ValidateAsync(CancellationToken cancellationToken) => _client!.CheckConnectionAsync(cancellationToken);
+    public override Task ValidateAsync(CancellationToken cancellationToken) => client!.CheckConnectionAsync(cancellationToken);
 
     public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
     {
-        (_task, _rejected) = (task, new(Context, task));
+        (this.task, rejected) = (task, new(Context, task));
         return default;
     }
 
     public override async ValueTask WriteAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
-        if (_conflicts.Count > 0 && (records.Count == 0 || Context.Time.GetElapsedTime(_conflictsSince) >= MaxConflictAge))
+        if (conflicts.Count > 0 && (records.Count == 0 || Context.Time.GetElapsedTime(conflictsSince) >= MaxConflictAge))
         {
             await WriteAllAsync(cancellationToken);
         }
 
-        _bufferedSince = _buffer is [] ? Context.Time.GetTimestamp() : _bufferedSince;
+        bufferedSince = buffer is [] ? Context.Time.GetTimestamp() : bufferedSince;
         foreach (var record in records)
         {
             if (await ConvertAsync(record, cancellationToken) is { } action)
             {
                 await PrepareIndexAsync(action, cancellationToken);
-                _buffer.Add(action);
-                _heldBytes += action.Size;
+                buffer.Add(action);
+                heldBytes += action.Size;
                 if (IsFull)
                 {
                     await WriteAllAsync(cancellationToken);
@@ -68,7 +68,7 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
             }
         }
 
-        if (_buffer.Count >= Options.BatchSize || Context.Time.GetElapsedTime(_bufferedSince) + IdleWriteInterval >= Options.Linger)
+        if (buffer.Count >= Options.BatchSize || Context.Time.GetElapsedTime(bufferedSince) + IdleWriteInterval >= Options.Linger)
         {
             await WriteBufferAsync(cancellationToken);
         }
@@ -79,10 +79,10 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
 
     public override ValueTask CloseAsync(IReadOnlyList<SinkPartition> partitions, CancellationToken cancellationToken)
     {
-        _buffer.RemoveAll(action => partitions.Contains(action.Source.Origin));
-        foreach (var action in _conflicts.Values.Where(action => partitions.Contains(action.Source.Origin)))
+        buffer.RemoveAll(action => partitions.Contains(action.Source.Origin));
+        foreach (var action in conflicts.Values.Where(action => partitions.Contains(action.Source.Origin)))
         {
-            _conflicts.Remove(action.Address);
+            conflicts.Remove(action.Address);
         }
 
         return default;
@@ -90,15 +90,15 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
 
     public override ValueTask DisposeAsync()
     {
-        _client?.Dispose();
+        client?.Dispose();
         return base.DisposeAsync();
     }
 
     protected override void Configure()
     {
-        _actions = new(Options);
-        _client = new(Options, Context);
-        _writer = new(_client, Options);
+        actions = new(Options);
+        client = new(Options, Context);
+        writer = new(client, Options);
     }
 
     private async ValueTask<BulkAction?> ConvertAsync(SinkRecord record, CancellationToken cancellationToken)
@@ -107,80 +107,80 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
         switch (record.Record.Value.Value)
         {
             case null when Options.OnNull == "fail":
-                await _rejected.HandleAsync(record, "The value is null.", onInvalid, "behavior.on.null.values=ignore", cancellationToken);
+                await rejected.HandleAsync(record, "The value is null.", onInvalid, "behavior.on.null.values=ignore", cancellationToken);
                 return null;
             case null when Options.OnNull == "ignore" || record.Record.Key.Value is null:
                 return null;
             case not (null or ConnectStruct or ConnectMap):
-                await _rejected.HandleAsync(
+                await rejected.HandleAsync(
                     record, "The value is not an object. Check value.converter.", Options.OnMalformed, SkipMalformed, cancellationToken);
                 return null;
         }
 
         try
         {
-            return _actions.Create(record);
+            return actions.Create(record);
         }
         catch (ConnectDataException error)
         {
-            await _rejected.HandleAsync(record, error.Message, onInvalid, "drop.invalid.message=true", cancellationToken);
+            await rejected.HandleAsync(record, error.Message, onInvalid, "drop.invalid.message=true", cancellationToken);
             return null;
         }
     }
 
     private async ValueTask PrepareIndexAsync(BulkAction action, CancellationToken cancellationToken)
     {
-        var (index, schema) = (action.Address.Index, _actions.MappedSchemaOf(action.Source.Record));
-        if (!_prepared.Contains((index, schema is not null)))
+        var (index, schema) = (action.Address.Index, actions.MappedSchemaOf(action.Source.Record));
+        if (!prepared.Contains((index, schema is not null)))
         {
-            await _client!.PrepareAsync(index, _actions.IsDataStream, schema, cancellationToken);
-            if (_prepared.Count == MaxKnownIndices)
+            await client!.PrepareAsync(index, actions.IsDataStream, schema, cancellationToken);
+            if (prepared.Count == MaxKnownIndices)
             {
-                _prepared.Clear();
+                prepared.Clear();
             }
 
-            _prepared.Add((index, schema is not null));
+            prepared.Add((index, schema is not null));
         }
     }
 
     private async Task WriteAllAsync(CancellationToken cancellationToken)
     {
         await WriteBufferAsync(cancellationToken);
-        foreach (var offsets in _conflicts.Values.GroupBy(static action => action.Source.Origin, static action => action.Source.Offset))
+        foreach (var offsets in conflicts.Values.GroupBy(static action => action.Source.Origin, static action => action.Source.Offset))
         {
             // The commit fails if the partition has a new owner, whose newer documents must stay.
-            await _task.CommitAsync(offsets.Key, new(offsets.Min(), ""), cancellationToken);
+            await task.CommitAsync(offsets.Key, new(offsets.Min(), ""), cancellationToken);
             Context.Logger.OverwritingDocuments(offsets.Count(), offsets.Key);
         }
 
-        _buffer.AddRange(_conflicts.Values);
+        buffer.AddRange(conflicts.Values);
         await WriteBufferAsync(cancellationToken);
-        _conflicts.Clear(); // A second conflict means that the document has just been written by another task.
-        _heldBytes = 0;
+        conflicts.Clear(); // A second conflict means that the document has just been written by another task.
+        heldBytes = 0;
     }
 
     private async Task WriteBufferAsync(CancellationToken cancellationToken)
     {
-        if (_buffer is [])
+        if (buffer is [])
         {
             return;
         }
 
-        _conflictsSince = _conflicts.Count == 0 ? Context.Time.GetTimestamp() : _conflictsSince;
-        foreach (var result in await _writer.WriteAsync(_buffer, cancellationToken))
+        conflictsSince = conflicts.Count == 0 ? Context.Time.GetTimestamp() : conflictsSince;
+        foreach (var result in await writer.WriteAsync(buffer, cancellationToken))
         {
             var action = result.Action;
             if (result.ErrorType is null || (result.Status == 409 && (action.HasExplicitVersion || action.Operation == "create")))
             {
-                _conflicts.Remove(action.Address);
+                conflicts.Remove(action.Address);
             }
             else if (result.Status == 409 && long.TryParse(CurrentVersion.Match(result.Reason ?? "").Groups[1].ValueSpan, out var version))
             {
-                _conflicts[action.Address] = action with { Version = version };
+                conflicts[action.Address] = action with { Version = version };
             }
             else if (result.IsMalformed)
             {
-                await _rejected.HandleAsync(action.Source, result.ToString(), Options.OnMalformed, SkipMalformed, cancellationToken);
+                await rejected.HandleAsync(action.Source, result.ToString(), Options.OnMalformed, SkipMalformed, cancellationToken);
             }
             else
             {
@@ -188,7 +188,7 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
             }
         }
 
-        _buffer.Clear();
-        _heldBytes = _conflicts.Values.Sum(static action => (long)action.Size);
+        buffer.Clear();
+        heldBytes = conflicts.Values.Sum(static action => (long)action.Size);
     }
 }

@@ -13,19 +13,19 @@ internal sealed class SearchClient : IDisposable
     private const string UrlSetting = "connection.url";
     private const int MaxResponseChars = 16 << 20;
 
-    private readonly ElasticsearchOptions _options;
-    private readonly PluginContext _context;
-    private readonly Uri[] _nodes;
-    private readonly HttpSender _sender;
-    private volatile int _preferred;
+    private readonly ElasticsearchOptions options;
+    private readonly PluginContext context;
+    private readonly Uri[] nodes;
+    private readonly HttpSender sender;
+    private volatile int preferred;
 
     public SearchClient(ElasticsearchOptions options, PluginContext context)
     {
-        (_options, _context) = (options, context);
-        _nodes = [.. options.Urls.Select(static url =>
+        (this.options, this.context) = (options, context);
+        nodes = [.. options.Urls.Select(static url =>
             HttpSender.ParseUrl(UrlSetting, $"{(url.Contains("://") ? "" : "http://")}{url.TrimEnd('/')}/"))];
-        var scheme = options.SecurityProtocol == "SSL" ? "https" : _nodes.FirstOrDefault()?.Scheme;
-        if (_nodes is [] || _nodes.Any(node => node.Scheme != scheme || node.Query.Length > 0))
+        var scheme = options.SecurityProtocol == "SSL" ? "https" : nodes.FirstOrDefault()?.Scheme;
+        if (nodes is [] || nodes.Any(node => node.Scheme != scheme || node.Query.Length > 0))
         {
             throw new PluginSettingsException(UrlSetting, $"Expected URLs that all start with {scheme ?? "http"}:// and have no query.");
         }
@@ -42,7 +42,7 @@ internal sealed class SearchClient : IDisposable
             SslOptions = HttpsSettings.Load(options, "elastic.https.ssl.", context),
             Proxy = HttpSender.CreateProxy("proxy.host", options.ProxyHost, options.ProxyPort, options.ProxyUser, options.ProxyPassword),
         };
-        _sender = new(handler, new(context.AllowsAmbientCredentials), options.ConnectTimeout + options.ReadTimeout);
+        sender = new(handler, new(context.AllowsAmbientCredentials), options.ConnectTimeout + options.ReadTimeout);
     }
 
     public async Task CheckConnectionAsync(CancellationToken cancellationToken)
@@ -60,7 +60,7 @@ internal sealed class SearchClient : IDisposable
         var path = Uri.EscapeDataString(name);
         if ((await SendAsync(HttpMethod.Head, path, default, cancellationToken)).Status == 404)
         {
-            var created = _options.Resources is []
+            var created = options.Resources is []
                 ? await SendAsync(HttpMethod.Put, isDataStream ? $"_data_stream/{path}" : path, default, cancellationToken)
                 : throw new PluginSettingsException("topic.to.external.resource.mapping", $"{name} does not exist. Create it first.");
             if (!created.Body.Contains("resource_already_exists_exception"))
@@ -74,7 +74,7 @@ internal sealed class SearchClient : IDisposable
             var current = Check(await SendAsync(HttpMethod.Get, $"{path}/_mapping", default, cancellationToken), "read the mapping of");
             if (JsonNode.Parse(current.Body)!.AsObject().All(static index => index.Value?["mappings"] is JsonObject { Count: 0 }))
             {
-                var mapping = JsonSerializer.SerializeToUtf8Bytes(SearchMapping.Of(schema, _options.CompactMaps));
+                var mapping = JsonSerializer.SerializeToUtf8Bytes(SearchMapping.Of(schema, options.CompactMaps));
                 Check(await SendAsync(HttpMethod.Put, $"{path}/_mapping", mapping, cancellationToken), "set the mapping of");
             }
         }
@@ -86,7 +86,7 @@ internal sealed class SearchClient : IDisposable
     /// <summary>Sends a request, and retries transient failures.</summary>
     public async Task<HttpReply> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
     {
-        body = _options.Compression && !body.IsEmpty ? Compress(body.Span) : body;
+        body = options.Compression && !body.IsEmpty ? Compress(body.Span) : body;
         for (var retries = 0; ; retries++)
         {
             var reply = await SendOnceAsync(method, path, body, cancellationToken);
@@ -102,16 +102,16 @@ internal sealed class SearchClient : IDisposable
     /// <summary>Waits before a retry, or throws if none is left.</summary>
     public Task BackOffAsync(int retries, string reason, CancellationToken cancellationToken)
     {
-        if (retries >= _options.MaxRetries)
+        if (retries >= options.MaxRetries)
         {
             throw new HttpRequestException($"{reason} The request failed after max.retries={retries}.");
         }
 
-        _context.Logger.RetryingSearchRequest(reason);
-        return Task.Delay(HttpSender.Backoff(_options.RetryBackoff, retries), _context.Time, cancellationToken);
+        context.Logger.RetryingSearchRequest(reason);
+        return Task.Delay(HttpSender.Backoff(options.RetryBackoff, retries), context.Time, cancellationToken);
     }
 
-    public void Dispose() => _sender.Dispose();
+    public void Dispose() => sender.Dispose();
 
     private static byte[] Compress(ReadOnlySpan<byte> body)
     {
@@ -128,23 +128,23 @@ internal sealed class SearchClient : IDisposable
     private async Task<HttpReply> SendOnceAsync(
         HttpMethod method, string path, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
     {
-        for (var (node, left) = (_preferred, _nodes.Length); ; node = (node + 1) % _nodes.Length)
+        for (var (node, left) = (preferred, nodes.Length); ; node = (node + 1) % nodes.Length)
         {
-            using var request = new HttpRequestMessage(method, _nodes[node].AbsoluteUri + path);
-            request.Headers.Authorization = _options.User is "" ? null : HttpSender.Basic(_options.User, _options.Password);
+            using var request = new HttpRequestMessage(method, nodes[node].AbsoluteUri + path);
+            request.Headers.Authorization = options.User is "" ? null : HttpSender.Basic(options.User, options.Password);
             if (!body.IsEmpty)
             {
                 request.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new("application/json") } };
-                if (_options.Compression)
+                if (options.Compression)
                 {
                     request.Content.Headers.ContentEncoding.Add("gzip");
                 }
             }
 
-            var reply = await _sender.SendAsync(request, MaxResponseChars, cancellationToken);
+            var reply = await sender.SendAsync(request, MaxResponseChars, cancellationToken);
             if (reply.Status is not (0 or 502 or 503 or 504) || --left == 0)
             {
-                _preferred = node;
+                preferred = node;
                 return reply;
             }
         }

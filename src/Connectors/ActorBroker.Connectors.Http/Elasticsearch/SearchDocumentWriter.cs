@@ -11,25 +11,25 @@ internal sealed class SearchDocumentWriter(ElasticsearchOptions options, bool is
 {
     private const string TimestampField = "@timestamp";
 
-    private readonly ArrayBufferWriter<byte> _buffer = new();
-    private readonly ConnectJsonWriter _scalars = new();
-    private bool _isMapped;
+    private readonly ArrayBufferWriter<byte> buffer = new();
+    private readonly ConnectJsonWriter scalars = new();
+    private bool isMapped;
 
     /// <param name="isMapped">Whether the document must match <see cref="SearchMapping"/>.</param>
     public byte[] Write(ConnectRecord record, bool isMapped)
     {
-        _isMapped = isMapped;
+        this.isMapped = isMapped;
         var members = MembersOf(record.Value);
         if (isDataStream)
         {
             members = members.Where(static member => member.Name != TimestampField).Append((TimestampField, TimestampOf(record)));
         }
 
-        _buffer.ResetWrittenCount();
-        using var json = new Utf8JsonWriter(_buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+        buffer.ResetWrittenCount();
+        using var json = new Utf8JsonWriter(buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
         WriteObject(json, members);
         json.Flush();
-        return _buffer.WrittenSpan.ToArray();
+        return buffer.WrittenSpan.ToArray();
     }
 
     private static IEnumerable<(string Name, ConnectData Data)> MembersOf(ConnectData data) => data.Value is ConnectStruct fields
@@ -87,12 +87,12 @@ internal sealed class SearchDocumentWriter(ElasticsearchOptions options, bool is
             case ConnectDecimal number:
                 WriteValue(json, new(null, number.ToDouble()));
                 break;
-            case ConnectInstant instant when _isMapped || data.Schema is null:
+            case ConnectInstant instant when isMapped || data.Schema is null:
                 json.WriteNumberValue(instant.Milliseconds); // A date field would take a number of days for milliseconds.
                 break;
             default:
                 // Utf8JsonWriter writes 1.0 as 1, which a dynamic mapping would turn into an integer field.
-                json.WriteRawValue(_scalars.Payload(data), skipInputValidation: true);
+                json.WriteRawValue(scalars.Payload(data), skipInputValidation: true);
                 break;
         }
     }

@@ -13,22 +13,22 @@ internal sealed class HttpEndpointClient : IDisposable
     private const int MaxResponseChars = 64 << 10;
     private const int MinSecretChars = 8;
 
-    private readonly HttpSinkOptions _options;
-    private readonly TimeProvider _time;
-    private readonly RequestFormatter _formatter;
-    private readonly RequestHeaderList _tokenHeaders;
-    private readonly Uri? _tokenUrl;
-    private readonly HttpSender _sender;
-    private AuthenticationHeaderValue? _authorization;
-    private DateTimeOffset _renewAt;
+    private readonly HttpSinkOptions options;
+    private readonly TimeProvider time;
+    private readonly RequestFormatter formatter;
+    private readonly RequestHeaderList tokenHeaders;
+    private readonly Uri? tokenUrl;
+    private readonly HttpSender sender;
+    private AuthenticationHeaderValue? authorization;
+    private DateTimeOffset renewAt;
 
     public HttpEndpointClient(HttpSinkOptions options, PluginContext context, RequestFormatter formatter)
     {
-        (_options, _time, _formatter) = (options, context.Time, formatter);
+        (this.options, time, this.formatter) = (options, context.Time, formatter);
         Check(options);
-        _tokenHeaders = new("oauth2.client.headers", options.TokenHeaders, options.TokenHeaderSeparator);
-        _tokenUrl = options.AuthType == "OAUTH2" ? HttpSender.ParseUrl("oauth2.token.url", options.TokenUrl) : null;
-        _authorization = options.AuthType == "BASIC" ? HttpSender.Basic(options.User, options.Password) : null;
+        tokenHeaders = new("oauth2.client.headers", options.TokenHeaders, options.TokenHeaderSeparator);
+        tokenUrl = options.AuthType == "OAUTH2" ? HttpSender.ParseUrl("oauth2.token.url", options.TokenUrl) : null;
+        authorization = options.AuthType == "BASIC" ? HttpSender.Basic(options.User, options.Password) : null;
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = options.ConnectTimeout,
@@ -36,7 +36,7 @@ internal sealed class HttpEndpointClient : IDisposable
             Proxy = HttpSender.CreateProxy(
                 "http.proxy.host", options.ProxyHost, options.ProxyPort, options.ProxyUser, options.ProxyPassword),
         };
-        _sender = new(handler, CreateGuard(options, context), options.RequestTimeout);
+        sender = new(handler, CreateGuard(options, context), options.RequestTimeout);
     }
 
     public static AddressGuard CreateGuard(HttpSinkOptions options, PluginContext context) =>
@@ -52,26 +52,26 @@ internal sealed class HttpEndpointClient : IDisposable
     {
         for (var isRepeat = false; ; isRepeat = true)
         {
-            if (_tokenUrl is not null && (isRepeat || _time.GetUtcNow() >= _renewAt))
+            if (tokenUrl is not null && (isRepeat || time.GetUtcNow() >= renewAt))
             {
                 await RenewTokenAsync(cancellationToken);
             }
 
-            using var request = _formatter.CreateRequest(batch);
-            if (_authorization is not null)
+            using var request = formatter.CreateRequest(batch);
+            if (authorization is not null)
             {
-                request.Headers.Authorization = _authorization;
+                request.Headers.Authorization = authorization;
             }
 
-            var reply = await _sender.SendAsync(request, MaxResponseChars, cancellationToken);
-            if (reply.Status != 401 || _tokenUrl is null || isRepeat)
+            var reply = await sender.SendAsync(request, MaxResponseChars, cancellationToken);
+            if (reply.Status != 401 || tokenUrl is null || isRepeat)
             {
                 return reply with { Body = HideCredentials(reply.Body) };
             }
         }
     }
 
-    public void Dispose() => _sender.Dispose();
+    public void Dispose() => sender.Dispose();
 
     private static void Check(HttpSinkOptions options)
     {
@@ -101,40 +101,40 @@ internal sealed class HttpEndpointClient : IDisposable
     }
 
     /// <summary>Servers can echo a request, and responses go to logs and report topics.</summary>
-    private string HideCredentials(string body) => _formatter.Headers.Entries
+    private string HideCredentials(string body) => formatter.Headers.Entries
         .Where(static header => header.Name.ToUpperInvariant() is not ("CONTENT-TYPE" or "ACCEPT"))
-        .Select(static header => header.Value.Split(' ')[^1]).Append(_authorization?.Parameter ?? "")
+        .Select(static header => header.Value.Split(' ')[^1]).Append(authorization?.Parameter ?? "")
         .Where(static secret => secret.Length >= MinSecretChars)
         .Aggregate(body, static (text, secret) => text.Replace(secret, "[hidden]"));
 
     /// <summary>A failure here is not a record's fault, so it never skips one.</summary>
     private async Task RenewTokenAsync(CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, _tokenUrl);
-        var form = new Dictionary<string, string> { ["grant_type"] = "client_credentials", ["scope"] = _options.Scope };
-        if (_options.ClientAuthMode == "header")
+        using var request = new HttpRequestMessage(HttpMethod.Post, tokenUrl);
+        var form = new Dictionary<string, string> { ["grant_type"] = "client_credentials", ["scope"] = options.Scope };
+        if (options.ClientAuthMode == "header")
         {
-            request.Headers.Authorization = HttpSender.Basic(_options.ClientId, _options.ClientSecret);
+            request.Headers.Authorization = HttpSender.Basic(options.ClientId, options.ClientSecret);
         }
         else
         {
-            (form["client_id"], form["client_secret"]) = (_options.ClientId, _options.ClientSecret);
+            (form["client_id"], form["client_secret"]) = (options.ClientId, options.ClientSecret);
         }
 
         request.Content = new FormUrlEncodedContent(form.Where(static field => field.Value.Length > 0));
-        RequestHeaderList.Set(request, _tokenHeaders.Entries);
-        var reply = await _sender.SendAsync(request, MaxResponseChars, cancellationToken);
+        RequestHeaderList.Set(request, tokenHeaders.Entries);
+        var reply = await sender.SendAsync(request, MaxResponseChars, cancellationToken);
         var json = ParseObject(reply.Body);
-        var token = $"{json?[_options.TokenProperty]}";
+        var token = $"{json?[options.TokenProperty]}";
         if (!reply.IsSuccess || token.Length == 0 || token.Any(char.IsControl))
         {
             var detail = reply.Status == 0 ? reply.Body : reply.IsSuccess ? "Check oauth2.token.property." : $"{json?["error"]}";
             throw new HttpRequestException($"Failed to get an OAuth token. {reply with { Body = detail }}");
         }
 
-        _authorization = new("Bearer", token);
-        _renewAt = int.TryParse($"{json!["expires_in"]}", out var seconds)
-            ? _time.GetUtcNow().AddSeconds(seconds * 0.9)
+        authorization = new("Bearer", token);
+        renewAt = int.TryParse($"{json!["expires_in"]}", out var seconds)
+            ? time.GetUtcNow().AddSeconds(seconds * 0.9)
             : DateTimeOffset.MaxValue;
     }
 

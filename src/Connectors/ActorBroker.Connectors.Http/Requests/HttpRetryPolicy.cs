@@ -6,12 +6,12 @@ namespace ActorBroker.Connectors.Http.Requests;
 /// <summary>Decides whether and when the HTTP sink repeats a request.</summary>
 internal sealed class HttpRetryPolicy(HttpSinkOptions options)
 {
-    private readonly (int First, int Last)[] _statuses = [.. options.RetryStatuses.Select(ParseRange)];
+    private readonly (int First, int Last)[] statuses = [.. options.RetryStatuses.Select(ParseRange)];
 
     /// <summary>Returns the delay before the next attempt, or null if the reply is final.</summary>
     public TimeSpan? DelayAfter(HttpReply reply, int retries)
     {
-        var isRetriable = reply.Status == 0 || _statuses.Any(range => reply.Status >= range.First && reply.Status <= range.Last);
+        var isRetriable = reply.Status == 0 || statuses.Any(range => reply.Status >= range.First && reply.Status <= range.Last);
         if (!isRetriable || retries >= options.MaxRetries)
         {
             return null;

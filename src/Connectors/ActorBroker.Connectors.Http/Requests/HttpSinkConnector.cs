@@ -12,29 +12,29 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
     private const int CommitIntervalSeconds = 5;
 
     /// <summary>The last finished offsets of the current write. The worker waits out a backoff, and then repeats the whole write.</summary>
-    private readonly Dictionary<SinkPartition, long> _finished = [];
-    private readonly ConnectJsonWriter _json = new();
-    private RequestFormatter _formatter = null!;
-    private HttpRetryPolicy _retryPolicy = null!;
-    private SinkTaskContext _task = null!;
-    private RejectedRecords _rejected = null!;
-    private HttpEndpointClient? _client;
-    private SinkReportTopic? _results;
-    private SinkReportTopic? _errors;
-    private int _retries;
-    private long _uncommittedSince;
+    private readonly Dictionary<SinkPartition, long> finished = [];
+    private readonly ConnectJsonWriter json = new();
+    private RequestFormatter formatter = null!;
+    private HttpRetryPolicy retryPolicy = null!;
+    private SinkTaskContext task = null!;
+    private RejectedRecords rejected = null!;
+    private HttpEndpointClient? client;
+    private SinkReportTopic? results;
+    private SinkReportTopic? errors;
+    private int retries;
+    private long uncommittedSince;
 
     public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
     {
-        (_task, _rejected) = (task, new(Context, task));
+        (this.task, rejected) = (task, new(Context, task));
         return default;
     }
 
     public override async ValueTask WriteAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         List<RequestPart> batch = [];
-        _uncommittedSince = Context.Time.GetTimestamp();
-        foreach (var record in records.Where(record => record.Offset > _finished.GetValueOrDefault(record.Origin, -1)))
+        uncommittedSince = Context.Time.GetTimestamp();
+        foreach (var record in records.Where(record => record.Offset > finished.GetValueOrDefault(record.Origin, -1)))
         {
             RequestPart? part;
             try
@@ -45,7 +45,7 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
             {
                 await SendAsync(batch, cancellationToken);
                 await RejectAsync([record], error.Message, cancellationToken);
-                _finished[record.Origin] = record.Offset;
+                finished[record.Origin] = record.Offset;
                 continue;
             }
 
@@ -63,16 +63,16 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
         await SendAsync(batch, cancellationToken);
         if (records.Count > 0)
         {
-            _finished.Clear();
+            finished.Clear();
         }
     }
 
     public override ValueTask CloseAsync(IReadOnlyList<SinkPartition> partitions, CancellationToken cancellationToken)
     {
-        _retries = 0;
+        retries = 0;
         foreach (var partition in partitions)
         {
-            _finished.Remove(partition);
+            finished.Remove(partition);
         }
 
         return default;
@@ -80,17 +80,17 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
 
     public override ValueTask DisposeAsync()
     {
-        _client?.Dispose();
+        client?.Dispose();
         return base.DisposeAsync();
     }
 
     protected override void Configure()
     {
-        _formatter = new(Options, Context);
-        _retryPolicy = new(Options);
-        _results = ReportTopic("reporter.result.topic.name", new(Options.ResultTopic, Options.ResultPartitions, Options.ResultReplicas));
-        _errors = ReportTopic("reporter.error.topic.name", new(Options.ErrorTopic, Options.ErrorPartitions, Options.ErrorReplicas));
-        _client = new(Options, Context, _formatter);
+        formatter = new(Options, Context);
+        retryPolicy = new(Options);
+        results = ReportTopic("reporter.result.topic.name", new(Options.ResultTopic, Options.ResultPartitions, Options.ResultReplicas));
+        errors = ReportTopic("reporter.error.topic.name", new(Options.ErrorTopic, Options.ErrorPartitions, Options.ErrorReplicas));
+        client = new(Options, Context, formatter);
     }
 
     private SinkReportTopic? ReportTopic(string setting, SinkReportTopic topic)
@@ -121,7 +121,7 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
             case "ignore":
                 return null;
             default:
-                return _formatter.Format(record);
+                return formatter.Format(record);
         }
     }
 
@@ -133,15 +133,15 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
             return;
         }
 
-        var reply = await _client!.SendAsync(batch, cancellationToken);
+        var reply = await client!.SendAsync(batch, cancellationToken);
         var records = batch.ConvertAll(static part => part.Source);
 
         // A repeated deletion finds nothing to delete.
         if (reply.IsSuccess || (batch[0].Body is null && reply.Status is 404 or 410))
         {
-            await ReportAsync(_results, Options.ResultFormat, records, reply.Body, cancellationToken);
+            await ReportAsync(results, Options.ResultFormat, records, reply.Body, cancellationToken);
         }
-        else if (_retryPolicy.DelayAfter(reply, _retries++) is { } delay)
+        else if (retryPolicy.DelayAfter(reply, retries++) is { } delay)
         {
             throw new RetriableConnectException(reply.ToString()) { RetryAfter = delay };
         }
@@ -150,10 +150,10 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
             await RejectAsync(records, reply.ToString(), cancellationToken);
         }
 
-        _retries = 0;
-        records.ForEach(record => _finished[record.Origin] = record.Offset);
+        retries = 0;
+        records.ForEach(record => finished[record.Origin] = record.Offset);
         batch.Clear();
-        if (Context.Time.GetElapsedTime(_uncommittedSince).TotalSeconds >= CommitIntervalSeconds)
+        if (Context.Time.GetElapsedTime(uncommittedSince).TotalSeconds >= CommitIntervalSeconds)
         {
             await CommitFinishedAsync(cancellationToken);
         }
@@ -162,16 +162,16 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
     /// <summary>Commits within a write. Otherwise, one that fails or is too slow would send the same records after each restart.</summary>
     private async Task CommitFinishedAsync(CancellationToken cancellationToken)
     {
-        _uncommittedSince = Context.Time.GetTimestamp();
-        foreach (var (partition, offset) in _finished)
+        uncommittedSince = Context.Time.GetTimestamp();
+        foreach (var (partition, offset) in finished)
         {
-            await _task.CommitAsync(partition, new(offset + 1, ""), cancellationToken);
+            await task.CommitAsync(partition, new(offset + 1, ""), cancellationToken);
         }
     }
 
     private async Task RejectAsync(List<SinkRecord> records, string reason, CancellationToken cancellationToken)
     {
-        await ReportAsync(_errors, Options.ErrorFormat, records, reason, cancellationToken);
+        await ReportAsync(errors, Options.ErrorFormat, records, reason, cancellationToken);
         if (Options.OnError == "fail")
         {
             await CommitFinishedAsync(cancellationToken);
@@ -179,7 +179,7 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
 
         foreach (var record in records)
         {
-            await _rejected.HandleAsync(record, reason, Options.OnError, "behavior.on.error=log", cancellationToken);
+            await rejected.HandleAsync(record, reason, Options.OnError, "behavior.on.error=log", cancellationToken);
         }
     }
 
@@ -188,10 +188,10 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
     {
         if (topic is not null)
         {
-            var value = format == "json" ? _json.Payload(text).ToArray() : Encoding.UTF8.GetBytes(text);
+            var value = format == "json" ? json.Payload(text).ToArray() : Encoding.UTF8.GetBytes(text);
             foreach (var record in records)
             {
-                await _task.PublishAsync(topic, record, value, cancellationToken);
+                await task.PublishAsync(topic, record, value, cancellationToken);
             }
         }
     }

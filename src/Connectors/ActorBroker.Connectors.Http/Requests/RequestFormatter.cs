@@ -15,22 +15,22 @@ internal sealed record RequestPart(SinkRecord Source, string Url, string BatchKe
 /// <summary>Converts records to HTTP requests.</summary>
 internal sealed class RequestFormatter
 {
-    private readonly HttpSinkOptions _options;
-    private readonly ConnectJsonWriter? _json;
-    private readonly (JavaRegex Pattern, string Replacement)[] _replacements;
-    private readonly string _prefix;
-    private readonly string _separator;
-    private readonly string _suffix;
+    private readonly HttpSinkOptions options;
+    private readonly ConnectJsonWriter? json;
+    private readonly (JavaRegex Pattern, string Replacement)[] replacements;
+    private readonly string prefix;
+    private readonly string separator;
+    private readonly string suffix;
 
     public RequestFormatter(HttpSinkOptions options, PluginContext context)
     {
-        _options = options;
-        _json = options.BodyFormat == "json" ? new() { NumericDecimals = true } : null;
-        _replacements = ParseReplacements(options);
-        var isArray = _json is not null && options.JsonAsArray;
-        _prefix = Untrimmed("batch.prefix", options.BatchPrefix) + (isArray ? "[" : "");
-        _separator = Untrimmed("batch.separator", options.BatchSeparator);
-        _suffix = (isArray ? "]" : "") + Untrimmed("batch.suffix", options.BatchSuffix);
+        this.options = options;
+        json = options.BodyFormat == "json" ? new() { NumericDecimals = true } : null;
+        replacements = ParseReplacements(options);
+        var isArray = json is not null && options.JsonAsArray;
+        prefix = Untrimmed("batch.prefix", options.BatchPrefix) + (isArray ? "[" : "");
+        separator = Untrimmed("batch.separator", options.BatchSeparator);
+        suffix = (isArray ? "]" : "") + Untrimmed("batch.suffix", options.BatchSuffix);
         Headers = new("headers", options.Headers, options.HeaderSeparator);
         if (isArray && options.BatchSeparator != ",")
         {
@@ -50,34 +50,34 @@ internal sealed class RequestFormatter
 
     /// <exception cref="ConnectDataException">The record cannot be sent.</exception>
     public RequestPart Format(SinkRecord source) => new(
-        source, RecordTemplate.ExpandUrl(_options.Url, source.Record), RecordTemplate.Expand(_options.BatchKey, source.Record),
+        source, RecordTemplate.ExpandUrl(options.Url, source.Record), RecordTemplate.Expand(options.BatchKey, source.Record),
         RequestHeaderList.Forwarded(source.Record), source.Record.Value.Value is null ? null : BodyOf(source.Record));
 
     public HttpRequestMessage CreateRequest(List<RequestPart> batch)
     {
-        var request = new HttpRequestMessage(batch[0].Body is null ? HttpMethod.Delete : HttpMethod.Parse(_options.Method), batch[0].Url);
+        var request = new HttpRequestMessage(batch[0].Body is null ? HttpMethod.Delete : HttpMethod.Parse(options.Method), batch[0].Url);
         if (batch[0].Body is not null)
         {
             var body = new ArrayBufferWriter<byte>();
             foreach (var (index, part) in batch.Index())
             {
-                Encoding.UTF8.GetBytes(index == 0 ? _prefix : _separator, body);
+                Encoding.UTF8.GetBytes(index == 0 ? prefix : separator, body);
                 body.Write(part.Body);
             }
 
-            Encoding.UTF8.GetBytes(_suffix, body);
+            Encoding.UTF8.GetBytes(suffix, body);
             request.Content = new ReadOnlyMemoryContent(body.WrittenMemory);
-            request.Content.Headers.ContentType = _json is null ? new("text/plain", "utf-8") : new("application/json");
+            request.Content.Headers.ContentType = json is null ? new("text/plain", "utf-8") : new("application/json");
         }
 
         request.Headers.UserAgent.ParseAdd("ActorBroker-Connect");
         RequestHeaderList.Set(request, batch[0].Headers);
         RequestHeaderList.Set(request, Headers.Entries);
-        if (_options.IdempotencyHeader.Length > 0)
+        if (options.IdempotencyHeader.Length > 0)
         {
             var ranges = batch.GroupBy(static part => part.Source.Origin, static part => part.Source.Offset).Select(static offsets =>
                 $"{offsets.Key.Topic}+{offsets.Key.Partition}+{offsets.First()}{(offsets.Count() > 1 ? $"-{offsets.Last()}" : "")}");
-            RequestHeaderList.Set(request, (_options.IdempotencyHeader, string.Join(';', ranges)));
+            RequestHeaderList.Set(request, (options.IdempotencyHeader, string.Join(';', ranges)));
         }
 
         return request;
@@ -99,9 +99,9 @@ internal sealed class RequestFormatter
 
     private byte[] BodyOf(ConnectRecord record)
     {
-        var body = _json?.Payload(record.Value).ToArray() ?? record.Value.Value as byte[]
+        var body = json?.Payload(record.Value).ToArray() ?? record.Value.Value as byte[]
             ?? Encoding.UTF8.GetBytes(JavaText.Of(record.Value.Value));
-        foreach (var (pattern, template) in _replacements)
+        foreach (var (pattern, template) in replacements)
         {
             var replacement = template.Replace("${topic}", Literal(record.Topic)).Replace("${key}", Literal(record.Key.Value));
             body = Encoding.UTF8.GetBytes(pattern.ReplaceAll(Encoding.UTF8.GetString(body), replacement));

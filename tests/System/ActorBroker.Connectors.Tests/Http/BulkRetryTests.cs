@@ -9,20 +9,20 @@ namespace ActorBroker.Connectors.Tests.Http;
 /// <summary>Failures of the Elasticsearch sink that a real server does not produce on demand.</summary>
 public sealed class BulkRetryTests : IAsyncLifetime
 {
-    private RecordingServer _server = null!;
+    private RecordingServer server = null!;
 
-    public async Task InitializeAsync() => _server = await RecordingServer.StartAsync();
+    public async Task InitializeAsync() => server = await RecordingServer.StartAsync();
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async Task DisposeAsync() => await server.DisposeAsync();
 
     [Fact]
     public async Task A_rejected_item_is_repeated_with_the_later_actions_on_its_document()
     {
-        _server.Then(200).Then(503).Then(200, Items(429, 200, 200)).Then(200, Items(200, 200));
+        server.Then(200).Then(503).Then(200, Items(429, 200, 200)).Then(200, Items(200, 200));
         await using var sink = Sink("write.method=upsert", "connection.username=a", "connection.password=b");
         await sink.WriteAsync(Record("a", 1), Record("b", 2), Record("a", 3));
-        Assert.Equal(["", "123", "123", "13"], _server.Bodies.Select(static body => Regex.Replace(body, @"\D", "")));
-        Assert.All(_server.Requests, static request => Assert.Equal("Basic YTpi", request.Headers["Authorization"]));
+        Assert.Equal(["", "123", "123", "13"], server.Bodies.Select(static body => Regex.Replace(body, @"\D", "")));
+        Assert.All(server.Requests, static request => Assert.Equal("Basic YTpi", request.Headers["Authorization"]));
     }
 
     [Theory]
@@ -31,7 +31,7 @@ public sealed class BulkRetryTests : IAsyncLifetime
     [InlineData("a result for each document")]
     public async Task Only_malformed_documents_are_skipped(string message, params int[] statuses)
     {
-        _server.Then(200).Then(200, Items(statuses));
+        server.Then(200).Then(200, Items(statuses));
         await using var sink = Sink("max.retries=0", "behavior.on.malformed.documents=ignore", Tolerant);
         Assert.Contains(message, (await Assert.ThrowsAsync<HttpRequestException>(() => sink.WriteAsync(Record("a", 1)))).Message);
         Assert.Empty(sink.DeadLetters);
@@ -40,23 +40,23 @@ public sealed class BulkRetryTests : IAsyncLifetime
     [Fact]
     public async Task Lingering_records_are_sent_when_the_buffer_is_full_and_before_a_commit()
     {
-        _server.Then(200).Then(200, Items(200, 200)).Then(200, Items(200));
+        server.Then(200).Then(200, Items(200, 200)).Then(200, Items(200));
         await using var sink = Sink("linger.ms=3600000", "max.buffered.records=2");
         await sink.WriteAsync(Record("a", 1), Record("b", 2), Record("c", 3));
-        Assert.Equal(2, _server.Requests.Length);
+        Assert.Equal(2, server.Requests.Length);
         await sink.CommitAsync();
-        Assert.EndsWith("{\"n\":3}\n", _server.Bodies.Last());
+        Assert.EndsWith("{\"n\":3}\n", server.Bodies.Last());
     }
 
     [Fact]
     public async Task Validation_tries_the_next_node_and_reports_wrong_credentials()
     {
-        _server.Then(503).Then(401);
+        server.Then(503).Then(401);
         await using var connector = Create<ElasticsearchSinkConnector>(
-            $"connection.url={_server.Url}/a,{_server.Url}/b/", "connection.timeout.ms=60000");
+            $"connection.url={server.Url}/a,{server.Url}/b/", "connection.timeout.ms=60000");
         var error = await Assert.ThrowsAsync<PluginSettingsException>(() => connector.ValidateAsync(default));
         Assert.Equal("connection.username", error.Errors[0].Setting);
-        Assert.Equal(["/a/", "/b/"], _server.Requests.Select(static request => request.Target));
+        Assert.Equal(["/a/", "/b/"], server.Requests.Select(static request => request.Target));
     }
 
     [Theory]
@@ -66,7 +66,7 @@ public sealed class BulkRetryTests : IAsyncLifetime
     [InlineData("external.version.header", "external.version.header=v", "key.ignore=true")]
     [InlineData("topic.to.external.resource.mapping", "external.resource.usage=INDEX", "topic.to.external.resource.mapping=t:*")]
     public void Rejects_conflicting_settings(string setting, params string[] settings) => Assert.StartsWith(setting, Assert
-        .Throws<PluginSettingsException>(() => Create<ElasticsearchSinkConnector>([$"connection.url={_server.Url}", .. settings])).Message);
+        .Throws<PluginSettingsException>(() => Create<ElasticsearchSinkConnector>([$"connection.url={server.Url}", .. settings])).Message);
 
     private static string Items(params int[] statuses) => "{\"items\":[" + string.Join(',', statuses.Select(static status =>
         $$$"""{"index":{"status":{{{status}}}{{{(status == 200 ? "" : ""","error":{"type":"rejected"}""")}}} }}""")) + "]}";
@@ -74,5 +74,5 @@ public sealed class BulkRetryTests : IAsyncLifetime
     private static ConnectRecord Record(string key, int value) => new() { Topic = "t", Key = key, Value = Parsed($"{{\"n\":{value}}}") };
 
     private SinkHarness Sink(params string[] settings) => Run<ElasticsearchSinkConnector>(
-        [$"connection.url={_server.Url}", "retry.backoff.ms=0", "connection.timeout.ms=60000", .. settings]);
+        [$"connection.url={server.Url}", "retry.backoff.ms=0", "connection.timeout.ms=60000", .. settings]);
 }

@@ -13,15 +13,15 @@ namespace ActorBroker.Connectors.Tests.Http;
 
 public sealed class HttpSinkTests : IAsyncLifetime
 {
-    private RecordingServer _server = null!;
+    private RecordingServer server = null!;
 
-    private string KeyedUrl => $"http.api.url={_server.Url}/${{topic}}/${{key}}";
+    private string KeyedUrl => $"http.api.url={server.Url}/${{topic}}/${{key}}";
 
-    private string[] OAuth => ["auth.type=OAUTH2", $"oauth2.token.url={_server.Url}/token", "oauth2.client.id=a", "oauth2.client.secret=b"];
+    private string[] OAuth => ["auth.type=OAUTH2", $"oauth2.token.url={server.Url}/token", "oauth2.client.id=a", "oauth2.client.secret=b"];
 
-    public async Task InitializeAsync() => _server = await RecordingServer.StartAsync();
+    public async Task InitializeAsync() => server = await RecordingServer.StartAsync();
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async Task DisposeAsync() => await server.DisposeAsync();
 
     [Theory]
     [InlineData("{n=1},{n=2}")]
@@ -33,7 +33,7 @@ public sealed class HttpSinkTests : IAsyncLifetime
     {
         await using var sink = Sink(["batch.max.size=2", .. settings]);
         await sink.WriteAsync(Record(Parsed("""{"n":1}"""), "$9"), Record(Parsed("""{"n":2}"""), "$9"));
-        Assert.Equal([body], _server.Bodies);
+        Assert.Equal([body], server.Bodies);
     }
 
     [Fact]
@@ -41,17 +41,17 @@ public sealed class HttpSinkTests : IAsyncLifetime
     {
         await using var sink = Sink(KeyedUrl + "?c=${to.city}", "request.method=put");
         await sink.WriteAsync(Record(Parsed("""{"to":{"city":"é&x=1"}}"""), "../a b?#%2e${topic}"));
-        var request = Assert.Single(_server.Requests);
+        var request = Assert.Single(server.Requests);
         Assert.Equal(("PUT", "/t/..%2Fa%20b%3F%23%252e%24%7Btopic%7D?c=%C3%A9%26x%3D1"), (request.Method, request.Target));
     }
 
     [Fact]
     public async Task A_tombstone_deletes_its_item_and_never_the_collection()
     {
-        _server.Then(404);
+        server.Then(404);
         await using var sink = Sink(KeyedUrl, "behavior.on.null.values=delete", "behavior.on.error=log", Tolerant);
         await sink.WriteAsync(new[] { "gone", "", ".", "..", null }.Select(static key => Record(default, key)));
-        Assert.Equal(["DELETE /t/gone"], _server.Requests.Select(static request => $"{request.Method} {request.Target}"));
+        Assert.Equal(["DELETE /t/gone"], server.Requests.Select(static request => $"{request.Method} {request.Target}"));
         Assert.Equal([1, 2, 3, 4], sink.DeadLetters.Select(static letter => letter.Record.Offset));
     }
 
@@ -62,37 +62,37 @@ public sealed class HttpSinkTests : IAsyncLifetime
         await sink.WriteAsync(Record("0", "a"), Record("1", "a"), Record("2", "a"), Record(default, "b"), Record("4", "b"));
         Assert.Equal(
             ["/t/a 0,1 t+0+0-1", "/t/a 2 t+0+2", "/t/b 4 t+0+4"],
-            _server.Requests.Select(static request => $"{request.Target} {request.Body} {request.Headers["Id"]}"));
+            server.Requests.Select(static request => $"{request.Target} {request.Body} {request.Headers["Id"]}"));
     }
 
     [Fact]
     public async Task A_retry_honours_retry_after_and_preserves_the_order()
     {
-        _server.Then(200).Then(429, header: "Retry-After: 120");
+        server.Then(200).Then(429, header: "Retry-After: 120");
         await using var sink = Sink();
         var retry = await Assert.ThrowsAsync<RetriableConnectException>(() => sink.WriteAsync(Record("0"), Record("1"), Record("2")));
         await sink.WriteAsync();
         Assert.Equal(TimeSpan.FromSeconds(120), retry.RetryAfter);
-        Assert.Equal(["0", "1", "1", "2"], _server.Bodies);
+        Assert.Equal(["0", "1", "1", "2"], server.Bodies);
     }
 
     [Fact]
     public async Task A_failed_task_restarts_at_the_failed_record()
     {
-        _server.Then(200).Then(500).Then(500, "no key-12345678");
-        await using var sink = Sink("max.retries=1", $"http.api.url={_server.Url}/hook-secret", "headers=X-Key:key-12345678", Tolerant);
+        server.Then(200).Then(500).Then(500, "no key-12345678");
+        await using var sink = Sink("max.retries=1", $"http.api.url={server.Url}/hook-secret", "headers=X-Key:key-12345678", Tolerant);
         await Assert.ThrowsAsync<RetriableConnectException>(() => sink.WriteAsync(Record("0"), Record("1")));
         var error = await Assert.ThrowsAsync<ConnectDataException>(() => sink.WriteAsync());
         await sink.StopAsync();
         await sink.WriteAsync();
-        Assert.Contains($"offset 1 of t-0: {_server.Url} returned HTTP 500. no [hidden]", error.Message);
-        Assert.Equal(["0", "1", "1", "1"], _server.Bodies);
+        Assert.Contains($"offset 1 of t-0: {server.Url} returned HTTP 500. no [hidden]", error.Message);
+        Assert.Equal(["0", "1", "1", "1"], server.Bodies);
     }
 
     [Fact]
     public async Task A_response_that_never_ends_times_out()
     {
-        _server.Respond = static async (_, response) =>
+        server.Respond = static async (_, response) =>
         {
             await response.WriteAsync("partial");
             await Task.Delay(Timeout.Infinite, response.HttpContext.RequestAborted);
@@ -104,31 +104,31 @@ public sealed class HttpSinkTests : IAsyncLifetime
     [Fact]
     public async Task Renews_a_rejected_token_and_then_reuses_it()
     {
-        _server.Then(200, """{"access_token":"old"}""").Then(401).Then(200, """{"access_token":"new","expires_in":3600}""");
+        server.Then(200, """{"access_token":"old"}""").Then(401).Then(200, """{"access_token":"new","expires_in":3600}""");
         await using var sink = Sink(OAuth);
         await sink.WriteAsync(Record("0"), Record("1"));
-        Assert.Equal("grant_type=client_credentials&scope=any", _server.Bodies.First());
+        Assert.Equal("grant_type=client_credentials&scope=any", server.Bodies.First());
         Assert.Equal(
             ["Basic YTpi", "Bearer old", "Basic YTpi", "Bearer new", "Bearer new"],
-            _server.Requests.Select(static request => request.Headers["Authorization"]));
+            server.Requests.Select(static request => request.Headers["Authorization"]));
     }
 
     [Fact]
     public async Task A_token_failure_skips_no_record()
     {
-        _server.Then(400, """{"error":"invalid_scope"}""");
+        server.Then(400, """{"error":"invalid_scope"}""");
         await using var sink = Sink([.. OAuth, "behavior.on.error=ignore", "oauth2.client.auth.mode=url", "oauth2.client.scope="]);
         Assert.Contains("invalid_scope", (await Assert.ThrowsAsync<HttpRequestException>(() => sink.WriteAsync(Record("0")))).Message);
-        Assert.Equal(["grant_type=client_credentials&client_id=a&client_secret=b"], _server.Bodies);
+        Assert.Equal(["grant_type=client_credentials&client_id=a&client_secret=b"], server.Bodies);
     }
 
     [Fact]
     public async Task Follows_no_redirect()
     {
-        _server.Then(307, header: "Location: /elsewhere");
+        server.Then(307, header: "Location: /elsewhere");
         await using var sink = Sink("auth.type=BASIC", "connection.user=a", "connection.password=b");
         Assert.Contains("Redirects", (await Assert.ThrowsAsync<ConnectDataException>(() => sink.WriteAsync(Record("0")))).Message);
-        Assert.Equal("Basic YTpi", Assert.Single(_server.Requests).Headers["Authorization"]);
+        Assert.Equal("Basic YTpi", Assert.Single(server.Requests).Headers["Authorization"]);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class HttpSinkTests : IAsyncLifetime
         {
             Headers = [new("Trace", "é"), new("team", "x"), new("Authorization", "x"), new("Split", "x\r\nY: x"), new("Host", "x")],
         });
-        var headers = Assert.Single(_server.Requests).Headers;
+        var headers = Assert.Single(server.Requests).Headers;
         Assert.Equal(("é", "a:b", "text/csv"), (headers["Trace"], headers["Team"], headers["Content-Type"]));
         Assert.DoesNotContain("x", headers.Values);
     }
@@ -151,16 +151,16 @@ public sealed class HttpSinkTests : IAsyncLifetime
         await using var sink = Sink(
             "http.proxy.host=127.0.0.1", $"http.proxy.port={new Uri(proxy.Url).Port}", "http.proxy.user=a", "http.proxy.password=b");
         await sink.WriteAsync(Record("0"));
-        Assert.Equal(($"{_server.Url}/", "Basic YTpi"), (proxy.Requests[^1].Target, proxy.Requests[^1].Headers["Proxy-Authorization"]));
+        Assert.Equal(($"{server.Url}/", "Basic YTpi"), (proxy.Requests[^1].Target, proxy.Requests[^1].Headers["Proxy-Authorization"]));
     }
 
     [Fact]
     public async Task A_name_that_resolves_to_a_forbidden_address_fails_the_task()
     {
         await using var sink = Sink(
-            $"http.api.url=http://localhost:{new Uri(_server.Url).Port}", "connection.disallow.local.ips=true", "behavior.on.error=ignore");
+            $"http.api.url=http://localhost:{new Uri(server.Url).Port}", "connection.disallow.local.ips=true", "behavior.on.error=ignore");
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => sink.WriteAsync(Record("0")));
-        Assert.Empty(_server.Requests);
+        Assert.Empty(server.Requests);
     }
 
     [Theory]
@@ -176,7 +176,7 @@ public sealed class HttpSinkTests : IAsyncLifetime
     {
         var options = new HttpSinkOptions
         {
-            Url = _server.Url,
+            Url = server.Url,
             DisallowLocal = true,
             DisallowPrivate = true,
             DisallowedRanges = ["192.0.2.0/24"],
@@ -231,11 +231,11 @@ public sealed class HttpSinkTests : IAsyncLifetime
     [Fact]
     public async Task Runs_on_a_node_and_reports_results_and_errors()
     {
-        _server.Then(503).Then(201, "created").Then(422, "invalid");
+        server.Then(503).Then(201, "created").Then(422, "invalid");
         await using var kafka = await StartNodeAsync();
         var (topic, results, errors) = (await kafka.NewTopicAsync(), "results", await kafka.NewTopicAsync());
         await DeployAsync(
-            kafka, topic, ["1", "2"], "connector.class=io.confluent.connect.http.HttpSinkConnector", $"http.api.url={_server.Url}",
+            kafka, topic, ["1", "2"], "connector.class=io.confluent.connect.http.HttpSinkConnector", $"http.api.url={server.Url}",
             "retry.on.status.codes=500-", "retry.backoff.ms=1", "behavior.on.error=log", $"reporter.result.topic.name={results}",
             $"reporter.error.topic.name={errors}", "reporter.error.topic.value.format=string");
         var error = await kafka.ExpectAsync(errors, static _ => true, Eventually.Deadline);
@@ -243,12 +243,12 @@ public sealed class HttpSinkTests : IAsyncLifetime
         Assert.EndsWith("HTTP 422. invalid", Text(error.Value));
         Assert.Equal("1", Text(error.Headers.Single(static header => header.Key == "input_record_offset").Value));
         Assert.Equal("\"created\"", Text(result.Value));
-        Assert.Equal(["1", "1", "2"], _server.Bodies);
+        Assert.Equal(["1", "1", "2"], server.Bodies);
 
         static string Text(ReadOnlyMemory<byte>? bytes) => Encoding.UTF8.GetString(bytes!.Value.Span);
     }
 
     private static ConnectRecord Record(ConnectData value, string? key = "k") => new() { Topic = "t", Key = key, Value = value };
 
-    private SinkHarness Sink(params string[] settings) => Run<HttpSinkConnector>([$"http.api.url={_server.Url}", .. settings]);
+    private SinkHarness Sink(params string[] settings) => Run<HttpSinkConnector>([$"http.api.url={server.Url}", .. settings]);
 }

@@ -22,7 +22,7 @@ public sealed class OpenSearchTests(OpenSearchFixture fixture) : IClassFixture<O
 {
     private static readonly HttpClient Client = new(new SocketsHttpHandler { UseProxy = false });
 
-    private readonly string _topic = $"t{Guid.NewGuid():N}";
+    private readonly string topic = $"t{Guid.NewGuid():N}";
 
     private string[] Connection => [$"connection.url={fixture.Server.Url}", "connection.timeout.ms=60000"];
 
@@ -35,8 +35,8 @@ public sealed class OpenSearchTests(OpenSearchFixture fixture) : IClassFixture<O
         var value = new ConnectStruct(
             schema, [new ConnectDecimal(200, 2), ConnectInstant.FromDays(1), new[] { "a\nb" }, new ConnectMap { [1] = new byte[3] }, null]);
         await using var sink = Sink("connection.compression=true");
-        await sink.WriteAsync(new ConnectRecord { Topic = "_" + _topic.ToUpperInvariant(), Key = "/\"\n", Value = value });
-        var fields = (await CallAsync(HttpMethod.Get, $"{_topic}/_mapping"))[_topic]!["mappings"]!["properties"]!.AsObject();
+        await sink.WriteAsync(new ConnectRecord { Topic = "_" + topic.ToUpperInvariant(), Key = "/\"\n", Value = value });
+        var fields = (await CallAsync(HttpMethod.Get, $"{topic}/_mapping"))[topic]!["mappings"]!["properties"]!.AsObject();
         Assert.Equal(
             "codes: day:date price:double small:short tags:text", string.Join(' ', fields.Select(f => $"{f.Key}:{f.Value!["type"]}")));
         Assert.Equal("/\n={price:2.0,day:86400000,tags:[a\\nb],codes:[{key:1,value:AAAA}],small:null}", await DocumentsAsync());
@@ -45,7 +45,7 @@ public sealed class OpenSearchTests(OpenSearchFixture fixture) : IClassFixture<O
     [Fact]
     public async Task Writes_through_an_alias_and_keeps_its_mapping()
     {
-        await CallAsync(HttpMethod.Put, _topic, """{"aliases":{"current":{}},"mappings":{"properties":{"n":{"type":"keyword"}}}}""");
+        await CallAsync(HttpMethod.Put, topic, """{"aliases":{"current":{}},"mappings":{"properties":{"n":{"type":"keyword"}}}}""");
         await using var sink = Sink("external.resource.usage=ALIAS_INDEX", "topic.to.external.resource.mapping=orders:current");
         var value = new ConnectStruct(ConnectSchema.Struct(new ConnectField("n", ConnectSchema.Int32)), [1]);
         await sink.WriteAsync(new ConnectRecord { Topic = "orders", Key = new(null, 7L), Value = value });
@@ -114,7 +114,7 @@ public sealed class OpenSearchTests(OpenSearchFixture fixture) : IClassFixture<O
         await sink.WriteAsync(Record(null, 1) with { Timestamp = 1700000000000 });
         await sink.StopAsync();
         await sink.WriteAsync();
-        Assert.Equal($"{_topic}+0+0={{n:1,@timestamp:1700000000000}}", await DocumentsAsync($"logs-shop-{_topic}"));
+        Assert.Equal($"{topic}+0+0={{n:1,@timestamp:1700000000000}}", await DocumentsAsync($"logs-shop-{topic}"));
     }
 
     [Fact]
@@ -150,15 +150,15 @@ public sealed class OpenSearchTests(OpenSearchFixture fixture) : IClassFixture<O
     }
 
     private ConnectRecord Record(string? key, object? n) =>
-        new() { Topic = _topic, Key = key, Value = Parsed(n is null ? null : $"{{\"n\":{n}}}") };
+        new() { Topic = topic, Key = key, Value = Parsed(n is null ? null : $"{{\"n\":{n}}}") };
 
     private SinkHarness Sink(params string[] settings) => Run<ElasticsearchSinkConnector>([.. Connection, .. settings]);
 
     /// <summary>Returns id=document pairs without quotes.</summary>
     private async Task<string> DocumentsAsync(string? index = null)
     {
-        await CallAsync(HttpMethod.Post, $"{index ?? _topic}/_refresh");
-        var hits = (await CallAsync(HttpMethod.Get, $"{index ?? _topic}/_search"))["hits"]!["hits"]!.AsArray();
+        await CallAsync(HttpMethod.Post, $"{index ?? topic}/_refresh");
+        var hits = (await CallAsync(HttpMethod.Get, $"{index ?? topic}/_search"))["hits"]!["hits"]!.AsArray();
         return string.Join(' ', hits.Select(static hit => $"{hit!["_id"]}={hit["_source"]!.ToJsonString()}").Order()).Replace("\"", "");
     }
 

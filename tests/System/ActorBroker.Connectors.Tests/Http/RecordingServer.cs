@@ -13,14 +13,14 @@ internal sealed record RecordedRequest(string Method, string Target, Dictionary<
 /// <summary>A loopback HTTP server that records requests and gives scripted responses.</summary>
 internal sealed class RecordingServer(WebApplication app) : IAsyncDisposable
 {
-    private readonly ConcurrentQueue<RecordedRequest> _requests = new();
-    private readonly ConcurrentQueue<(int Status, string Body, string? Header)> _script = new();
+    private readonly ConcurrentQueue<RecordedRequest> requests = new();
+    private readonly ConcurrentQueue<(int Status, string Body, string? Header)> script = new();
 
     public string Url => app.Urls.Single();
 
-    public RecordedRequest[] Requests => [.. _requests];
+    public RecordedRequest[] Requests => [.. requests];
 
-    public IEnumerable<string> Bodies => _requests.Select(static request => request.Body);
+    public IEnumerable<string> Bodies => requests.Select(static request => request.Body);
 
     /// <summary>Handles the requests after the end of the script.</summary>
     public Func<RecordedRequest, HttpResponse, Task> Respond { get; set; } = static (_, _) => Task.CompletedTask;
@@ -38,7 +38,7 @@ internal sealed class RecordingServer(WebApplication app) : IAsyncDisposable
 
     public RecordingServer Then(int status, string body = "", string? header = null)
     {
-        _script.Enqueue((status, body, header));
+        script.Enqueue((status, body, header));
         return this;
     }
 
@@ -50,8 +50,8 @@ internal sealed class RecordingServer(WebApplication app) : IAsyncDisposable
         var request = new RecordedRequest(
             http.Request.Method, http.Features.Get<IHttpRequestFeature>()!.RawTarget,
             http.Request.Headers.ToDictionary(static one => one.Key, static one => $"{one.Value}"), await reader.ReadToEndAsync());
-        _requests.Enqueue(request);
-        if (!_script.TryDequeue(out var next))
+        requests.Enqueue(request);
+        if (!script.TryDequeue(out var next))
         {
             await Respond(request, http.Response);
             return;
