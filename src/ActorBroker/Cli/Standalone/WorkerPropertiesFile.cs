@@ -5,7 +5,6 @@ using ActorBroker.Configuration;
 using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.Security;
-using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Cli.Standalone;
@@ -185,7 +184,7 @@ internal sealed class WorkerPropertiesFile
         }
     }
 
-    private IReadOnlyList<string> List(string name) => ConfigDefinition.SplitList(Text(name) ?? "");
+    private IReadOnlyList<string> List(string name) => Model.Configs.ConfigDefinition.SplitList(Text(name) ?? "");
 
     private int Number(string name, int otherwise, int min = 1) => Text(name) is not { } text ? otherwise
         : int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= min ? number

@@ -18,7 +18,7 @@ internal abstract class ConnectApiService : INodeService
 
     public virtual IEnumerable<ServiceRoute> Routes => ((ConnectRoute[])
     [
-        new("GET", "/", "Returns the worker's version and the cluster's id.", _ => DescribeServer()),
+        new("GET", "", "Returns the worker's version and the cluster's id.", _ => DescribeServer()),
         .. ConnectorRoutes.All, .. LifecycleRoutes.All, .. ConnectorOffsetRoutes.All, .. PluginRoutes.All, .. LoggerRoutes.All,
         .. MonitoringRoutes.All,
     ]).Select(route => new ServiceRoute(route.Method, route.Pattern, route.Summary, request => HandleAsync(route, request))
