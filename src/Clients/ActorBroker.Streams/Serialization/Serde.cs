@@ -1,0 +1,27 @@
+using System.Buffers;
+
+namespace ActorBroker.Streams;
+
+/// <summary>Converts keys or values to bytes and back. A serde never sees null, and must be thread-safe.</summary>
+public abstract class Serde<T>
+{
+    /// <summary>Gets the number of trailing key bytes that do not affect the partition: a window's bounds.</summary>
+    internal virtual int WindowSuffixLength => 0;
+
+    /// <summary>Appends the bytes of <paramref name="value"/> to <paramref name="output"/>.</summary>
+    public abstract void Serialize(T value, IBufferWriter<byte> output);
+
+    /// <summary>Returns the value that <paramref name="bytes"/> encode, or throws if they are not valid.</summary>
+    public abstract T Deserialize(ReadOnlySpan<byte> bytes);
+
+    /// <summary>Returns the serde for one topic's keys or values. Override it if the bytes depend on the topic.</summary>
+    public virtual Serde<T> ForTopic(string topic, bool isKey) => this;
+
+    /// <summary>Returns the bytes of <paramref name="value"/> in a new array.</summary>
+    public byte[] Serialize(T value)
+    {
+        var output = new ArrayBufferWriter<byte>(32);
+        Serialize(value, output);
+        return output.WrittenSpan.ToArray();
+    }
+}

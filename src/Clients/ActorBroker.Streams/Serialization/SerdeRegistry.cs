@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorBroker.Streams;
+
+/// <summary>Selects a serde by type: a registered serde, one of <see cref="StreamSerdes"/>, or else JSON.</summary>
+public sealed class SerdeRegistry
+{
+    private readonly ConcurrentDictionary<Type, object> serdes = new();
+    private JsonSerializerOptions json = DefaultJson();
+
+    internal SerdeRegistry()
+    {
+        Add(StreamSerdes.String).Add(StreamSerdes.Bytes);
+        AddWithNullable(StreamSerdes.Int16);
+        AddWithNullable(StreamSerdes.Int32);
+        AddWithNullable(StreamSerdes.Int64);
+        AddWithNullable(StreamSerdes.Single);
+        AddWithNullable(StreamSerdes.Double);
+        AddWithNullable(StreamSerdes.Boolean);
+        AddWithNullable(StreamSerdes.Uuid);
+    }
+
+    /// <summary>Registers the serde for <typeparamref name="T"/>, replacing the previous serde.</summary>
+    public SerdeRegistry Add<T>(Serde<T> serde)
+    {
+        ArgumentNullException.ThrowIfNull(serde);
+        serdes[typeof(T)] = serde;
+        return this;
+    }
+
+    /// <summary>
+    /// Sets the JSON options. The default is the web defaults (camel case) with fields included, so that tuples work.
+    /// With Native AOT, pass the <c>Options</c> of a source-generated context.
+    /// </summary>
+    public SerdeRegistry UseJson(JsonSerializerOptions options)
+    {
+        json = new JsonSerializerOptions(options);
+        json.TypeInfoResolver ??= DefaultJson().TypeInfoResolver;
+        json.MakeReadOnly();
+        return this;
+    }
+
+    /// <summary>Returns the serde for <typeparamref name="T"/>.</summary>
+    /// <exception cref="InvalidOperationException">The type has neither a serde nor JSON metadata.</exception>
+    public Serde<T> Get<T>()
+    {
+        if (serdes.TryGetValue(typeof(T), out var serde))
+        {
+            return (Serde<T>)serde;
+        }
+
+        return json.TryGetTypeInfo(typeof(T), out var typeInfo)
+            ? new JsonTextSerde<T>((JsonTypeInfo<T>)typeInfo)
+            : throw new InvalidOperationException(
+                $"There is no serde for {typeof(T)}. Register one with Serdes.Add, or pass the options of a JsonSerializerContext " +
+                "that includes the type to Serdes.UseJson.");
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming disables the feature switch that guards reflection.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Native AOT disables the feature switch that guards reflection.")]
+    private static JsonSerializerOptions DefaultJson()
+    {
+        var resolver = JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver() : JsonTypeInfoResolver.Combine();
+        var options = new JsonSerializerOptions(JsonSerializerDefaults.Web) { IncludeFields = true, TypeInfoResolver = resolver };
+        options.MakeReadOnly();
+        return options;
+    }
+
+    private void AddWithNullable<T>(Serde<T> serde)
+        where T : struct => Add(serde).Add(StreamSerdes.Nullable(serde));
+}

@@ -1,0 +1,54 @@
+namespace ActorBroker.Streams;
+
+/// <summary>A topic of a topology. The application id is the prefix of an internal topic's full name.</summary>
+internal readonly record struct TopicReference(string Name, bool IsInternal = false)
+{
+    public string Resolve(string applicationId) => IsInternal ? $"{applicationId}-{Name}" : Name;
+}
+
+/// <param name="Partitions">The partition count; null if the broker derives it.</param>
+internal sealed record RepartitionTopicDefinition(TopicReference Topic, int? Partitions)
+{
+    public static SortedDictionary<string, string> Config() => new(StringComparer.Ordinal)
+    {
+        ["cleanup.policy"] = "delete",
+        ["message.timestamp.type"] = "CreateTime",
+        ["retention.ms"] = "-1",
+        ["segment.bytes"] = "52428800",
+    };
+}
+
+/// <summary>A source, processor or sink.</summary>
+internal sealed record NodeDefinition(string Name, Func<StreamProcessor> Create)
+{
+    public IReadOnlyList<string> Parents { get; init; } = [];
+
+    public IReadOnlyList<string> Children { get; init; } = [];
+
+    public IReadOnlyList<string> Stores { get; init; } = [];
+
+    public IReadOnlyList<TopicReference> SourceTopics { get; init; } = [];
+
+    /// <summary>Gets whether a negative timestamp drops the record instead of failing the task.</summary>
+    public bool HasTimestampExtractor { get; init; }
+
+    public bool IsSink { get; init; }
+
+    /// <summary>Gets a sink's topic; null if each record selects its topic.</summary>
+    public TopicReference? SinkTopic { get; init; }
+}
+
+/// <summary>The nodes that are connected by edges or stores. A task runs one partition of a subtopology.</summary>
+/// <param name="Nodes">The nodes, parents before children.</param>
+/// <param name="Stores">The stores in the order in which their caches must be flushed.</param>
+/// <param name="CopartitionGroups">The sets of source topics that must have equal partition counts.</param>
+internal sealed record SubtopologyDefinition(
+    int Id,
+    IReadOnlyList<NodeDefinition> Nodes,
+    IReadOnlyList<StoreDefinition> Stores,
+    IReadOnlyList<IReadOnlyList<TopicReference>> CopartitionGroups)
+{
+    public IEnumerable<TopicReference> SourceTopics => Nodes.SelectMany(static node => node.SourceTopics);
+
+    public IEnumerable<TopicReference> SinkTopics => Nodes.Select(static node => node.SinkTopic).OfType<TopicReference>().Distinct();
+}
