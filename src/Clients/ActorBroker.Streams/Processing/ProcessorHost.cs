@@ -5,6 +5,8 @@ namespace ActorBroker.Streams;
 /// <summary>What processors need from the task that runs them.</summary>
 internal abstract class ProcessorHost(string applicationId, int partition)
 {
+    private readonly Dictionary<(Type, string), object> shared = [];
+
     public string ApplicationId { get; } = applicationId;
 
     public int Partition { get; } = partition;
@@ -23,6 +25,10 @@ internal abstract class ProcessorHost(string applicationId, int partition)
 
     /// <summary>Gets the numbers that are committed with the offsets. They are loaded before processors initialize.</summary>
     public Dictionary<string, long> CommitMetadata { get; } = [];
+
+    /// <summary>Returns an object that several processors of the task use, and creates it on the first call.</summary>
+    public T Share<T>(string name, Func<T> create)
+        where T : class => (T)(shared.GetValueOrDefault((typeof(T), name)) ?? (shared[(typeof(T), name)] = create()));
 
     /// <summary>Returns the typed store of this task, or a read-only view of a global store.</summary>
     public abstract object GetStore(string name);

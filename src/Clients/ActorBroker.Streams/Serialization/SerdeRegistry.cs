@@ -9,6 +9,7 @@ namespace ActorBroker.Streams;
 public sealed class SerdeRegistry
 {
     private readonly ConcurrentDictionary<Type, object> serdes = new();
+    private readonly ConcurrentDictionary<Type, bool> used = new();
     private JsonSerializerOptions json = DefaultJson();
 
     internal SerdeRegistry()
@@ -27,6 +28,11 @@ public sealed class SerdeRegistry
     public SerdeRegistry Add<T>(Serde<T> serde)
     {
         ArgumentNullException.ThrowIfNull(serde);
+        if (used.ContainsKey(typeof(T)))
+        {
+            throw new InvalidOperationException($"The serde for {typeof(T)} is already in use. Register serdes before adding operators.");
+        }
+
         serdes[typeof(T)] = serde;
         return this;
     }
@@ -37,6 +43,11 @@ public sealed class SerdeRegistry
     /// </summary>
     public SerdeRegistry UseJson(JsonSerializerOptions options)
     {
+        if (used.Keys.FirstOrDefault(type => !serdes.ContainsKey(type)) is { } inUse)
+        {
+            throw new InvalidOperationException($"The JSON serde for {inUse} is already in use. Call UseJson before adding operators.");
+        }
+
         json = new JsonSerializerOptions(options);
         json.TypeInfoResolver ??= DefaultJson().TypeInfoResolver;
         json.MakeReadOnly();
@@ -47,6 +58,7 @@ public sealed class SerdeRegistry
     /// <exception cref="InvalidOperationException">The type has neither a serde nor JSON metadata.</exception>
     public Serde<T> Get<T>()
     {
+        used[typeof(T)] = true;
         if (serdes.TryGetValue(typeof(T), out var serde))
         {
             return (Serde<T>)serde;

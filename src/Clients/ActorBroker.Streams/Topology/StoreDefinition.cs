@@ -37,10 +37,10 @@ internal abstract record StoreDefinition(string Name, StateStoreKind Kind)
     /// <summary>Gets whether the name comes from the builder's counter, so that it changes with the topology.</summary>
     public bool HasGeneratedName { get; init; }
 
-    /// <summary>Gets whether this is an operator's buffer: its changelog has the header v=3 and wall-clock timestamps.</summary>
+    /// <summary>Gets whether this is an operator's buffer: its changelog has wall-clock timestamps.</summary>
     public bool IsBuffer { get; init; }
 
-    public RecordHeader[]? ChangelogHeaders => IsBuffer ? field ??= [new("v", new byte[] { 3 })] : null;
+    public RecordHeader[]? ChangelogHeaders { get; init; }
 
     public IReadOnlyDictionary<string, string>? ChangelogOverrides { get; init; }
 

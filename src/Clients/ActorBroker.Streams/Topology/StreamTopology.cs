@@ -24,4 +24,13 @@ public sealed class StreamTopology
     internal IReadOnlyDictionary<string, StoreDefinition> Stores { get; }
 
     internal SerdeRegistry Serdes { get; }
+
+    /// <summary>Returns the topology as text, in the format of Kafka Streams.</summary>
+    public string Describe() => TopologyRenderer.Text(this);
+
+    /// <summary>Returns the topology as a Mermaid flowchart.</summary>
+    public string ToMermaid() => TopologyRenderer.Mermaid(this);
+
+    /// <inheritdoc cref="Describe"/>
+    public override string ToString() => Describe();
 }

@@ -1,0 +1,68 @@
+using System.Buffers;
+using ActorBroker.Client;
+
+namespace ActorBroker.Streams;
+
+/// <summary>Serializes records and sends them to a fixed topic, or to the topic that each record selects.</summary>
+internal sealed class SinkProcessor<TKey, TValue>(
+    TopicReference? topic,
+    Func<StreamRecord<TKey, TValue>, string>? selectTopic,
+    Serde<TKey> keys,
+    Serde<TValue> values,
+    Func<TKey, TValue, int, int>? partitioner) : StreamProcessor<TKey, TValue, TKey, TValue>
+{
+    private readonly ArrayBufferWriter<byte> buffer = new();
+    private readonly Dictionary<string, Target> targets = [];
+    private Target? fixedTarget;
+
+    public override void Initialize() => fixedTarget = topic is { } known ? TargetOf(known.Resolve(Context.ApplicationId)) : null;
+
+    public override void Process(in StreamRecord<TKey, TValue> record)
+    {
+        var target = fixedTarget ?? TargetOf(selectTopic!(record));
+        ReadOnlyMemory<byte>? key = null, value = null;
+        buffer.ResetWrittenCount();
+        if (record.HasKey)
+        {
+            target.Keys.Serialize(record.Key, buffer);
+            key = buffer.WrittenMemory;
+        }
+
+        if (record.HasValue)
+        {
+            var start = buffer.WrittenCount;
+            target.Values.Serialize(record.Value, buffer);
+            value = buffer.WrittenMemory[start..];
+        }
+
+        Context.Host.Send(target.Name, PartitionOf(target.Name, record, key), key, value, record.TimestampMs, record.Headers);
+    }
+
+    private int? PartitionOf(string name, in StreamRecord<TKey, TValue> record, ReadOnlyMemory<byte>? key)
+    {
+        if (partitioner is null)
+        {
+            return keys.WindowSuffixLength > 0 && key is { } bytes
+                ? Murmur2.PartitionOf(bytes.Span[..^keys.WindowSuffixLength], Context.Host.GetPartitionCount(name))
+                : null;
+        }
+
+        var count = Context.Host.GetPartitionCount(name);
+        var partition = partitioner(record.Key, record.Value, count);
+        return partition >= 0 && partition < count
+            ? partition
+            : throw new InvalidOperationException($"The partitioner returned {partition}, but '{name}' has partitions 0 to {count - 1}.");
+    }
+
+    private Target TargetOf(string name)
+    {
+        if (!targets.TryGetValue(name, out var target))
+        {
+            targets[name] = target = new(GraphBuilder.CheckName(name), keys.ForTopic(name, true), values.ForTopic(name, false));
+        }
+
+        return target;
+    }
+
+    private sealed record Target(string Name, Serde<TKey> Keys, Serde<TValue> Values);
+}
