@@ -16,6 +16,13 @@ internal interface ITaskState : IDisposable
     /// <summary>Returns the typed store that processors use.</summary>
     object GetStore(string store);
 
+    /// <summary>Returns a thread-safe, read-only view of the committed data of a global table's store.</summary>
+    object CreateReader(string store);
+
+    /// <summary>Runs a query on a typed store as of one commit. Commits wait for it, so it must be bounded.</summary>
+    /// <exception cref="ObjectDisposedException">The state is closed.</exception>
+    TResult Query<TResult>(string applicationId, string store, Func<object, TResult> query);
+
     /// <summary>Returns the next changelog offset to restore, or null if none was committed.</summary>
     /// <param name="name">A name that was passed to <see cref="Commit"/>.</param>
     long? OffsetOf(string name);
@@ -45,6 +52,16 @@ internal interface ITaskState : IDisposable
 /// <summary>The task, as its stores see it.</summary>
 internal interface IStateHost
 {
+    string ApplicationId { get; }
+
+    string? Topic { get; set; }
+
+    long Offset { get; set; }
+
+    long TimestampMs { get; set; }
+
+    void RecordDropped();
+
     /// <summary>Returns the writer for a logged store's changelog partition. It is valid until the state is deactivated.</summary>
     IRecordWriter ChangelogOf(string store);
 }
