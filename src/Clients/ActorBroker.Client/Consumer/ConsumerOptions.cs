@@ -132,6 +132,15 @@ public sealed class ConsumerOptions : ReadingOptions
     /// <summary>Gets a changing limit that lowers <see cref="QueuedMaxBytes"/> and the fetch size; null for none.</summary>
     internal Func<long>? BufferLimit { get; init; }
 
+    /// <summary>
+    /// Gets the fetch wait while a partition's buffer is full; null for the normal wait. That partition is not in the
+    /// request, so a long wait for idle partitions would stall it.
+    /// </summary>
+    internal int? BackloggedFetchMaxWaitMs { get; init; }
+
+    /// <summary>Gets the callback for the end of each fetch, which must not block.</summary>
+    internal Action? OnFetched { get; init; }
+
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
     public static new ConsumerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) => new(new PropertyValues(properties)) { LoggerFactory = loggers };
 

@@ -98,6 +98,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             ClientTelemetry.CountRequest("poll", leader, started, failure);
             busy.TryRemove(leader.NodeId, out _);
             arrived();
+            options.OnFetched?.Invoke();
         }
     }
 
@@ -105,7 +106,9 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
     {
         var request = new FetchRequest
         {
-            MaxWaitMs = options.FetchMaxWaitMs,
+            MaxWaitMs = options.BackloggedFetchMaxWaitMs is { } shortMs && states.HasBacklog
+                ? Math.Min(shortMs, options.FetchMaxWaitMs)
+                : options.FetchMaxWaitMs,
             MinBytes = options.FetchMinBytes,
             MaxBytes = (int)Math.Min(options.FetchMaxBytes, BufferLimit),
             IsolationLevel = options.ReadCommitted ? (sbyte)1 : (sbyte)0,
@@ -139,7 +142,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             var records = answer.Records is { } payload && payload.TryGetMemory(out var memory)
                 ? new FetchedRecords(target.Partition, memory, target.Offset, options.ReadCommitted ? answer.AbortedTransactions : null, options)
                 : null;
-            states.EndFetch(target, records);
+            states.EndFetch(target, records, endOffset: options.ReadCommitted ? answer.LastStableOffset : answer.HighWatermark);
             return;
         }
 

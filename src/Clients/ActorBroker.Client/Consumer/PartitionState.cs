@@ -56,6 +56,9 @@ internal sealed class PartitionState(TopicPartition partition)
     /// <summary>Gets or sets the rank in a fetch request. The partition that returned records last has the highest.</summary>
     public long FetchRank { get; set; }
 
+    /// <summary>Gets or sets the readable end offset in the last fetch response, and the time of that response.</summary>
+    public (long? Offset, long SeenAt) End { get; set; }
+
     public void MoveTo(long offset, int leaderEpoch = NoLeaderEpoch)
     {
         ResetTo = null;

@@ -13,6 +13,11 @@ internal readonly record struct FetchTarget(PartitionState State, long Offset, i
 /// <param name="figures">Where records are counted that were handed out; null for nowhere.</param>
 internal sealed class PartitionStates(OwnFigures? figures = null)
 {
+    private const int MaxBufferedFetches = 2;
+
+    /// <summary>Bounds the decompressed values that one call drains from a partition.</summary>
+    private const int MaxDrainedBytes = 4 << 20;
+
     private readonly Dictionary<TopicPartition, PartitionState> states = [];
     private readonly Queue<PartitionState> ready = [];
     private readonly Lock gate = new();
@@ -31,6 +36,18 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             lock (gate)
             {
                 return [.. states.Keys];
+            }
+        }
+    }
+
+    /// <summary>Gets whether a partition is left out of fetches because its buffer is full.</summary>
+    public bool HasBacklog
+    {
+        get
+        {
+            lock (gate)
+            {
+                return states.Values.Any(static state => state.Buffered.Count >= MaxBufferedFetches);
             }
         }
     }
@@ -202,7 +219,8 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             var targets = new List<FetchTarget>();
             foreach (var state in states.Values)
             {
-                if (state is { IsPaused: false, IsHeld: false, IsFetching: false, Position: >= 0, Buffered.Count: < 2 } && state.NotBefore <= now && wanted(state))
+                if (state is { IsPaused: false, IsHeld: false, IsFetching: false, Position: >= 0, Buffered.Count: < MaxBufferedFetches }
+                    && state.NotBefore <= now && wanted(state))
                 {
                     state.IsFetching = true;
                     targets.Add(TargetOf(state));
@@ -217,13 +235,14 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
 
     /// <summary>Ends a fetch of one partition, with what it brought.</summary>
     /// <returns>Whether there is something new to consume.</returns>
-    public bool EndFetch(FetchTarget target, FetchedRecords? records, long notBefore = 0)
+    public bool EndFetch(FetchTarget target, FetchedRecords? records, long notBefore = 0, long? endOffset = null)
     {
         lock (gate)
         {
             var state = target.State;
             state.IsFetching = false;
             state.NotBefore = notBefore;
+            state.End = (endOffset, Environment.TickCount64);
             if (records is null || records.NextFetchOffset <= target.Offset || !IsCurrent(target))
             {
                 return false;
@@ -320,6 +339,36 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
                 processed.MarkProcessed();
                 inHand = null;
             }
+        }
+    }
+
+    /// <summary>Consumes from one partition until the list has a given count. Another partition's error is not thrown.</summary>
+    /// <param name="hasRoom">Whether a fetch was used up.</param>
+    public (long Position, long? End, long EndSeenAt) Drain(
+        TopicPartition partition, List<ConsumeResult> records, int maxCount, out bool hasRoom)
+    {
+        lock (gate)
+        {
+            if (failure is { } error && !IsFailureObsolete() && (failedFetch?.Partition ?? partition) == partition)
+            {
+                failure = null;
+                throw error;
+            }
+
+            var state = states[partition];
+            var (fetches, bytes) = (state.Buffered.Count, 0L);
+            ready.Clear();
+            while (records.Count < maxCount && bytes < MaxDrainedBytes && state is { Buffered.Count: > 0, IsPaused: false, IsHeld: false })
+            {
+                if (TryConsume(state, out var record))
+                {
+                    records.Add(record!);
+                    bytes += record!.Value.GetValueOrDefault().Length;
+                }
+            }
+
+            hasRoom = state.Buffered.Count < fetches;
+            return (state.Position, state.End.Offset, state.End.SeenAt);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Model;
 using ActorBroker.Records;
 using Microsoft.Extensions.Logging;
 
@@ -165,6 +166,12 @@ public sealed class ProducerOptions : ClientOptions
 
     /// <summary>Gets whether a batch with an invalid record is split and sent again, so that only that record fails.</summary>
     internal bool IsolatesInvalidRecords { get; init; }
+
+    /// <summary>
+    /// Gets the callback for each batch's end offset (-1 if unknown) or error. It runs before a flush completes, and must
+    /// not block or throw.
+    /// </summary>
+    internal Action<TopicPartition, long, Exception?>? OnBatchCompleted { get; init; }
 
     internal bool IsIdempotent => EnableIdempotence ?? (Acks == Acks.All && MaxInFlightRequestsPerConnection <= 5);
 

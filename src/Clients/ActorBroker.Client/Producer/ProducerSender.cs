@@ -505,6 +505,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         memory.Release(batch.ReservedBytes);
         ClientTelemetry.CountSent(batch.Partition, batch.Count, null);
         figures.CountRecords(batch.Count);
+        options.OnBatchCompleted?.Invoke(batch.Partition, baseOffset < 0 ? -1 : baseOffset + batch.Count, null);
         batch.Succeed(baseOffset, logAppendTime, options.Log);
         queue.Forget(batch);
         batch.Release();
@@ -518,6 +519,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         transactions?.Fail(error);
         ClientTelemetry.CountSent(batch.Partition, batch.Count, error);
         ClientTrace.NotDelivered(options.Log, batch.Count, batch.Partition, error.Message);
+        options.OnBatchCompleted?.Invoke(batch.Partition, -1, error);
         batch.Fail(error, options.Log);
         queue.Forget(batch);
         batch.Release();

@@ -1,0 +1,32 @@
+using ActorBroker.Model;
+
+namespace ActorBroker.Client;
+
+/// <summary>Reading partition by partition, for callers that manage the assignment and the offsets themselves.</summary>
+public sealed partial class KafkaConsumer
+{
+    /// <summary>The time after the fetch wait at which a leader's last report of its end offset is outdated.</summary>
+    private const int EndOffsetMarginMs = 2000;
+
+    /// <summary>Assigns further partitions, without discarding the records that were fetched for the current partitions.</summary>
+    internal void AddPartitions(IEnumerable<(TopicPartition Partition, long Offset)> starts)
+    {
+        states.Add(starts.Select(static start => (start.Partition, (long?)start.Offset)));
+        Wake();
+    }
+
+    internal void RemovePartitions(IEnumerable<TopicPartition> partitions) => states.Remove(partitions);
+
+    /// <summary>Moves one partition's fetched records to a list, without waiting. Do not mix it with other consume calls.</summary>
+    /// <returns>The position, which is negative during a reset, and the readable end offset if a recent fetch reported it.</returns>
+    internal (long Position, long? End) Drain(TopicPartition partition, List<ConsumeResult> records, int maxCount)
+    {
+        var (position, end, endSeenAt) = states.Drain(partition, records, maxCount, out var hasRoom);
+        if (hasRoom)
+        {
+            Wake();
+        }
+
+        return (position, Environment.TickCount64 - endSeenAt <= (long)options.FetchMaxWaitMs + EndOffsetMarginMs ? end : null);
+    }
+}
