@@ -1,0 +1,86 @@
+using ActorBroker.Client;
+using ActorBroker.Model;
+
+namespace ActorBroker.Streams;
+
+/// <summary>Derives the options of the producers and consumers from an application's options.</summary>
+internal sealed class StreamClientSettings
+{
+    /// <summary>Properties that would break the guarantee, or that a streams group does not have.</summary>
+    private static readonly string[] Reserved =
+    [
+        "auto.commit.interval.ms", "bootstrap.servers", "enable.auto.commit", "group.id", "group.instance.id", "group.protocol",
+        "group.remote.assignor", "heartbeat.interval.ms", "max.poll.records", "partition.assignment.strategy", "partitioner",
+        "partitioner.ignore.keys", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode",
+        "share.acquire.mode", "transactional.id",
+    ];
+
+    private readonly StreamsOptions options;
+    private readonly PropertyValues values;
+
+    public StreamClientSettings(StreamsOptions options)
+    {
+        this.options = options;
+        var given = new PropertyValues(options.ClientProperties);
+        if (given.FirstOf(Reserved.Contains) is { } reserved)
+        {
+            throw given.Wrong(reserved, "is managed by the library or the streams group. Remove it from ClientProperties.");
+        }
+
+        values = new PropertyValues(
+        [
+            new("bootstrap.servers", options.BootstrapServers),
+            new("client.id", options.ApplicationId),
+            new("auto.offset.reset", "earliest"),
+            new("isolation.level", options.IsExactlyOnce ? "read_committed" : "read_uncommitted"),
+            new("fetch.max.wait.ms", "250"),
+            new("linger.ms", "100"),
+            new("batch.size", "65536"),
+            new("transaction.timeout.ms", "10000"),
+            .. options.ClientProperties,
+        ]);
+        Common = new ConsumerOptions(values)
+        {
+            Security = options.Security ?? SecurityProperties.Bind(values),
+            LoggerFactory = options.LoggerFactory,
+        };
+        Common.Validate();
+        Common.ValidateReading();
+        var producer = ForProducer(options.IsExactlyOnce ? options.ApplicationId : null, null);
+        producer.ValidateProducer();
+        if (options.IsExactlyOnce && !Common.ReadCommitted)
+        {
+            throw values.Wrong("isolation.level", "must be read_committed with exactly-once processing.");
+        }
+
+        if (options.IsExactlyOnce && producer.TransactionTimeoutMs <= options.CommitIntervalMs)
+        {
+            throw values.Wrong("transaction.timeout.ms", $"is {producer.TransactionTimeoutMs}, but must exceed CommitInterval.");
+        }
+    }
+
+    /// <summary>Gets the settings for administration, heartbeats and the inputs.</summary>
+    public ConsumerOptions Common { get; }
+
+    public KafkaConsumer CreateConsumer(AutoOffsetReset reset, bool readCommitted, Action onFetched) => new(new ConsumerOptions(values)
+    {
+        Security = Common.Security,
+        LoggerFactory = options.LoggerFactory,
+        AutoOffsetReset = reset,
+        ReadCommitted = readCommitted,
+        AllowAutoCreateTopics = false,
+
+        // Each partition buffers at most two fetches. A shared limit could starve the input that a task is waiting for.
+        QueuedMaxBytes = long.MaxValue,
+        BackloggedFetchMaxWaitMs = 10,
+        OnFetched = onFetched,
+    });
+
+    public ProducerOptions ForProducer(string? transactionalId, Action<TopicPartition, long, Exception?>? onBatchCompleted) => new(values)
+    {
+        Security = Common.Security,
+        LoggerFactory = options.LoggerFactory,
+        TransactionalId = transactionalId,
+        OnBatchCompleted = onBatchCompleted,
+    };
+}

@@ -1,0 +1,117 @@
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Streams;
+
+/// <summary>Looks up the partitions and offsets of an application's topics. Thread-safe.</summary>
+internal sealed class StreamTopics : IMetadataListener, IDisposable
+{
+    private readonly string applicationId;
+    private readonly AutoOffsetReset reset;
+    private readonly bool readCommitted;
+
+    public StreamTopics(StreamTopology topology, string applicationId, ConsumerOptions options)
+    {
+        (this.applicationId, reset, readCommitted) = (applicationId, options.AutoOffsetReset, options.ReadCommitted);
+        RequiredTopics = [.. topology.Subtopologies.Concat(topology.GlobalSubtopologies).SelectMany(SourcesOf)];
+        Cluster = new ClusterClient(options, autoCreateTopics: false) { Listener = this };
+        Admin = new KafkaAdmin(options);
+    }
+
+    public ClusterClient Cluster { get; }
+
+    public KafkaAdmin Admin { get; }
+
+    public IEnumerable<string> RequiredTopics { get; }
+
+    public IEnumerable<string> SourcesOf(SubtopologyDefinition part) => part.SourceTopics.Select(topic => topic.Resolve(applicationId));
+
+    /// <summary>Returns the partition count from the cached metadata; 0 for an unknown topic.</summary>
+    public int PartitionCountOf(string topic) => Cluster.Snapshot.Topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0;
+
+    /// <summary>Returns a task's input partitions according to the cached metadata.</summary>
+    public List<TopicPartition> InputsOf(LocalTask task) =>
+    [
+        .. SourcesOf(task.Subtopology).Where(topic => task.Id.Partition < PartitionCountOf(topic))
+            .Select(topic => new TopicPartition(topic, task.Id.Partition)),
+    ];
+
+    /// <summary>Returns where a task resumes, after any transaction of its previous owner that includes offsets has ended.</summary>
+    public async Task<List<KeyValuePair<TopicPartition, OffsetAndMetadata>>> FindStartsAsync(LocalTask task, CancellationToken cancellation)
+    {
+        var topics = await LoadAsync(SourcesOf(task.Subtopology), cancellation).ConfigureAwait(false);
+        var inputs = topics.Where(topic => task.Id.Partition < topic.Partitions.Count)
+            .Select(topic => new TopicPartition(topic.Name, task.Id.Partition)).ToList();
+        KafkaException.ThrowIf(inputs.Count == 0 ? ErrorCode.UnknownTopicOrPartition : ErrorCode.None, $"the inputs of task {task.Id}");
+        var starts = new Dictionary<TopicPartition, OffsetAndMetadata>();
+        foreach (var offset in await Admin.ListGroupOffsetsAsync(applicationId, inputs, true, cancellation).ConfigureAwait(false))
+        {
+            KafkaException.ThrowIf(offset.Error, $"failed to fetch the committed offset of {offset.Partition}");
+            if (offset.Offset >= 0)
+            {
+                starts[offset.Partition] = new OffsetAndMetadata(offset.Offset, Metadata: offset.Metadata);
+            }
+        }
+
+        var specs = inputs.Except(starts.Keys).ToDictionary(static input => input, input => ResetOf(task.Subtopology, input));
+        foreach (var (partition, offset) in await ListAsync(specs, readCommitted, cancellation).ConfigureAwait(false))
+        {
+            starts[partition] = new OffsetAndMetadata(offset);
+        }
+
+        return inputs.ConvertAll(input => KeyValuePair.Create(input, starts[input]));
+    }
+
+    /// <summary>Returns ranges that end at the high watermark, since committed records can follow an open transaction.</summary>
+    public async Task<Dictionary<string, ChangelogRange>> FindRangesAsync(
+        Dictionary<string, TopicPartition> partitions, CancellationToken cancellation)
+    {
+        var topics = await LoadAsync(partitions.Values.Select(static partition => partition.Topic), cancellation).ConfigureAwait(false);
+        var starts = await ListAllAsync(OffsetSpec.Earliest).ConfigureAwait(false);
+        var ends = await ListAllAsync(OffsetSpec.Latest).ConfigureAwait(false);
+        return partitions.ToDictionary(
+            static named => named.Key,
+            named => new ChangelogRange(topics.First(topic => topic.Name == named.Value.Topic).TopicId, starts[named.Value], ends[named.Value]));
+
+        Task<Dictionary<TopicPartition, long>> ListAllAsync(OffsetSpec spec) =>
+            ListAsync(partitions.Values.ToDictionary(static partition => partition, _ => spec), isCommitted: false, cancellation);
+    }
+
+    public void OnRefreshed(ClusterSnapshot snapshot)
+    {
+        // Callers read the snapshot when they need it.
+    }
+
+    public void OnRefreshFailed(KafkaException error)
+    {
+        // The lookups and the heartbeats report the same error.
+    }
+
+    public void Dispose()
+    {
+        Admin.Dispose();
+        Cluster.Dispose();
+    }
+
+    private OffsetSpec ResetOf(SubtopologyDefinition part, TopicPartition input) =>
+        reset == AutoOffsetReset.Earliest || !part.SourceTopics.Contains(new TopicReference(input.Topic)) ? OffsetSpec.Earliest
+        : reset == AutoOffsetReset.Latest ? OffsetSpec.Latest
+        : throw new StreamsException($"{input} has no committed offset, and auto.offset.reset is none.");
+
+    private Task<TopicDescription[]> LoadAsync(IEnumerable<string> topics, CancellationToken cancellation)
+    {
+        var names = topics.Distinct().ToList();
+        names.ForEach(Cluster.UseTopic);
+        return Task.WhenAll(names.Select(name => Cluster.LoadTopicAsync(name, cancellation)));
+    }
+
+    private async Task<Dictionary<TopicPartition, long>> ListAsync(
+        Dictionary<TopicPartition, OffsetSpec> specs, bool isCommitted, CancellationToken cancellation)
+    {
+        var listings = await OffsetLookup.ListAsync(Cluster, specs, isCommitted, cancellation).ConfigureAwait(false);
+        return listings.ToDictionary(static listing => listing.Partition, static listing => listing.Error == ErrorCode.None
+            ? listing.Offset
+            : throw new KafkaException(listing.Error, $"failed to look up the offsets of {listing.Partition}"));
+    }
+}

@@ -1,0 +1,110 @@
+using System.Runtime.InteropServices;
+using ActorBroker.Client;
+using ActorBroker.Model;
+
+namespace ActorBroker.Streams;
+
+/// <summary>Brings one task's stores up to date. It completes for an active task, and continues indefinitely for a standby.</summary>
+internal sealed class TaskRestoration : IDisposable
+{
+    private const int BatchRecords = 2000;
+    private const long LogIntervalMs = 10_000;
+
+    private readonly StreamsInstance instance;
+    private readonly KafkaConsumer consumer;
+    private readonly CancellationTokenSource cancelled = new();
+    private readonly Task<Dictionary<string, ChangelogRange>> lookup;
+    private readonly List<ConsumeResult> records = [];
+    private Dictionary<string, long>? positions;
+    private long restoredRecords;
+    private long nextLogMs = Environment.TickCount64 + LogIntervalMs;
+
+    public TaskRestoration(StreamsInstance instance, KafkaConsumer consumer, LocalTask local, bool isActive, Action wake)
+    {
+        (this.instance, this.consumer, Local, IsActive) = (instance, consumer, local, isActive);
+        local.Status = new StreamTaskStatus(local.Id, isActive ? StreamTaskPhase.Restoring : StreamTaskPhase.Standby, 0, null);
+        lookup = LookUpAsync(cancelled.Token);
+        lookup.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(wake);
+    }
+
+    public LocalTask Local { get; }
+
+    public bool IsActive { get; }
+
+    public bool IsComplete => IsActive && Local.Status!.RestoreLag == 0;
+
+    /// <summary>Gets the input offsets that match the restored state.</summary>
+    public List<KeyValuePair<TopicPartition, OffsetAndMetadata>> InputOffsets { get; private set; } = [];
+
+    /// <summary>Applies the fetched records, without waiting for the brokers. Returns whether it made progress.</summary>
+    public bool Step()
+    {
+        if (!lookup.IsCompleted)
+        {
+            return false;
+        }
+
+        var ranges = lookup.Block();
+        if (positions is null)
+        {
+            positions = Local.Align(ranges);
+            consumer.AddPartitions(positions.Select(position => (Local.Changelogs[position.Key], position.Value)));
+        }
+
+        var (state, before, lag, hasMoved) = (Local.Open(), restoredRecords, 0L, false);
+        foreach (var (store, partition) in Local.Changelogs)
+        {
+            // The position also passes markers and aborted records, which the offset of the last record would not.
+            var (position, end) = consumer.Drain(partition, records, BatchRecords);
+            if (position > positions[store])
+            {
+                state.Restore(store, CollectionsMarshal.AsSpan(records));
+                (positions[store], hasMoved) = (position, true);
+                restoredRecords += records.Count;
+            }
+
+            records.Clear();
+            lag += Math.Max(0, Math.Max(ranges[store].End, end ?? 0) - positions[store]);
+        }
+
+        if (hasMoved)
+        {
+            state.Commit(positions);
+            Local.UpdateOffsetSum();
+            StreamsTelemetry.Restored.Add(restoredRecords - before, StreamsTelemetry.Tags(instance.Options.ApplicationId, Local.Id));
+        }
+
+        Local.Status = Local.Status! with { RestoredRecords = restoredRecords, RestoreLag = lag };
+        if (IsActive && Environment.TickCount64 >= nextLogMs)
+        {
+            StreamsTrace.Restoring(instance.Log, Local.Id, restoredRecords, lag);
+            nextLogMs = Environment.TickCount64 + LogIntervalMs;
+        }
+
+        return hasMoved;
+    }
+
+    public void Dispose()
+    {
+        cancelled.Cancel();
+        cancelled.Dispose();
+        consumer.RemovePartitions(Local.Changelogs.Values);
+    }
+
+    private async Task<Dictionary<string, ChangelogRange>> LookUpAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                // The input offsets come first, so that the changelog ranges include everything that they cover.
+                InputOffsets = IsActive ? await instance.Topics.FindStartsAsync(Local, cancellation).ConfigureAwait(false) : [];
+                return await instance.Topics.FindRangesAsync(Local.Changelogs, cancellation).ConfigureAwait(false);
+            }
+            catch (KafkaException error) when (error.IsRetriable)
+            {
+                await instance.BackOffAsync($"look up the offsets of task {Local.Id}", error, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+}
