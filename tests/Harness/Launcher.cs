@@ -41,7 +41,9 @@ public sealed class Launcher(string program, string directory, int port, IReadOn
         Spawned(Run("start", ["--port", $"{port}", "--nodes", $"{nodes}", .. config, .. sets]));
     }
 
-    public void Restart() => Spawned(Run("restart", "--node", "1"));
+    public void Restart() => Restart(1);
+
+    public void Restart(int id) => Spawned(Run("restart", "--node", $"{id}"));
 
     /// <summary>Sends a signal, such as STOP, to a node.</summary>
     public void Signal(int id, string signal) => Run("kill", "--node", $"{id}", "--signal", signal);
