@@ -16,7 +16,8 @@ internal static class Blocking
             System.Diagnostics.Activity.Current = null;
             run();
         },
-        CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
+        CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+        TaskScheduler.Default);
 }
 
 /// <summary>Wakes one thread. Unlike an event, it can be set by callbacks that outlive the thread.</summary>

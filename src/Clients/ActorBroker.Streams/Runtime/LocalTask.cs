@@ -29,7 +29,8 @@ internal sealed class LocalTask(StreamTaskId id, SubtopologyDefinition subtopolo
 
     /// <summary>Gets the changelog partitions by store name.</summary>
     public Dictionary<string, TopicPartition> Changelogs { get; } = subtopology.Stores.Where(static store => store.Logging)
-        .ToDictionary(static store => store.Name, store => new TopicPartition(store.Changelog.Resolve(options.ApplicationId), id.Partition));
+        .ToDictionary(static store => store.Name,
+            store => new TopicPartition(store.Changelog.Resolve(options.ApplicationId), id.Partition));
 
     /// <summary>Gets the stores; null while they are closed.</summary>
     public ITaskState? State => state;

@@ -14,7 +14,8 @@ internal static partial class StartupCheck
     public static async Task CheckSourcesAsync(StreamsInstance instance, CancellationToken cancellation)
     {
         var (topology, topics) = (instance.Topology, instance.Topics);
-        var sources = ExternalNames(topology.Subtopologies.Concat(topology.GlobalSubtopologies).SelectMany(static part => part.SourceTopics));
+        var sources = ExternalNames(topology.Subtopologies.Concat(topology.GlobalSubtopologies)
+            .SelectMany(static part => part.SourceTopics));
         for (var attempt = 1; ; attempt++)
         {
             var snapshot = await topics.Cluster.RetryAsync(topics.Cluster.RefreshAsync, cancellation).ConfigureAwait(false);
@@ -91,7 +92,8 @@ internal static partial class StartupCheck
         }
         catch (KafkaException error) when (error.Error == ErrorCode.UnsupportedVersion)
         {
-            throw new StreamsException("The cluster does not support streams groups (KIP-1071). Enable the feature streams.version.", error);
+            throw new StreamsException(
+                "The cluster does not support streams groups (KIP-1071). Enable the feature streams.version.", error);
         }
     }
 

@@ -163,7 +163,8 @@ internal sealed class StreamGroupSession(StreamsInstance instance)
         request.RackId = instance.Settings.Common.ClientRack;
         request.ProcessId = instance.Tasks.ProcessId.ToString();
         request.ClientTags = [];
-        request.UserEndpoint = instance.Options.Endpoint is { } endpoint ? new() { Host = endpoint.Host, Port = (ushort)endpoint.Port } : null;
+        request.UserEndpoint =
+            instance.Options.Endpoint is { } endpoint ? new() { Host = endpoint.Host, Port = (ushort)endpoint.Port } : null;
     }
 
     /// <summary>Reports the local state. Brokers that support only version 0 reject these fields.</summary>

@@ -72,7 +72,8 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
         var ends = await ListAllAsync(OffsetSpec.Latest).ConfigureAwait(false);
         return partitions.ToDictionary(
             static named => named.Key,
-            named => new ChangelogRange(topics.First(topic => topic.Name == named.Value.Topic).TopicId, starts[named.Value], ends[named.Value]));
+            named => new ChangelogRange(
+                topics.First(topic => topic.Name == named.Value.Topic).TopicId, starts[named.Value], ends[named.Value]));
 
         Task<Dictionary<TopicPartition, long>> ListAllAsync(OffsetSpec spec) =>
             ListAsync(partitions.Values.ToDictionary(static partition => partition, _ => spec), isCommitted: false, cancellation);

@@ -121,7 +121,8 @@ public sealed partial class StreamsApplication : IAsyncDisposable
         }
 
         var (topics, endpoints) = (instance.Topics.SourcesOf(owner).ToList(), instance.Endpoints);
-        return (endpoints.Find(topics, partition, isActive: true).FirstOrDefault(), [.. endpoints.Find(topics, partition, isActive: false)]);
+        return (endpoints.Find(topics, partition, isActive: true).FirstOrDefault(),
+            [.. endpoints.Find(topics, partition, isActive: false)]);
     }
 
     private void RequestStop(Exception? error)

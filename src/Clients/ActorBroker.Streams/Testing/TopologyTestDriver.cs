@@ -73,7 +73,8 @@ public sealed class TopologyTestDriver : IDisposable
         var keys = (keySerde ?? topology.Serdes.Get<TKey>()).ForTopic(topic, isKey: true);
         var values = (valueSerde ?? topology.Serdes.Get<TValue>()).ForTopic(topic, isKey: false);
         return topics.TakeUnread(topic).ConvertAll(record =>
-            new StreamRecord<TKey, TValue>(Decode(record.Key, keys), Decode(record.Value, values), record.TimestampMs, [.. record.Headers]));
+            new StreamRecord<TKey, TValue>(
+                Decode(record.Key, keys), Decode(record.Value, values), record.TimestampMs, [.. record.Headers]));
     }
 
     /// <summary>Returns the unread records of a topic as bytes. An internal topic's name starts with the application id.</summary>
