@@ -69,6 +69,18 @@ public sealed class KStream<TKey, TValue>
             (in record) => record.WithMaybe(IsValueVisible(record) ? new Maybe<TResult>(selector(record.Key, record.Value)) : default)));
     }
 
+    /// <summary>
+    /// Replaces each record's value asynchronously, with at most <paramref name="maxConcurrency"/> calls in flight for
+    /// each task. Records with the same key keep their order. A call can be repeated after a failure.
+    /// </summary>
+    public KStream<TKey, TResult> SelectValuesAsync<TResult>(
+        Func<TKey, TValue, CancellationToken, ValueTask<TResult>> selector, int maxConcurrency = 16, string? name = null)
+    {
+        ArgumentNullException.ThrowIfNull(selector);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxConcurrency);
+        return Then(Graph.NextName("KSTREAM-MAPASYNC", name), () => new AsyncMapProcessor<TKey, TValue, TResult>(selector, maxConcurrency));
+    }
+
     /// <summary>Replaces each record with any number of records. A later aggregation or join repartitions the stream.</summary>
     public KStream<TKeyOut, TResult> SelectMany<TKeyOut, TResult>(
         Func<TKey, TValue, IEnumerable<(TKeyOut Key, TResult Value)>> selector, string? name = null)
