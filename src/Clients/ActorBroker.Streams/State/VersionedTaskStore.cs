@@ -36,7 +36,11 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
 
     public override bool TryRestore(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs)
     {
-        Add(key, EncodeBytes(value, timestampMs), timestampMs);
+        if (timestampMs >= EarliestMs)
+        {
+            Add(key, EncodeBytes(value, timestampMs), timestampMs);
+        }
+
         return true;
     }
 
@@ -80,12 +84,14 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
     private VersionedPutResult PutRow(ReadOnlySpan<byte> key, OptionalBytes row, long timestampMs)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(timestampMs);
+
+        // Java also logs a rejected write, so restoration must reject it again.
+        Log(key, PayloadOf(row), timestampMs);
         if (timestampMs < EarliestMs)
         {
             return VersionedPutResult.Rejected;
         }
 
-        Log(key, PayloadOf(row), timestampMs);
         Add(key, row, timestampMs);
         return IsSuperseded(key, timestampMs) ? VersionedPutResult.Superseded : VersionedPutResult.Latest;
     }
