@@ -9,7 +9,8 @@ public sealed class CogroupedStream<TKey, TResult>
     internal CogroupedStream(Func<TResult> seed, IAggregationInput<TKey, TResult>[] inputs) => (this.seed, this.inputs) = (seed, inputs);
 
     /// <summary>Returns this cogroup with another input.</summary>
-    public CogroupedStream<TKey, TResult> Cogroup<TValue>(GroupedStream<TKey, TValue> other, Func<TKey, TValue, TResult, TResult?> aggregator)
+    public CogroupedStream<TKey, TResult> Cogroup<TValue>(
+        GroupedStream<TKey, TValue> other, Func<TKey, TValue, TResult, TResult?> aggregator)
     {
         ArgumentNullException.ThrowIfNull(other);
         var input = other.AsInput(AggregateSteps.Aggregate(seed, aggregator));
@@ -31,7 +32,7 @@ public sealed class CogroupedStream<TKey, TResult>
         new(this, windows, AggregateSteps.Merge(seed, merger));
 
     internal StreamAggregation<TKey, TResult> Aggregating(Materialized<TResult>? store, string? name) =>
-        new(StreamAggregation<TKey, TResult>.CogroupPrefix, inputs, store, name);
+        new(StreamAggregation<TKey, TResult>.CogroupPrefix, inputs, store, name) { Seed = seed };
 }
 
 /// <summary>A cogroup's records by key and window.</summary>
@@ -43,7 +44,10 @@ public sealed class WindowedCogroup<TKey, TResult>
     private readonly bool emitOnClose;
 
     internal WindowedCogroup(
-        CogroupedStream<TKey, TResult> cogroup, AggregationWindows windows, AggregateStep<TKey, TResult, TResult>? merge, bool emitOnClose = false)
+        CogroupedStream<TKey, TResult> cogroup,
+        AggregationWindows windows,
+        AggregateStep<TKey, TResult, TResult>? merge,
+        bool emitOnClose = false)
     {
         ArgumentNullException.ThrowIfNull(windows);
         (this.cogroup, this.windows, this.merge, this.emitOnClose) = (cogroup, windows, merge, emitOnClose);

@@ -20,7 +20,7 @@ public sealed class GroupedStream<TKey, TValue>
     /// <summary>Folds each key's values. The function receives the key, a value and the aggregate; null deletes the row.</summary>
     public KTable<TKey, TResult> Aggregate<TResult>(
         Func<TResult> seed, Func<TKey, TValue, TResult, TResult?> aggregator, Materialized<TResult>? store = null, string? name = null) =>
-        Aggregating(AggregateSteps.Aggregate(seed, aggregator), store, name).Build();
+        Aggregating(seed, AggregateSteps.Aggregate(seed, aggregator), store, name).Build();
 
     /// <summary>Divides each key's records into tumbling or hopping windows.</summary>
     public WindowedStream<TKey, TValue> WindowedBy(TimeWindows windows) => new(this, windows, emitOnClose: false);
@@ -35,7 +35,8 @@ public sealed class GroupedStream<TKey, TValue>
     public CogroupedStream<TKey, TResult> Cogroup<TResult>(Func<TResult> seed, Func<TKey, TValue, TResult, TResult?> aggregator) =>
         new(seed, [AsInput(AggregateSteps.Aggregate(seed, aggregator))]);
 
-    internal AggregationInput<TKey, TValue, TResult> AsInput<TResult>(AggregateStep<TKey, TValue, TResult> add) => new(stream, groupName, add);
+    internal AggregationInput<TKey, TValue, TResult> AsInput<TResult>(AggregateStep<TKey, TValue, TResult> add) =>
+        new(stream, groupName, add);
 
     internal StreamAggregation<TKey, long> Counting(Materialized<long>? store, string? name, AggregationWindows? windows = null)
     {
@@ -45,12 +46,13 @@ public sealed class GroupedStream<TKey, TValue>
             stream.Graph.NextName(AggregatePrefix);
         }
 
-        return Aggregating(AggregateSteps.Count<TKey, TValue>(), store, name);
+        return Aggregating(static () => 0L, AggregateSteps.Count<TKey, TValue>(), store, name);
     }
 
     internal StreamAggregation<TKey, TValue> Reducing(Func<TValue, TValue, TValue?> reducer, Materialized<TValue>? store, string? name) =>
         new("KSTREAM-REDUCE", [AsInput(AggregateSteps.Reduce<TKey, TValue>(reducer))], store, name, store?.ValueSerde ?? stream.Values);
 
     internal StreamAggregation<TKey, TResult> Aggregating<TResult>(
-        AggregateStep<TKey, TValue, TResult> add, Materialized<TResult>? store, string? name) => new(AggregatePrefix, [AsInput(add)], store, name);
+        Func<TResult> seed, AggregateStep<TKey, TValue, TResult> add, Materialized<TResult>? store, string? name) =>
+        new(AggregatePrefix, [AsInput(add)], store, name) { Seed = seed };
 }

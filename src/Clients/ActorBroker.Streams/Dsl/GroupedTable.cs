@@ -19,8 +19,11 @@ public sealed class GroupedTable<TKey, TValue>
 
     /// <summary>Combines each group's values. Both functions receive the aggregate and a value.</summary>
     public KTable<TKey, TValue> Reduce(
-        Func<TValue, TValue, TValue?> add, Func<TValue, TValue, TValue?> subtract, Materialized<TValue>? store = null, string? name = null) =>
-        Build("KTABLE-REDUCE", AggregateSteps.Reduce<TKey, TValue>(add), AggregateSteps.Reduce<TKey, TValue>(subtract), store, values, name);
+        Func<TValue, TValue, TValue?> add,
+        Func<TValue, TValue, TValue?> subtract,
+        Materialized<TValue>? store = null,
+        string? name = null) => Build(
+        "KTABLE-REDUCE", AggregateSteps.Reduce<TKey, TValue>(add), AggregateSteps.Reduce<TKey, TValue>(subtract), store, values, name);
 
     /// <summary>Folds each group's values. Both functions receive the key, a value and the aggregate.</summary>
     public KTable<TKey, TResult> Aggregate<TResult>(

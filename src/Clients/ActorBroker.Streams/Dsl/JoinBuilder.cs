@@ -118,13 +118,17 @@ internal sealed class JoinBuilder<TKey, TLeft, TRight, TResult>(JoinRule<TLeft, 
             return (key, _) =>
             {
                 var (x, y) = (leftRows(key), rightRows(key));
-                return rule.Combine(x.Value, y.Value) is { HasValue: true } row ? new(row, Math.Max(x.TimestampMs, y.TimestampMs)) : default;
+                var row = rule.Combine(x.Value, y.Value);
+                return row.HasValue ? new(row, Math.Max(x.TimestampMs, y.TimestampMs)) : default;
             };
         }
     }
 
     public KTable<TKey, TResult> ForeignKey<TRightKey>(
-        KTable<TKey, TLeft> left, KTable<TRightKey, TRight> right, Func<TKey, TLeft, Maybe<TRightKey>> selectKey, Materialized<TResult>? store)
+        KTable<TKey, TLeft> left,
+        KTable<TRightKey, TRight> right,
+        Func<TKey, TLeft, Maybe<TRightKey>> selectKey,
+        Materialized<TResult>? store)
     {
         const string Prefix = "KTABLE-FK-JOIN-SUBSCRIPTION";
         var graph = Prepare(left, right);
@@ -140,11 +144,19 @@ internal sealed class JoinBuilder<TKey, TLeft, TRight, TResult>(JoinRule<TLeft, 
         var responder = graph.Add(
             Next($"{Prefix}-PROCESSOR", "join-foreign"), () => plan.CreateResponder(right.Plan), [registrar], right.Plan.RequireLookups());
         var notifier = graph.Add(
-            graph.NextName($"{Prefix}-PROCESSOR", name, "-foreign-join-subscription"), () => plan.CreateNotifier(), [right.Node], storeName);
+            graph.NextName($"{Prefix}-PROCESSOR", name, "-foreign-join-subscription"),
+            () => plan.CreateNotifier(),
+            [right.Node],
+            storeName);
 
         var responseTopic = graph.AddRepartitionTopic(Next($"{Prefix}-RESPONSE", "response") + "-topic");
         graph.AddSink(
-            Next("KTABLE-SINK", "response-sink"), [responder, notifier], responseTopic, bytes, responses, static (_, to, _) => to.Partition);
+            Next("KTABLE-SINK", "response-sink"),
+            [responder, notifier],
+            responseTopic,
+            bytes,
+            responses,
+            static (_, to, _) => to.Partition);
         var responseSource = graph.AddSource(Next("KTABLE-SOURCE", "response-source"), [responseTopic], left.Keys, responses);
         var resolverName = Next($"{Prefix}-RESPONSE-RESOLVER-PROCESSOR", "response-resolver");
         var resolver = graph.Add(resolverName, () => plan.CreateResolver(left.Plan), [responseSource], left.Plan.RequireLookups());
@@ -157,8 +169,8 @@ internal sealed class JoinBuilder<TKey, TLeft, TRight, TResult>(JoinRule<TLeft, 
             ForeignKeys = right.Keys,
             Rows = right.Values,
         };
-        return new KStream<TKey, TResult>(graph, resolver, left.Keys, null, isRekeyed: false)
-            .AsTable(graph.NextName("KTABLE-FK-JOIN-OUTPUT", name, "-result"), graph.StoreName("KTABLE-FK-JOIN-OUTPUT", store?.Name), store);
+        return new KStream<TKey, TResult>(graph, resolver, left.Keys, null, isRekeyed: false).AsTable(
+            graph.NextName("KTABLE-FK-JOIN-OUTPUT", name, "-result"), graph.StoreName("KTABLE-FK-JOIN-OUTPUT", store?.Name), store);
 
         string Next(string prefix, string suffix) => graph.NextName(prefix, name, $"-subscription-{suffix}");
 
@@ -217,6 +229,9 @@ internal sealed class JoinBuilder<TKey, TLeft, TRight, TResult>(JoinRule<TLeft, 
         return AddInternalStore(graph, $"{prefix}-store", StreamSerdes.Bytes);
     }
 
-    private StoreDefinition AddInternalStore<TValue>(GraphBuilder graph, string storeName, Serde<TValue> values) => graph.AddStore(
-        new StoreDefinition<byte[], TValue>(storeName, StateStoreKind.KeyValue, StreamSerdes.Bytes, values) { HasGeneratedName = name is null });
+    private StoreDefinition AddInternalStore<TValue>(GraphBuilder graph, string storeName, Serde<TValue> values) =>
+        graph.AddStore(new StoreDefinition<byte[], TValue>(storeName, StateStoreKind.KeyValue, StreamSerdes.Bytes, values)
+        {
+            HasGeneratedName = name is null,
+        });
 }

@@ -34,7 +34,8 @@ public sealed class KStream<TKey, TValue>
     }
 
     /// <summary>Replaces each record's key and value. A later aggregation or join repartitions the stream.</summary>
-    public KStream<TKeyOut, TResult> Select<TKeyOut, TResult>(Func<TKey, TValue, (TKeyOut Key, TResult Value)> selector, string? name = null)
+    public KStream<TKeyOut, TResult> Select<TKeyOut, TResult>(
+        Func<TKey, TValue, (TKeyOut Key, TResult Value)> selector, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(selector);
         return Rekey(Graph.NextName("KSTREAM-MAP", name), () => new MapProcessor<TKey, TValue, TKeyOut, TResult>((in record) =>
@@ -122,7 +123,8 @@ public sealed class KStream<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(other);
         Graph.CheckSame(other.Graph);
-        var node = Graph.Add(Graph.NextName("KSTREAM-MERGE", name), static () => new PassThroughProcessor<TKey, TValue>(), [Node, other.Node]);
+        var node = Graph.Add(
+            Graph.NextName("KSTREAM-MERGE", name), static () => new PassThroughProcessor<TKey, TValue>(), [Node, other.Node]);
         return new(Graph, node, keys ?? other.keys, values ?? other.values, IsRekeyed || other.IsRekeyed);
     }
 
@@ -217,9 +219,11 @@ public sealed class KStream<TKey, TValue>
         }
     }
 
-    private KStream<TKey, TValue> Through(string prefix, bool reuse, int? partitions = null, Func<TKey, TValue, int, int>? partitioner = null)
+    private KStream<TKey, TValue> Through(
+        string prefix, bool reuse, int? partitions = null, Func<TKey, TValue, int, int>? partitioner = null)
     {
-        var topicName = GraphBuilder.CheckName(prefix).EndsWith("-repartition", StringComparison.Ordinal) ? prefix : $"{prefix}-repartition";
+        GraphBuilder.CheckName(prefix, "name");
+        var topicName = prefix.EndsWith("-repartition", StringComparison.Ordinal) ? prefix : $"{prefix}-repartition";
         var name = prefix.StartsWith("KSTREAM", StringComparison.Ordinal) ? null : topicName;
         var sinkName = Graph.NextName("KSTREAM-SINK", name, "-sink");
         var filterName = Graph.NextName("KSTREAM-FILTER", name, "-filter");

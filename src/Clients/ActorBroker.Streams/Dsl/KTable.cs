@@ -28,7 +28,8 @@ public sealed class KTable<TKey, TValue>
     public KTable<TKey, TValue> Where(Func<TKey, TValue, bool> predicate, Materialized<TValue>? store = null, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(predicate);
-        var table = Map("KTABLE-FILTER", name, store, _ => (key, row) => row.HasValue && predicate(key, row.Value) ? row : default, [], true);
+        var table = Map(
+            "KTABLE-FILTER", name, store, _ => (key, row) => row.HasValue && predicate(key, row.Value) ? row : default, [], true);
         if (Plan.RequestOldValues(addStore: false))
         {
             table.Plan.RequestOldValues();
@@ -38,7 +39,8 @@ public sealed class KTable<TKey, TValue>
     }
 
     /// <summary>Replaces each row's value. Without a store, the function can run several times for a row.</summary>
-    public KTable<TKey, TResult> SelectValues<TResult>(Func<TValue, TResult?> selector, Materialized<TResult>? store = null, string? name = null)
+    public KTable<TKey, TResult> SelectValues<TResult>(
+        Func<TValue, TResult?> selector, Materialized<TResult>? store = null, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(selector);
         return SelectValues((_, value) => selector(value), store, name);
@@ -71,7 +73,8 @@ public sealed class KTable<TKey, TValue>
 
     /// <summary>Returns the table's updates. A deletion is a tombstone.</summary>
     /// <remarks>To see the tombstones of a value type as null, use <see cref="TableOperators.ToNullableStream"/>.</remarks>
-    public KStream<TKey, TValue?> ToStream(string? name = null) => Updates(static (in record) => record.WithMaybe(record.Value.New), values, name)!;
+    public KStream<TKey, TValue?> ToStream(string? name = null) =>
+        Updates(static (in record) => record.WithMaybe(record.Value.New), values, name)!;
 
     /// <summary>Groups the rows by a new key, through a repartition topic. A null key or value omits the row.</summary>
     public GroupedTable<TGroup, TResult> GroupBy<TGroup, TResult>(
@@ -96,14 +99,17 @@ public sealed class KTable<TKey, TValue>
         ArgumentOutOfRangeException.ThrowIfNegative(Math.Min(limit?.MaxRecords ?? 0, limit?.MaxBytes ?? 0), nameof(limit));
         if (Plan.IsVersioned)
         {
-            throw new InvalidOperationException("A versioned table cannot be suppressed, since that would lose versions. Use a plain store.");
+            throw new InvalidOperationException(
+                "A versioned table cannot be suppressed, since that would lose versions. Use a plain store.");
         }
 
         var nodeName = name ?? Graph.NextName("KTABLE-SUPPRESS");
         var storeName = name is null ? Graph.StoreName("KTABLE-SUPPRESS", null) : $"{name}-store";
-        var store = Graph.AddStore(DeferredRecord.DefineStore(storeName, name is null) with { ChangelogHeaders = [new("v", new byte[] { 3 })] });
+        var store = Graph.AddStore(
+            DeferredRecord.DefineStore(storeName, name is null) with { ChangelogHeaders = [new("v", new byte[] { 3 })] });
         var suppression = new SuppressPlan<TKey, TValue>(store, Keys, Values, delayMs, limit, windowEnd)
         {
+            Seed = Plan.Seed,
             HasSessions = windowEnd is not null && Plan.Windows is SessionWindows,
         };
         Plan.RequestOldValues();
@@ -114,7 +120,8 @@ public sealed class KTable<TKey, TValue>
             ExtraStores = [storeName],
             ComputedLookup = context => suppression.OpenLookup(context, Plan.OpenLookup(context)),
         };
-        return new(Graph, Graph.Add(nodeName, () => new SuppressProcessor<TKey, TValue>(suppression), [Node], storeName), plan, keys, values);
+        var node = Graph.Add(nodeName, () => new SuppressProcessor<TKey, TValue>(suppression, plan), [Node], storeName);
+        return new(Graph, node, plan, keys, values);
     }
 
     internal KStream<TKey, TResult> Updates<TResult>(

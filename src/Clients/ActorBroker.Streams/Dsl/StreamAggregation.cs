@@ -48,36 +48,36 @@ internal sealed class StreamAggregation<TKey, TResult>(
     private readonly Serde<TKey> keys = inputs[0].Keys;
     private readonly Materialized<TResult> settings = store ?? new();
 
+    public Func<TResult>? Seed { get; init; }
+
     private Serde<TResult> Values => settings.ValueSerde ?? inputSerde ?? graph.Serdes.Get<TResult>();
 
     public KTable<TKey, TResult> Build()
     {
         var definition = settings.DefineKeyValue(graph.StoreName(prefix, settings.Name), keys, Values);
-        var plan = new TablePlan<TKey, TResult> { Store = graph.AddStore(definition) };
+        var plan = new TablePlan<TKey, TResult> { Store = graph.AddStore(definition), Seed = Seed };
         return new(graph, AddNodes<TKey>(definition.Name, input => input.Create(plan)), plan, keys, Values);
     }
 
-    public KTable<Windowed<TKey>, TResult> Build(AggregationWindows windows, bool emitOnClose, AggregateStep<TKey, TResult, TResult>? merge = null)
+    public KTable<Windowed<TKey>, TResult> Build(
+        AggregationWindows windows, bool emitOnClose, AggregateStep<TKey, TResult, TResult>? merge = null)
     {
         var hasSessions = windows is SessionWindows;
         var storeName = graph.StoreName(prefix, settings.Name);
         var definition = settings.DefineWindowed(storeName, keys, Values, hasSessions ? null : windows.SizeMs, windows.MinRetentionMs);
-        if (hasSessions && emitOnClose)
-        {
-            // With the minimum retention, a session would expire one millisecond before it closes.
-            definition = definition with { RetentionMs = Math.Max(definition.RetentionMs, windows.MinRetentionMs + 1) };
-        }
-
         var plan = new TablePlan<Windowed<TKey>, TResult>
         {
             Store = graph.AddStore(definition),
+            Seed = hasSessions ? null : Seed,
             Windows = windows,
             EmitsOnClose = emitOnClose,
             AdaptStore = opened => hasSessions
                 ? new SessionRows<TKey, TResult>((ISessionStore<TKey, TResult>)opened)
                 : new WindowRows<TKey, TResult>((IWindowStore<TKey, TResult>)opened),
         };
-        var serde = hasSessions ? StreamSerdes.SessionWindowed(keys) : StreamSerdes.TimeWindowed(keys, TimeSpan.FromMilliseconds(windows.SizeMs));
+        var serde = hasSessions
+            ? StreamSerdes.SessionWindowed(keys)
+            : StreamSerdes.TimeWindowed(keys, TimeSpan.FromMilliseconds(windows.SizeMs));
         return new(graph, AddNodes<Windowed<TKey>>(storeName, input => input.Create(plan, merge)), plan, serde, Values);
     }
 
@@ -92,7 +92,8 @@ internal sealed class StreamAggregation<TKey, TResult>(
         GraphNode[] parents = [.. inputs.Select((input, i) => input.Partition(i == firstUnnamed ? storeName : $"{storeName}-{i}"))];
         graph.Copartition(parents);
         var aggregators = inputs
-            .Select((input, i) => graph.Add(graph.NextName(prefix, name, $"-cogroup-agg-{i}"), () => create(input), [parents[i]], storeName))
+            .Select((input, i) =>
+                graph.Add(graph.NextName(prefix, name, $"-cogroup-agg-{i}"), () => create(input), [parents[i]], storeName))
             .ToArray();
         var mergeName = graph.NextName("COGROUPKSTREAM-MERGE", name, "-cogroup-merge");
         return graph.Add(mergeName, static () => new PassThroughProcessor<TTableKey, TableChange<TResult>>(), aggregators);

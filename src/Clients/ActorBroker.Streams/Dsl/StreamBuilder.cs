@@ -78,7 +78,8 @@ public sealed class StreamBuilder
             .AsTable(graph.NextName("KTABLE-SOURCE", name), storeName, store);
     }
 
-    private KStream<TKey, TValue> Read<TKey, TValue>(string name, IEnumerable<string> topics, Consumed<TKey, TValue> consumed, bool isShared)
+    private KStream<TKey, TValue> Read<TKey, TValue>(
+        string name, IEnumerable<string> topics, Consumed<TKey, TValue> consumed, bool isShared)
     {
         ArgumentNullException.ThrowIfNull(topics);
         TopicReference[] references = [.. topics.Distinct().Select(static topic => new TopicReference(GraphBuilder.CheckName(topic)))];

@@ -21,13 +21,14 @@ public sealed class WindowedStream<TKey, TValue>
         grouped.Counting(store, name, windows).Build(windows, emitOnClose);
 
     /// <summary>Combines each window's values. The function receives the aggregate and a value.</summary>
-    public KTable<Windowed<TKey>, TValue> Reduce(Func<TValue, TValue, TValue?> reducer, Materialized<TValue>? store = null, string? name = null) =>
+    public KTable<Windowed<TKey>, TValue> Reduce(
+        Func<TValue, TValue, TValue?> reducer, Materialized<TValue>? store = null, string? name = null) =>
         grouped.Reducing(reducer, store, name).Build(windows, emitOnClose);
 
     /// <summary>Folds each window's values. The function receives the key, a value and the aggregate.</summary>
     public KTable<Windowed<TKey>, TResult> Aggregate<TResult>(
         Func<TResult> seed, Func<TKey, TValue, TResult, TResult?> aggregator, Materialized<TResult>? store = null, string? name = null) =>
-        grouped.Aggregating(AggregateSteps.Aggregate(seed, aggregator), store, name).Build(windows, emitOnClose);
+        grouped.Aggregating(seed, AggregateSteps.Aggregate(seed, aggregator), store, name).Build(windows, emitOnClose);
 }
 
 /// <summary>A stream's records by key and session. A session that grows is deleted and replaced.</summary>
@@ -51,7 +52,8 @@ public sealed class SessionWindowedStream<TKey, TValue>
         grouped.Counting(store, name).Build(windows, emitOnClose, static (_, session, count) => new(count.Value + session.Value));
 
     /// <summary>Combines each session's values. The function also merges sessions.</summary>
-    public KTable<Windowed<TKey>, TValue> Reduce(Func<TValue, TValue, TValue?> reducer, Materialized<TValue>? store = null, string? name = null) =>
+    public KTable<Windowed<TKey>, TValue> Reduce(
+        Func<TValue, TValue, TValue?> reducer, Materialized<TValue>? store = null, string? name = null) =>
         grouped.Reducing(reducer, store, name).Build(windows, emitOnClose, AggregateSteps.Reduce<TKey, TValue>(reducer));
 
     /// <summary>Folds each session's values. The merger receives the key, the aggregate so far and the next session's.</summary>
@@ -60,6 +62,6 @@ public sealed class SessionWindowedStream<TKey, TValue>
         Func<TKey, TValue, TResult, TResult?> aggregator,
         Func<TKey, TResult, TResult, TResult> merger,
         Materialized<TResult>? store = null,
-        string? name = null) => grouped.Aggregating(AggregateSteps.Aggregate(seed, aggregator), store, name)
+        string? name = null) => grouped.Aggregating(seed, AggregateSteps.Aggregate(seed, aggregator), store, name)
         .Build(windows, emitOnClose, AggregateSteps.Merge(seed, merger));
 }

@@ -6,7 +6,8 @@ internal delegate Maybe<TResult> AggregateStep<in TKey, TValue, TResult>(TKey ke
 /// <summary>Expresses count, reduce and aggregate in one form.</summary>
 internal static class AggregateSteps
 {
-    public static AggregateStep<TKey, TValue, long> Count<TKey, TValue>(long increment = 1) => (_, _, count) => new(count.Value + increment);
+    public static AggregateStep<TKey, TValue, long> Count<TKey, TValue>(long increment = 1) =>
+        (_, _, count) => new(count.Value + increment);
 
     public static AggregateStep<TKey, TValue, TValue> Reduce<TKey, TValue>(Func<TValue, TValue, TValue?> reducer)
     {
@@ -22,14 +23,16 @@ internal static class AggregateSteps
         return (key, value, aggregate) => new(aggregator(key, value.Value, aggregate.HasValue ? aggregate.Value : seed()));
     }
 
-    public static AggregateStep<TKey, TResult, TResult> Merge<TKey, TResult>(Func<TResult> seed, Func<TKey, TResult, TResult, TResult> merger)
+    public static AggregateStep<TKey, TResult, TResult> Merge<TKey, TResult>(
+        Func<TResult> seed, Func<TKey, TResult, TResult, TResult> merger)
     {
         ArgumentNullException.ThrowIfNull(merger);
         return Aggregate<TKey, TResult, TResult>(seed, (key, session, aggregate) => merger(key, aggregate, session));
     }
 }
 
-internal sealed class StreamAggregateProcessor<TKey, TValue, TResult>(TablePlan<TKey, TResult> plan, AggregateStep<TKey, TValue, TResult> add)
+internal sealed class StreamAggregateProcessor<TKey, TValue, TResult>(
+    TablePlan<TKey, TResult> plan, AggregateStep<TKey, TValue, TResult> add)
     : TableProcessor<TKey, TValue, TKey, TResult>(plan)
 {
     public override void Process(in StreamRecord<TKey, TValue> record)

@@ -32,7 +32,8 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
 
     public StreamProcessor CreateResolver(TablePlan<TKey, TValue> left) => new Resolver(this, left);
 
-    public int PartitionOf(byte[] foreignKey, int count) => Murmur2.PartitionOf(foreignKey.AsSpan(..^ForeignKeys.WindowSuffixLength), count);
+    public int PartitionOf(byte[] foreignKey, int count) =>
+        Murmur2.PartitionOf(foreignKey.AsSpan(..^ForeignKeys.WindowSuffixLength), count);
 
     private ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResult> Bind(ProcessorContext context)
     {
@@ -149,7 +150,8 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
             var row = plan.Rows.BytesOrNull(record.Value.New);
             foreach (var (_, subscription, _) in store.Prefix(ForeignKeyMessages.StoreKey(plan.ForeignKeys.Serialize(record.Key), [])))
             {
-                Forward(record.WithKey(subscription.PrimaryKey).WithValue(new ForeignKeyResponse(subscription.Hash, row, subscription.Partition)));
+                var response = new ForeignKeyResponse(subscription.Hash, row, subscription.Partition);
+                Forward(record.WithKey(subscription.PrimaryKey).WithValue(response));
             }
         }
     }

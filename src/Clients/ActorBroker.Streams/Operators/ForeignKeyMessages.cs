@@ -26,6 +26,9 @@ internal static class ForeignKeyMessages
     private const byte SubscriptionVersion = 1;
     private const byte ResponseVersion = 0;
 
+    /// <summary>Marks a right value of zero bytes, which Java's format cannot distinguish from a missing row.</summary>
+    private const byte EmptyRow = 0x40;
+
     public static Serde<ForeignKeySubscription> Subscriptions { get; } = StreamSerdes.Create(Write, ReadSubscription);
 
     public static Serde<ForeignKeyResponse> Responses { get; } = StreamSerdes.Create(Write, ReadResponse);
@@ -44,7 +47,7 @@ internal static class ForeignKeyMessages
 
     private static void Write(ForeignKeyResponse response, IBufferWriter<byte> output)
     {
-        output.PutByte(ResponseVersion | (response.Hash is null ? NoHash : 0));
+        output.PutByte(ResponseVersion | (response.Hash is null ? NoHash : 0) | (response.Row is [] ? EmptyRow : 0));
         WriteHash(response.Hash, output);
         output.Write(response.Row);
     }
@@ -68,10 +71,11 @@ internal static class ForeignKeyMessages
     private static ForeignKeyResponse ReadResponse(ReadOnlySpan<byte> input)
     {
         var header = input.TakeBytes(1)[0];
-        return new(ReadHash(ref input, header, ResponseVersion), input.IsEmpty ? null : input.ToArray());
+        var hash = ReadHash(ref input, header & ~EmptyRow, ResponseVersion);
+        return new(hash, input.IsEmpty && (header & EmptyRow) == 0 ? null : input.ToArray());
     }
 
-    private static UInt128? ReadHash(ref ReadOnlySpan<byte> input, byte header, byte version)
+    private static UInt128? ReadHash(ref ReadOnlySpan<byte> input, int header, byte version)
     {
         if ((header & ~NoHash) != version)
         {

@@ -41,7 +41,12 @@ internal class LookupJoinProcessor<TKey, TValue, TTableKey, TRow, TResult>(
 
 /// <summary>Delays a stream's records for a grace period, so that late versions of the table can arrive first.</summary>
 internal sealed class GraceJoinProcessor<TKey, TValue, TRow, TResult>(
-    TablePlan<TKey, TRow> table, JoinRule<TValue, TRow, TResult> rule, StoreDefinition store, long graceMs, Serde<TKey> keys, Serde<TValue> values)
+    TablePlan<TKey, TRow> table,
+    JoinRule<TValue, TRow, TResult> rule,
+    StoreDefinition store,
+    long graceMs,
+    Serde<TKey> keys,
+    Serde<TValue> values)
     : LookupJoinProcessor<TKey, TValue, TKey, TRow, TResult>(table.OpenLookup, static (in record) => record.MaybeKey, rule)
 {
     /// <summary>A buffer key has a zero byte and the timestamp before the record's key, and a sequence number after it.</summary>

@@ -8,6 +8,8 @@ internal sealed record SuppressPlan<TKey, TValue>(
     /// <summary>Gets whether the keys are sessions, whose results Java buffers without an old value.</summary>
     public bool HasSessions { get; init; }
 
+    public Func<TValue>? Seed { get; init; }
+
     public (Serde<TKey> Keys, Serde<TValue> Values) SerdesFor(ProcessorContext context)
     {
         var topic = Store.Changelog.Resolve(context.ApplicationId);
@@ -23,13 +25,14 @@ internal sealed record SuppressPlan<TKey, TValue>(
     }
 }
 
-internal sealed class SuppressProcessor<TKey, TValue>(SuppressPlan<TKey, TValue> plan)
+internal sealed class SuppressProcessor<TKey, TValue>(SuppressPlan<TKey, TValue> plan, TablePlan result)
     : StreamProcessor<TKey, TableChange<TValue>, TKey, TableChange<TValue>>
 {
     private SuppressBuffer buffer = null!;
     private OperatorClock clock = null!;
     private Serde<TKey> keys = null!;
     private Serde<TValue> values = null!;
+    private byte[]? missingOldValue;
 
     private bool IsFull => buffer.Count > plan.Limit?.MaxRecords || buffer.SizeBytes > plan.Limit?.MaxBytes;
 
@@ -38,13 +41,19 @@ internal sealed class SuppressProcessor<TKey, TValue>(SuppressPlan<TKey, TValue>
         buffer = SuppressBuffer.Of(Context, plan.Store.Name);
         clock = new OperatorClock(Context.Host, Context.Name, plan.DelayMs);
         (keys, values) = plan.SerdesFor(Context);
+
+        // Java logs the seed as a new aggregate's old value. That row never existed, so no operator must read it.
+        if (plan.Seed is not null && !result.SendsOldValues && !result.HasLookups)
+        {
+            missingOldValue = values.BytesOrNull(new(plan.Seed()));
+        }
     }
 
     public override void Process(in StreamRecord<TKey, TableChange<TValue>> record)
     {
         var key = keys.Serialize(record.Key);
         var previous = buffer.Find(key);
-        var old = plan.HasSessions && record.Value.New.HasValue ? null : values.BytesOrNull(record.Value.Old);
+        var old = plan.HasSessions && record.Value.New.HasValue ? null : values.BytesOrNull(record.Value.Old) ?? missingOldValue;
         buffer.Put(key, new(record.TimestampMs, Context.Offset, Context.Topic, Context.Partition, DeferredRecord.Copy(record.Headers))
         {
             Prior = previous is null ? old : previous.Prior,

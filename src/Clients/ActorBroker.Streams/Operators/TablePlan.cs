@@ -27,6 +27,8 @@ internal abstract class TablePlan
     /// <summary>Gets whether every update is forwarded immediately, so that the cache only delays the changelog.</summary>
     public bool ForwardsEagerly { get; private set; }
 
+    public bool HasLookups { get; private set; }
+
     public bool IsVersioned => HistoryRetentionMs is not null;
 
     public long? HistoryRetentionMs => (Store, Parents) switch
@@ -60,6 +62,7 @@ internal abstract class TablePlan
     /// <summary>Makes lookups possible and current, and returns the stores that they read.</summary>
     public string[] RequireLookups()
     {
+        HasLookups = true;
         if (Store is null)
         {
             AddStore?.Invoke();
@@ -77,6 +80,9 @@ internal abstract class TablePlan
 
 internal sealed class TablePlan<TKey, TValue> : TablePlan
 {
+    /// <summary>Gets the initial value, if this table is a stream aggregation that has one.</summary>
+    public Func<TValue>? Seed { get; init; }
+
     /// <summary>Gets the lookup of a table without a store.</summary>
     public Func<ProcessorContext, RowLookup<TKey, TValue>>? ComputedLookup { get; init; }
 

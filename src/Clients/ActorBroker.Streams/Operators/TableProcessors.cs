@@ -22,7 +22,8 @@ internal abstract class TableProcessor<TKeyIn, TValueIn, TKey, TValue>(TablePlan
         var store = Context.Host.GetStore(plan.Store.Name);
         Rows = plan.AdaptStore(store);
         defersUpdates = plan.EmitsOnClose
-            || (!plan.ForwardsEagerly && store is ICachingStore<TKey, TValue> cache && cache.TrySetFlushListener(Flush, plan.SendsOldValues));
+            || (!plan.ForwardsEagerly && store is ICachingStore<TKey, TValue> cache
+                && cache.TrySetFlushListener(Flush, plan.SendsOldValues));
     }
 
     protected void Update(TKey key, TableChange<TValue> change, long timestampMs, RecordHeader[] headers)

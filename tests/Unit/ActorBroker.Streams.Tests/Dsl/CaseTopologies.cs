@@ -12,10 +12,11 @@ internal sealed class CaseTopologies
 
     private readonly StreamBuilder builder = new();
     private readonly string prefix;
+    private readonly long historyMs;
 
-    private CaseTopologies(string prefix) => this.prefix = prefix;
+    private CaseTopologies(string prefix, long historyMs) => (this.prefix, this.historyMs) = (prefix, historyMs);
 
-    public static IEnumerable<string> Names => new CaseTopologies("").Definitions.Keys;
+    public static IEnumerable<string> Names => new CaseTopologies("", 0).Definitions.Keys;
 
     private Dictionary<string, Action> Definitions => new()
     {
@@ -97,9 +98,9 @@ internal sealed class CaseTopologies
         ["range"] = () => Out(WithStore().ProcessValues(() => new Scans(), ["s"])),
     };
 
-    public static StreamTopology Build(string name, string topicPrefix = "")
+    public static StreamTopology Build(string name, string topicPrefix = "", long historyMs = 30)
     {
-        var topologies = new CaseTopologies(topicPrefix);
+        var topologies = new CaseTopologies(topicPrefix, historyMs);
         Assert.True(topologies.Definitions.TryGetValue(name, out var define), $"There is no topology named '{name}'.");
         define();
         return topologies.builder.Build();
@@ -138,7 +139,7 @@ internal sealed class CaseTopologies
     private KTable<string, string> Table(string topic, Materialized<string>? store = null) =>
         builder.Table<string, string>(prefix + topic, store);
 
-    private KTable<string, string> Versioned(string topic) => Table(topic, new($"v{topic}") { HistoryRetention = Ms(30) });
+    private KTable<string, string> Versioned(string topic) => Table(topic, new($"v{topic}") { HistoryRetention = Ms(historyMs) });
 
     private GlobalKTable<string, string> Global() => builder.GlobalTable<string, string>(prefix + "b", "g");
 

@@ -173,6 +173,14 @@ public sealed class DslOperatorTests : IDisposable
     }
 
     [Fact]
+    public void The_seed_of_a_suppressed_aggregate_is_not_a_row()
+    {
+        Stream("a").GroupByKey().Count().Suppress(TimeSpan.Zero).GroupBy((_, count) => ("all", count)).Count().ToStream().To("out");
+        Write("a j x 0", "a k x 0");
+        Assert.Equal(["all=1", "all=2"], Output<long>());
+    }
+
+    [Fact]
     public void A_full_buffer_fails_with_the_name_of_the_limit()
     {
         Table("a").Suppress(Ms(10), new() { MaxBytes = 3 });

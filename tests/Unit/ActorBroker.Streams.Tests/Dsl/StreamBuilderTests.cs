@@ -113,8 +113,8 @@ public sealed class StreamBuilderTests
     [Fact]
     public void A_value_type_record_can_become_a_tombstone() => Assert.False(new StreamRecord<int, int>(0, 0, 0).AsTombstone().HasValue);
 
-    // The expected hash comes from Python's mmh3 package.
+    // The expected hash comes from the npm package murmurhash3js-revisited.
     [Fact]
     public void Murmur3_hashes_blocks_and_a_tail() =>
-        Assert.Equal("", $"{Murmur3.Hash("Two blocks of sixteen bytes, and a tail: ÄÖ"u8):x32}");
+        Assert.Equal("4557044f76300c909a0400e1e837a15e", $"{Murmur3.Hash("Two blocks of sixteen bytes, and a tail: ÄÖ"u8):x32}");
 }

@@ -79,7 +79,8 @@ public sealed class StreamsCases
         Same("dropped", [$"{expected["dropped"]}"], [$"{dropped}"]);
     }
 
-    private static (List<string> Output, Dictionary<string, List<string>> Topics, long Dropped) Run(string name, JsonNode given, bool rocksDb)
+    private static (List<string> Output, Dictionary<string, List<string>> Topics, long Dropped) Run(
+        string name, JsonNode given, bool rocksDb)
     {
         var id = $"{name}-{given["seed"]}";
         var topology = CaseTopologies.Build(name, $"{id}.");
@@ -90,7 +91,8 @@ public sealed class StreamsCases
         foreach (var (step, row) in Rows(given["input"]!).Index())
         {
             driver.Write($"{id}.{row[0]}", (string?)row[1], (string?)row[2], (long)row[3]!);
-            output.AddRange(driver.Read<string, string>($"{id}.out").Select(record => Line(step, record.Key, record.Value, record.TimestampMs)));
+            output.AddRange(
+                driver.Read<string, string>($"{id}.out").Select(record => Line(step, record.Key, record.Value, record.TimestampMs)));
             foreach (var (topic, lines) in topics)
             {
                 lines.AddRange(driver.ReadRaw($"{id}-{topic}").Select(record => RawLine(step, record)));
