@@ -31,7 +31,7 @@ public sealed class RoomReferencesTests
         ["Client.Hosting"] = ["Client", "Model"],
         ["Client.Serdes"] = ["Client", "Model", "Records", "Schemas"],
         ["Streams"] = ["Client", "Model", "Records", "Protocol"],
-        ["Streams.RocksDb"] = ["Streams"],
+        ["Streams.RocksDb"] = ["Streams", "Records"],
         ["Streams.Hosting"] = ["Streams", "Client", "Model"],
         ["Http"] = ["Schemas", "Client", "Model", "Protocol"],
         ["Rest"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],

@@ -15,7 +15,7 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
     public override long UncommittedBytes =>
         base.UncommittedBytes + (cacheBytes > 0 ? (long)Rows.Writes.SlotCount * ByteMap.EntryOverheadBytes : 0);
 
-    private bool IsSession => Definition.Kind == StateStoreKind.Session;
+    protected bool IsSession => Definition.Kind == StateStoreKind.Session;
 
     public bool TrySetFlushListener(CacheFlushListener<TEntryKey, TValue> listener, bool sendOldValues)
     {

@@ -34,6 +34,24 @@ internal sealed class KeyValueTaskStore<TKey, TValue>(StoreDefinition<TKey, TVal
         return true;
     }
 
+    public override IEnumerable<TableRow> CandidatesOf(RowQuery query)
+    {
+        var range = query.Positions.Within(query.Keys.From, query.Keys.To);
+        if (query.Key is not { } key)
+        {
+            foreach (var row in Rows.Scan(range))
+            {
+                yield return row;
+            }
+        }
+        else if (range.Contains(key) && Rows.Get(key).ToArray() is { } value)
+        {
+            yield return new TableRow(key, value);
+        }
+    }
+
+    public override QueriedRow Match(TableRow row, RowQuery query) => QueriedRow.Of(row, row.Key);
+
     protected override TKey DecodeKey(ReadOnlySpan<byte> rowKey) => KeySerde.Deserialize(rowKey);
 
     private IEnumerable<StoreEntry<TKey, TValue>> Scan(StoreKeyRange range) => Rows.Scan(range).Select(Decode);

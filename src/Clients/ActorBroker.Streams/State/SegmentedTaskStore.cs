@@ -62,13 +62,32 @@ internal abstract class SegmentedTaskStore<TKey, TValue> : CachingTaskStore<TKey
         (clockMs, isIndexed) = (Load("clock") ?? -1, isPersistent || Load("indexed") == 1);
     }
 
+    public sealed override IEnumerable<TableRow> CandidatesOf(RowQuery query)
+    {
+        // A session that starts in the range can end at any later time.
+        var toMs = IsSession ? long.MaxValue : query.ToMs;
+        return query.Key is { } key
+            ? ScanKey(key, query.FromMs, toMs, query.Positions)
+            : Rows.Scan(query.Positions.Within(OfTime(query.FromMs / segmentMs), OfTime((toMs / segmentMs) + 1)));
+    }
+
+    public sealed override QueriedRow? Match(TableRow row, RowQuery query)
+    {
+        var timeMs = TimeOf(row.Key);
+        var (startMs, endMs) = IsSession ? (DetailOf(row.Key), timeMs) : (timeMs, Milliseconds.Add(timeMs, Definition.WindowSizeMs));
+        return timeMs >= Math.Max(query.FromMs, EarliestMs) && startMs <= query.ToMs && query.Keys.Contains(KeyOf(row.Key))
+            ? QueriedRow.Of(row, KeyOf(row.Key).ToArray()) with { StartMs = startMs, EndMs = endMs }
+            : null;
+    }
+
     protected static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> rowKey) => rowKey[(TimeSize + sizeof(int))..^(2 * TimeSize)];
 
     protected static long TimeOf(ReadOnlySpan<byte> rowKey) => ReadTime(rowKey[^(2 * TimeSize)..]);
 
     protected static long DetailOf(ReadOnlySpan<byte> rowKey) => ReadTime(rowKey[^TimeSize..]);
 
-    protected ReadOnlySpan<byte> RowKey(ReadOnlySpan<byte> key, long timeMs, long detail) => RowKey(timeMs / segmentMs, key, timeMs, detail);
+    protected ReadOnlySpan<byte> RowKey(ReadOnlySpan<byte> key, long timeMs, long detail) =>
+        RowKey(timeMs / segmentMs, key, timeMs, detail);
 
     protected OptionalBytes Find(TKey key, long timeMs, long detail) =>
         timeMs < EarliestMs ? default : Rows.Get(RowKey(Serialize(key), timeMs, detail));
@@ -92,15 +111,18 @@ internal abstract class SegmentedTaskStore<TKey, TValue> : CachingTaskStore<TKey
         Rows.Writes.Set(rowKey, row);
     }
 
-    protected IEnumerable<TableRow> ScanKey(byte[] key, long fromMs, long toMs, bool descending)
+    protected IEnumerable<TableRow> ScanKey(byte[] key, long fromMs, long toMs, bool descending) =>
+        ScanKey(key, fromMs, toMs, new StoreKeyRange([], null, descending));
+
+    private IEnumerable<TableRow> ScanKey(byte[] key, long fromMs, long toMs, StoreKeyRange positions)
     {
         (fromMs, toMs) = (Math.Max(fromMs, EarliestMs), Math.Min(toMs, clockMs));
         var (first, last) = (fromMs / segmentMs, toMs / segmentMs);
         for (var step = 0; fromMs <= toMs && step <= last - first; step++)
         {
-            var segment = descending ? last - step : first + step;
+            var segment = positions.Descending ? last - step : first + step;
             var from = RowKey(segment, key, fromMs, long.MinValue).ToArray();
-            foreach (var row in Rows.Scan(new(from, [.. RowKey(segment, key, toMs, long.MaxValue), 0], descending)))
+            foreach (var row in Rows.Scan(positions.Within(from, [.. RowKey(segment, key, toMs, long.MaxValue), 0])))
             {
                 yield return row;
             }
@@ -112,7 +134,7 @@ internal abstract class SegmentedTaskStore<TKey, TValue> : CachingTaskStore<TKey
         if (!isIndexed)
         {
             isIndexed = true;
-            foreach (var row in Rows.Scan(new([], null)))
+            foreach (var row in Rows.Scan(StoreKeyRange.All))
             {
                 Track(row.Key, exists: true);
             }

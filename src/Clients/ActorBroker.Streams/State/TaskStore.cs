@@ -30,6 +30,11 @@ internal abstract class TaskStore(StoreDefinition definition, ITaskStorage stora
     /// <summary>Applies a changelog record. Returns false if its key does not have this store's layout.</summary>
     public abstract bool TryRestore(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs);
 
+    /// <summary>Returns the rows that may match a query. It reads nothing until the caller enumerates them.</summary>
+    public abstract IEnumerable<TableRow> CandidatesOf(RowQuery query);
+
+    public abstract QueriedRow? Match(TableRow row, RowQuery query);
+
     /// <summary>Empties the cache, and returns whether it held anything.</summary>
     public virtual bool FlushCache() => false;
 

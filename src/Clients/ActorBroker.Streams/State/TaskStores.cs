@@ -9,6 +9,9 @@ namespace ActorBroker.Streams;
 /// </summary>
 internal sealed class TaskStores : ITaskState
 {
+    /// <summary>The number of rows after which a query lets a waiting commit through.</summary>
+    private const int RowsPerLock = 1024;
+
     private readonly Lock gate = new();
     private readonly ITaskStorage storage;
     private readonly Dictionary<string, (StoreDefinition Definition, TaskStore Writer, TaskStore Reader)> stores = [];
@@ -54,13 +57,29 @@ internal sealed class TaskStores : ITaskState
 
     public object CreateReader(string store) => stores[store].Definition.Accept(new GlobalReaderFactory(stores[store].Reader, gate));
 
-    public TResult Query<TResult>(string applicationId, string store, Func<object, TResult> query)
+    public List<QueriedRow> Query(string store, RowQuery query, CancellationToken cancellation)
     {
-        lock (gate)
+        var (reader, matches) = (stores[store].Reader, new List<QueriedRow>());
+        using var rows = reader.CandidatesOf(query).GetEnumerator();
+        while (true)
         {
-            ObjectDisposedException.ThrowIf(isDisposed, this);
-            stores[store].Reader.Bind(applicationId);
-            return query(stores[store].Reader);
+            cancellation.ThrowIfCancellationRequested();
+            lock (gate)
+            {
+                ObjectDisposedException.ThrowIf(isDisposed, this);
+                for (var visited = 0; visited < RowsPerLock; visited++)
+                {
+                    if (matches.Count == query.Limit || !rows.MoveNext())
+                    {
+                        return matches;
+                    }
+
+                    if (reader.Match(rows.Current, query) is { } match)
+                    {
+                        matches.Add(match);
+                    }
+                }
+            }
         }
     }
 

@@ -44,6 +44,36 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
         return true;
     }
 
+    public override IEnumerable<TableRow> CandidatesOf(RowQuery query)
+    {
+        var range = query.Positions;
+        if (query.Key is { } key)
+        {
+            var first = Latest(key, long.MinValue, query.FromMs)?.Key ?? RowKey(key, query.FromMs).ToArray();
+            range = range.Within(first, [.. RowKey(key, query.ToMs), 0]);
+        }
+
+        foreach (var row in Rows.Scan(range))
+        {
+            yield return row;
+        }
+    }
+
+    public override QueriedRow? Match(TableRow row, RowQuery query)
+    {
+        var (key, timeMs) = (row.Key[sizeof(int)..^TimeSize], ReadTime(row.Key.AsSpan(^TimeSize)));
+        if (row.Value.Length == 0 || timeMs > query.ToMs || !query.Keys.Contains(key))
+        {
+            return null;
+        }
+
+        var next = Rows.Scan(new([.. row.Key, 0], [.. RowKey(key, long.MaxValue), 0])).FirstOrDefault().Key;
+        long? endMs = next is null ? null : ReadTime(next.AsSpan(^TimeSize));
+        return endMs is null || (query.ToMs >= EarliestMs && endMs > Math.Max(query.FromMs, EarliestMs))
+            ? QueriedRow.Of(row, key) with { StartMs = timeMs, EndMs = endMs }
+            : null;
+    }
+
     public override void PrepareCommit()
     {
         var due = timeIndex.Scan(new(OfTime(prunedMs), OfTime(EarliestMs))).Take(Rows.Writes.SlotCount + ExtraPrunedVersions);

@@ -5,6 +5,8 @@ namespace ActorBroker.Streams;
 /// <param name="To">The exclusive upper bound; null if there is none.</param>
 internal readonly record struct StoreKeyRange(byte[] From, byte[]? To, bool Descending = false)
 {
+    public static StoreKeyRange All => new([], null);
+
     public bool IsEmpty => !Contains(From);
 
     /// <summary>Returns the lowest key above all keys with a prefix, or null if there is none.</summary>
@@ -12,6 +14,12 @@ internal readonly record struct StoreKeyRange(byte[] From, byte[]? To, bool Desc
         prefix.TrimEnd(byte.MaxValue) is [.. var start, var last] ? [.. start, (byte)(last + 1)] : null;
 
     public bool Contains(ReadOnlySpan<byte> key) => key.SequenceCompareTo(From) >= 0 && (To is null || key.SequenceCompareTo(To) < 0);
+
+    /// <summary>Returns the part of this range that is also between two other bounds.</summary>
+    public StoreKeyRange Within(byte[] from, byte[]? to) => new(
+        from.AsSpan().SequenceCompareTo(From) > 0 ? from : From,
+        To is null || (to is not null && to.AsSpan().SequenceCompareTo(To) < 0) ? to : To,
+        Descending);
 
     /// <summary>Returns what remains after the scan has visited a key.</summary>
     public StoreKeyRange After(byte[] key) => Descending ? this with { To = key } : this with { From = [.. key, 0] };

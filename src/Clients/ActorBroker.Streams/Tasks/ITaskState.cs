@@ -19,9 +19,9 @@ internal interface ITaskState : IDisposable
     /// <summary>Returns a thread-safe, read-only view of the committed data of a global table's store.</summary>
     object CreateReader(string store);
 
-    /// <summary>Runs a query on a typed store as of one commit. Commits wait for it, so it must be bounded.</summary>
+    /// <summary>Returns the first committed rows that match a query.</summary>
     /// <exception cref="ObjectDisposedException">The state is closed.</exception>
-    TResult Query<TResult>(string applicationId, string store, Func<object, TResult> query);
+    List<QueriedRow> Query(string store, RowQuery query, CancellationToken cancellation);
 
     /// <summary>Returns the next changelog offset to restore, or null if none was committed.</summary>
     /// <param name="name">A name that was passed to <see cref="Commit"/>.</param>
