@@ -24,6 +24,11 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         "--delete-offsets", "Delete a group's committed offsets for the given topics.");
     private readonly Option<bool> resetOffsets = CommonOptions.Flag(
         "--reset-offsets", "Reset the offsets of a group that has no active members.");
+    private readonly Option<bool> resetApplication = CommonOptions.Flag(
+        "--reset-application",
+        "Delete a stopped application's internal topics and reset its input offsets, by default to the earliest. Needs --execute.");
+    private readonly Option<string[]> internalTopics = CommonOptions.Texts(
+        "--internal-topic", "topic", "With --reset-application: also delete this topic, which the group's topology does not list.");
     private readonly Option<string[]> groups = CommonOptions.Texts("--group", "group", "The group.");
     private readonly Option<bool> allGroups = CommonOptions.Flag("--all-groups", "All groups.");
     private readonly Option<bool> members = CommonOptions.Flag("--members", "With --describe: show the members.");
@@ -63,7 +68,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     /// <summary>As kafka-streams-groups.</summary>
     public static Command BuildForStreamsGroups(CommandContext context) => Build(
-        context, StreamsType, new Command("streams-groups", "List, describe and delete Kafka Streams groups, and reset their offsets."));
+        context, StreamsType, new Command("streams-groups", "List, describe and delete streams groups, and reset offsets or applications."));
 
     private static Command Build(CommandContext context, string? onlyType, Command command)
     {
@@ -73,6 +78,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             self.list, self.describe, self.delete, self.deleteOffsets, self.resetOffsets, self.groups, self.allGroups,
             self.members, self.offsets, self.state, .. onlyType is null ? [self.type] : Array.Empty<Option>(), self.why, self.verbose, self.timeout, self.yes,
             .. onlyType == ShareType ? Array.Empty<Option>() : [self.topology],
+            .. onlyType == StreamsType ? [self.resetApplication, self.internalTopics] : Array.Empty<Option>(),
         ];
         Array.ForEach(options, command.Add);
         command.Add(self.access);
@@ -85,7 +91,14 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var action = CommonOptions.Single(arguments, list, describe, delete, deleteOffsets, resetOffsets);
+        var action = onlyType == StreamsType
+            ? CommonOptions.Single(arguments, list, describe, delete, deleteOffsets, resetOffsets, resetApplication)
+            : CommonOptions.Single(arguments, list, describe, delete, deleteOffsets, resetOffsets);
+        if (action != resetApplication && arguments.GetResult(internalTopics) is { Implicit: false })
+        {
+            throw CommandException.Usage("--internal-topic needs --reset-application.");
+        }
+
         var isTopology = arguments.GetResult(topology) is { Implicit: false } && arguments.GetValue(topology);
         Option[] otherViews = [members, offsets, state, why];
         if (isTopology && (action != describe || otherViews.Any(view => arguments.GetResult(view) is { Implicit: false })))
@@ -98,6 +111,14 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         {
             await ListAsync(admin, arguments, cancellation);
             return ExitCode.Ok;
+        }
+
+        if (action == resetApplication)
+        {
+            return arguments.GetRequiredValue(groups) is [var id] && !arguments.GetValue(allGroups)
+                ? await new ApplicationReset(context, admin, reset, arguments)
+                    .RunAsync(id, arguments.GetRequiredValue(internalTopics), arguments.GetValue(json), cancellation)
+                : throw CommandException.Usage("--reset-application needs exactly one --group.");
         }
 
         var ids = await IdsAsync(admin, arguments, isTopology ? StreamsType : onlyType, cancellation);

@@ -11,12 +11,12 @@ namespace ActorBroker.Cli.Groups;
 /// <summary>The options of <c>groups --reset-offsets</c>.</summary>
 internal sealed class OffsetResetOptions
 {
-    public readonly Option<string[]> Topic = CommonOptions.Texts("--topic", "topic[:p,p]", "With --reset-offsets and --delete-offsets: a topic, or some of its partitions.");
+    public readonly Option<string[]> Topic = CommonOptions.Texts("--topic", "topic[:p,p]", "With a reset or --delete-offsets: a topic, or some of its partitions.");
     public readonly Option<bool> AllTopics = CommonOptions.Flag(
         "--all-topics", "With --reset-offsets: all topics for which the group has committed offsets.");
     public readonly Option<bool> DryRun = CommonOptions.Flag(
-        "--dry-run", "With --reset-offsets: show the new offsets without applying them. This is the default.");
-    public readonly Option<bool> Execute = CommonOptions.Flag("--execute", "With --reset-offsets: apply the new offsets.");
+        "--dry-run", "Show what a reset would change, without applying it. This is the default.");
+    public readonly Option<bool> Execute = CommonOptions.Flag("--execute", "Apply the reset.");
     public readonly Option<bool> Export = CommonOptions.Flag("--export", "With --reset-offsets: print the new offsets as CSV.");
     public readonly Option<bool> ToEarliest = CommonOptions.Flag("--to-earliest", "Reset to the earliest offset.");
     public readonly Option<bool> ToLatest = CommonOptions.Flag("--to-latest", "Reset to the latest offset.");
@@ -49,7 +49,8 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
     private readonly OffsetMoves moves = new(admin);
     private readonly OffsetsFile? file = arguments.GetValue(options.FromFile) is { } path ? new OffsetsFile(path) : null;
 
-    public async Task<int> RunAsync(IReadOnlyList<string> groups, bool json, CancellationToken cancellation)
+    /// <summary>Returns whether to apply the changes. Warns if the dry run was not requested.</summary>
+    public bool ShouldExecute()
     {
         var execute = arguments.GetValue(options.Execute);
         if (execute && arguments.GetValue(options.DryRun))
@@ -62,6 +63,12 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
             context.Error.WriteLine("WARN: No action will be performed as the --execute option is missing.");
         }
 
+        return execute;
+    }
+
+    public async Task<int> RunAsync(IReadOnlyList<string> groups, bool json, CancellationToken cancellation)
+    {
+        var execute = ShouldExecute();
         context.Warn(file?.CheckGroups(groups));
         var planned = new List<(GroupDescription Group, TopicPartition Partition, long Offset)>();
         foreach (var group in groups)
@@ -129,9 +136,10 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         return plan.Select(static move => KeyValuePair.Create(move.Partition, move.To));
     }
 
-    private OffsetTarget Target()
+    /// <param name="fallback">The option that applies if none is given; null if one is required.</param>
+    public OffsetTarget Target(Option? fallback = null)
     {
-        var scenario = Scenario();
+        var scenario = Scenario(fallback);
         return scenario == options.ToEarliest ? OffsetTarget.Earliest
             : scenario == options.ToLatest ? OffsetTarget.Latest
             : scenario == options.ToCurrent ? OffsetTarget.Current
@@ -140,10 +148,17 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
             : OffsetTarget.Time(Timestamp());
     }
 
-    private Option Scenario()
+    private Option Scenario(Option? fallback)
     {
         Option[] all = [options.ToEarliest, options.ToLatest, options.ToCurrent, options.ToOffset, options.ShiftBy, options.ToDatetime, options.ByDuration];
         var given = all.Where(option => arguments.GetResult(option) is { Implicit: false }).ToArray();
+        if (fallback is not null)
+        {
+            return given.Length <= 1
+                ? given.FirstOrDefault(fallback)
+                : throw CommandException.Usage($"{given[0].Name} and {given[1].Name} cannot be used together.");
+        }
+
         return given.Length == 1 ? given[0] : throw CommandException.Usage($"--reset-offsets needs one of {string.Join(", ", all.Select(option => option.Name))}, --from-file.");
     }
 

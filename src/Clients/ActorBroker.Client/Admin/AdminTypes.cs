@@ -217,7 +217,18 @@ public sealed record GroupDescription(
 
     /// <summary>Gets the group epoch of the target assignment; -1 for a classic group.</summary>
     public int AssignmentEpoch { get; init; } = -1;
+
+    /// <summary>Gets the topics of a streams group by subtopology; empty if the coordinator reports no topology.</summary>
+    public IReadOnlyList<SubtopologyTopics> Subtopologies { get; init; } = [];
 }
+
+/// <summary>The topics that a subtopology of a streams group reads.</summary>
+/// <param name="Id">The subtopology id, which is the first part of its task ids.</param>
+/// <param name="SourceTopics">The external input topics.</param>
+/// <param name="RepartitionTopics">The internal input topics.</param>
+/// <param name="ChangelogTopics">The topics from which its stores are restored.</param>
+public sealed record SubtopologyTopics(
+    string Id, IReadOnlyList<string> SourceTopics, IReadOnlyList<string> RepartitionTopics, IReadOnlyList<string> ChangelogTopics);
 
 /// <summary>A group member. The assignment is empty if the group does not consume topics.</summary>
 public sealed record GroupMember(string MemberId, string? InstanceId, string ClientId, string ClientHost, IReadOnlyList<TopicPartition> Assignment)

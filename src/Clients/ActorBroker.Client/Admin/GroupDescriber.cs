@@ -105,8 +105,10 @@ internal static class GroupDescriber
 
     private static GroupDescription Describe(StreamsGroupDescribeResponse.DescribedGroup group, BrokerAddress coordinator)
     {
-        var sources = (group.Topology?.Subtopologies ?? []).ToDictionary(
-            static part => part.SubtopologyId, static part => part.SourceTopics.Concat(part.RepartitionSourceTopics.Select(static topic => topic.Name)).ToList());
+        var parts = (group.Topology?.Subtopologies ?? []).ConvertAll(static part => new SubtopologyTopics(
+            part.SubtopologyId, part.SourceTopics, part.RepartitionSourceTopics.ConvertAll(static topic => topic.Name),
+            part.StateChangelogTopics.ConvertAll(static topic => topic.Name)));
+        var sources = parts.ToDictionary(static part => part.Id, static part => part.SourceTopics.Concat(part.RepartitionTopics).ToList());
         string[] subscribed = [.. sources.Values.SelectMany(static topics => topics).Distinct()];
         return new GroupDescription(group.GroupId, group.ErrorCode, group.GroupState, "streams", group.AssignorName ?? "sticky", coordinator,
         [
@@ -122,7 +124,7 @@ internal static class GroupDescriber
                 Subscribed = subscribed,
             }),
         ])
-        { Type = "streams", Epoch = group.GroupEpoch, AssignmentEpoch = group.AssignmentEpoch };
+        { Type = "streams", Epoch = group.GroupEpoch, AssignmentEpoch = group.AssignmentEpoch, Subtopologies = parts };
 
         List<TopicPartition> Partitions(StreamsGroupDescribeResponse.Assignment assignment) =>
         [
