@@ -684,6 +684,24 @@ export interface components {
         };
         /** Format: binary */
         Stream: string;
+        StreamsGroupTasks: {
+            subtopologies: components["schemas"]["SubtopologyRow"][];
+            tasks: components["schemas"]["StreamsTaskRow"][];
+        };
+        StreamsTaskOwner: {
+            member: string;
+            clientId: string;
+            /** Format: int64 */
+            restoreLag: null | number;
+        };
+        StreamsTaskRow: {
+            id: string;
+            /** Format: int64 */
+            lag: null | number;
+            active: null | components["schemas"]["StreamsTaskOwner"];
+            standbys: components["schemas"]["StreamsTaskOwner"][];
+            warmups: components["schemas"]["StreamsTaskOwner"][];
+        };
         SubjectRow: {
             subject: string;
             schemaType: string;
@@ -707,6 +725,15 @@ export interface components {
         SubtopologyDescription: {
             id: string;
             nodes: components["schemas"]["TopologyNode"][];
+        };
+        SubtopologyRow: {
+            id: string;
+            inputs: string[];
+            changelogs: string[];
+            /** Format: int32 */
+            tasks: number;
+            /** Format: int64 */
+            lag: null | number;
         };
         TokenRow: {
             id: string;

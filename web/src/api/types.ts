@@ -24,6 +24,7 @@ export type Reassignment = Schemas["ReassignmentRow"];
 export type ResetRow = Schemas["ResetRow"];
 export type Session = Schemas["SessionInfo"];
 export type ShareGroup = Schemas["ShareGroupDetails"];
+export type StreamsGroupTasks = Schemas["StreamsGroupTasks"];
 export type Shown = Schemas["Shown"];
 export type SubjectRow = Schemas["SubjectRow"];
 export type SubjectUsage = Schemas["SubjectUsage"];

@@ -9,6 +9,7 @@ import { ago, count, duration, none, plural, time } from "../ui/format";
 import { DeleteDialog, Facts, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { ResetOffsets } from "./ResetOffsets";
+import { StreamsTasks } from "./StreamsTasks";
 import { Topology } from "./Topology";
 
 /** A group: who is in it, what it has read, and what happened to it. */
@@ -37,6 +38,7 @@ function Details({ group }: { group: Answer }): JSX.Element {
     return (
         <>
             <GroupHead group={group} />
+            {group.type === "streams" && has("GET", "/groups/{group}/tasks") && <StreamsTasks group={group.group} />}
             <Section title="Offsets" aside={note}>
                 <Table label="Offsets" rows={group.offsets} columns={offsets} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has no subscriptions or committed offsets.</p>} />
             </Section>

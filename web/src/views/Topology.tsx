@@ -13,7 +13,7 @@ export function Topology({ group }: { group: string }): JSX.Element {
         <Section title="Topology">
             <Show of={loaded}>{({ subtopologies, globalStores }) => subtopologies.length + globalStores.length === 0 ? (
                 <p class="muted">
-                    The application has not sent its topology. Kafka Streams 4.4 and later send it
+                    The application has not sent its topology. ActorBroker.Streams sends it, as do Kafka Streams 4.4 and later
                     unless <code>topology.description.push.enabled</code> is false.
                 </p>
             ) : (

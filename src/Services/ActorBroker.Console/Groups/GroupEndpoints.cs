@@ -16,6 +16,8 @@ internal static class GroupEndpoints
             static () => GroupJson.Default.GroupDetails, DescribeAsync);
         routes.Get("/groups/{group}/topology", "The processors of a streams group. The lists are empty if no description is stored.",
             static () => GroupJson.Default.TopologyDescription, TopologyAsync);
+        routes.Get("/groups/{group}/tasks", "The subtopologies and tasks of a streams group, with their owners and lag.",
+            static () => GroupJson.Default.StreamsGroupTasks, TasksAsync);
         routes.Change("DELETE", "/groups/{group}", "Deletes an empty group and its offsets.", static () => GroupJson.Default.DeletedGroup, DeleteAsync);
         routes.Ask("/groups/{group}/reset", "Resets the offsets of an empty group. Set dryRun to preview the result.",
             static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
@@ -71,6 +73,12 @@ internal static class GroupEndpoints
 
     private static async Task<TopologyDescription> TopologyAsync(ConsoleRequest request) =>
         await request.User.Admin.DescribeTopologyAsync(request.Route("group"), request.Cancellation).ConfigureAwait(false) ?? new([], []);
+
+    private static async Task<StreamsGroupTasks> TasksAsync(ConsoleRequest request)
+    {
+        var group = await FindAsync(request).ConfigureAwait(false);
+        return StreamsGroupTasks.Of(group.Description, (await DetailsAsync(request, group).ConfigureAwait(false)).Offsets);
+    }
 
     private static async Task<DeletedGroup> DeleteAsync(ConsoleRequest request)
     {

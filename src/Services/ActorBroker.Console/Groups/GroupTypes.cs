@@ -49,5 +49,6 @@ public sealed record DeletedGroup(string Group);
 [JsonSerializable(typeof(ResetBody))]
 [JsonSerializable(typeof(IReadOnlyList<ResetRow>))]
 [JsonSerializable(typeof(DeletedGroup))]
+[JsonSerializable(typeof(StreamsGroupTasks))]
 [JsonSerializable(typeof(TopologyDescription))]
 internal sealed partial class GroupJson : JsonSerializerContext;
