@@ -33,3 +33,5 @@ while (values.Count < count * codecs.Length)
 await consumer.CommitAsync();
 var group = (await admin.DescribeGroupsAsync(["native"]))[0];
 Console.WriteLine($"{values.Count} records read by {group.Members.Count} member of a group that is {group.State}");
+
+await NativeStreams.RunAsync(admin, settings, values.Count);
