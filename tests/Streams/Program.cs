@@ -7,6 +7,8 @@ switch (args)
     case ["fault-instance", var bootstrap, var number, var directory]:
         await FaultTopology.RunAsync(bootstrap, int.Parse(number), directory);
         return 0;
+    case ["takeover", var bootstrap, var platform, var directory]:
+        return await new JavaTakeover(bootstrap, platform, directory).RunAsync();
     default:
         Console.Error.WriteLine("Start this program with one of the scripts in tests/Streams.");
         return 2;
