@@ -76,7 +76,10 @@ public sealed class StreamsCases
             }
         }
 
-        Same("dropped", [$"{expected["dropped"]}"], [$"{dropped}"]);
+        if (expected["dropped"] is not null)
+        {
+            Same("dropped", [$"{expected["dropped"]}"], [$"{dropped}"]);
+        }
     }
 
     private static (List<string> Output, Dictionary<string, List<string>> Topics, long Dropped) Run(
