@@ -181,6 +181,14 @@ public sealed class DslOperatorTests : IDisposable
     }
 
     [Fact]
+    public void An_older_version_does_not_revive_a_row_that_was_deleted_at_its_own_timestamp()
+    {
+        builder.Table<string, string>("a", new() { HistoryRetention = Ms(50) }).LeftJoin(Table("b"), Pair).ToStream().To("out");
+        Write("a k x 7", "a k null 7", "a k older 5");
+        Assert.Equal(["k=x+-", "k=null"], Output());
+    }
+
+    [Fact]
     public void A_full_buffer_fails_with_the_name_of_the_limit()
     {
         Table("a").Suppress(Ms(10), new() { MaxBytes = 3 });
