@@ -189,6 +189,14 @@ public sealed class DslOperatorTests : IDisposable
     }
 
     [Fact]
+    public void An_asynchronous_map_feeds_an_aggregation_in_order()
+    {
+        Stream("a").SelectValuesAsync((_, value, _) => ValueTask.FromResult(value + "!")).GroupByKey().Reduce(Pair).ToStream().To("out");
+        Write("a k x 0", "a k y 0");
+        Assert.Equal(["k=x!", "k=x!+y!"], Output());
+    }
+
+    [Fact]
     public void A_full_buffer_fails_with_the_name_of_the_limit()
     {
         Table("a").Suppress(Ms(10), new() { MaxBytes = 3 });
