@@ -14,6 +14,7 @@ namespace ActorBroker.Streams;
 internal sealed class RocksDbTaskStorage : ITaskStorage
 {
     private const int NumbersTable = 0;
+    private const int MarkersTable = -1;
     private const long FormatVersion = 1;
 
     [ThreadStatic]
@@ -26,6 +27,7 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
     private readonly string directory;
     private RocksDb? database;
     private WriteBatch? batch;
+    private long commits;
 
     /// <summary>Damage that a read found. The next commit reports it too, because a query cannot rebuild the state.</summary>
     private volatile RocksDbException? damage;
@@ -38,6 +40,7 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
             Directory.CreateDirectory(directory);
             database = RocksDb.Open(options, directory);
             LoadNumbers();
+            LoadMarker();
         }
         catch (RocksDbException error)
         {
@@ -160,7 +163,10 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
         {
             if (writes is not null)
             {
+                writes.Delete(KeyOf(MarkersTable, StoreBytes.OfTime(commits)));
+                writes.Put(KeyOf(MarkersTable, StoreBytes.OfTime(commits + 1)), []);
                 Database.Write(writes);
+                commits++;
             }
         }
         catch (RocksDbException error)
@@ -194,6 +200,21 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
         }
 
         SetNumber("format", FormatVersion);
+    }
+
+    /// <summary>
+    /// RocksDB accepts a truncated manifest, and then replays later commits over the gap. Each commit deletes the marker of
+    /// its predecessor, so a gap leaves two markers.
+    /// </summary>
+    private void LoadMarker()
+    {
+        var markers = new Queue<TableRow>();
+        Read(MarkersTable, new([], StoreBytes.OfTime(long.MaxValue)), 2, markers);
+        commits = markers.TryPeek(out var first) ? StoreBytes.ReadTime(first.Key) : 0;
+        if (markers.Count > 1)
+        {
+            throw new CorruptStateException($"The state in {directory} is damaged. Its commit {commits + 1} is missing.");
+        }
     }
 
     /// <summary>A full disk, a lock or a denied access is no reason to delete state. The C API reports errors only as text.</summary>
