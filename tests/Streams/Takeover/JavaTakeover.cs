@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Client;
+using ActorBroker.Harness;
 using ActorBroker.Model;
 using ActorBroker.Streams;
 
@@ -31,6 +32,8 @@ internal sealed class JavaTakeover(string bootstrap, string platform, string dir
         {
             try
             {
+                await Eventually.Holds(
+                    async () => (await admin.DescribeGroupsAsync([ApplicationId]))[0].Members.Count == 0, "the group is empty");
                 await Task.WhenAll(Keys.Select(key => producer.ProduceAsync(new ProducerRecord("in", key, "visit"))));
                 await step.RunUntil(ExpectAsync(consumer, passed + 1).WaitAsync(TimeSpan.FromMinutes(3)));
                 Console.WriteLine($"{step.Name}: every count is {passed + 1}");
