@@ -24,7 +24,8 @@ internal static class StreamsConfiguration
 
         if (section.GetSection(EndpointKey) is var endpoint && endpoint.Exists())
         {
-            options.Endpoint = Uri.TryCreate($"tcp://{endpoint.Value}", UriKind.Absolute, out var uri) && uri is { Port: > 0, LocalPath: "/" }
+            var address = $"tcp://{endpoint.Value}";
+            options.Endpoint = Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri is { Port: > 0, LocalPath: "/" }
                 ? new DnsEndPoint(uri.IdnHost, uri.Port)
                 : throw new InvalidOperationException($"{endpoint.Path} is '{endpoint.Value}', but must be host:port.");
         }

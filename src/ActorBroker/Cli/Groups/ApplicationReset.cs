@@ -35,7 +35,7 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
             ? selected
             : SourcesOf(group).Concat(committed.Select(static partition => partition.Topic)).Intersect(existing).ToArray();
         var partitions = await OffsetReset.PartitionsAsync(admin, inputs, cancellation);
-        var plan = await moves.PlanAsync(group, [.. partitions.Where(input => !internalTopics.Contains(input.Topic))], target, cancellation);
+        var plan = await moves.PlanAsync(group, [.. partitions.Where(row => !internalTopics.Contains(row.Topic))], target, cancellation);
         if (execute)
         {
             // The offsets come first: if an instance has started meanwhile, the coordinator rejects them and the state survives.
@@ -60,7 +60,8 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
         return ExitCode.Ok;
     }
 
-    private static IEnumerable<string> SourcesOf(GroupDescription group) => group.Subtopologies.SelectMany(static part => part.SourceTopics);
+    private static IEnumerable<string> SourcesOf(GroupDescription group) =>
+        group.Subtopologies.SelectMany(static part => part.SourceTopics);
 
     private static bool LooksInternal(string topic) => InternalSuffixes.Any(suffix => topic.EndsWith(suffix, StringComparison.Ordinal))
         || topic.Contains("-KTABLE-FK-JOIN-SUBSCRIPTION-", StringComparison.Ordinal);
@@ -91,7 +92,8 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
     private List<string> SelectInternalTopics(GroupDescription group, List<string> existing, string[] named)
     {
         // Kafka Streams can use a table's source topic as its changelog.
-        bool MayDelete(string topic) => topic.StartsWith($"{group.GroupId}-", StringComparison.Ordinal) && !SourcesOf(group).Contains(topic);
+        bool MayDelete(string topic) =>
+            topic.StartsWith($"{group.GroupId}-", StringComparison.Ordinal) && !SourcesOf(group).Contains(topic);
 
         if (Array.Find(named, topic => !MayDelete(topic) || !LooksInternal(topic)) is { } foreign)
         {

@@ -68,7 +68,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     /// <summary>As kafka-streams-groups.</summary>
     public static Command BuildForStreamsGroups(CommandContext context) => Build(
-        context, StreamsType, new Command("streams-groups", "List, describe and delete streams groups, and reset offsets or applications."));
+        context, StreamsType,
+        new Command("streams-groups", "List, describe and delete streams groups, and reset offsets or applications."));
 
     private static Command Build(CommandContext context, string? onlyType, Command command)
     {

@@ -14,7 +14,8 @@ internal sealed record StreamsGroupTasks(IReadOnlyList<SubtopologyRow> Subtopolo
         var (subtopologies, tasks) = (new List<SubtopologyRow>(), new List<StreamsTaskRow>());
 
         // Ids are usually numbers, so the shorter one comes first.
-        foreach (var part in group.Subtopologies.OrderBy(static part => part.Id.Length).ThenBy(static part => part.Id, StringComparer.Ordinal))
+        var parts = group.Subtopologies.OrderBy(static part => part.Id.Length).ThenBy(static part => part.Id, StringComparer.Ordinal);
+        foreach (var part in parts)
         {
             string[] inputs = [.. part.SourceTopics.Union(part.RepartitionTopics)];
             var rows = inputs.SelectMany(topic => byTopic[topic]).ToList();
