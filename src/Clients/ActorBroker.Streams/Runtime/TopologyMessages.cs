@@ -53,7 +53,7 @@ internal static class TopologyMessages
         {
             Name = name,
             Partitions = partitions ?? 0,
-            ReplicationFactor = options.ReplicationFactor ?? 0,
+            ReplicationFactor = options.ReplicationFactor ?? -1, // as in Java, so that both can join one group
             TopicConfigs = [.. config.Select(static entry => new Heartbeat.KeyValue { Key = entry.Key, Value = entry.Value })],
         };
     }
