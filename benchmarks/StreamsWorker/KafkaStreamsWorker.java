@@ -21,6 +21,7 @@ public final class KafkaStreamsWorker {
             settings.put("commit.interval.ms", isExactlyOnce ? 100 : 1000);
             settings.put("statestore.cache.max.bytes", 16 << 20);
             settings.put("batch.size", 65536);
+            settings.put("processing.exception.handler.global.enabled", true); // avoids a warning at every start
             settings.put("default.key.serde", Serdes.StringSerde.class);
             settings.put("default.value.serde", Serdes.StringSerde.class);
             try (var streams = new KafkaStreams(build(words[2], words[3], words[1] + "-out"), settings)) {

@@ -17,11 +17,11 @@ while (Console.ReadLine() is { } line)
         case ["fill", var topic, var records, var keys]:
             await data.FillAsync(topic, int.Parse(records), int.Parse(keys));
             break;
-        case ["wait", var id, var input]:
-            await data.WaitAsync(id, input);
+        case ["wait", var id, var input, var records]:
+            await data.WaitAsync(id, input, int.Parse(records));
             break;
         case ["check", var id, var workload, var input]:
-            await data.CheckAsync(id, workload, input);
+            result = await data.CheckAsync(id, workload, input) ? 1 : 0;
             break;
         case ["start", var id, var workload, var input, var guarantee]:
             var run = new WorkloadRun(bootstrap, stateDirectory, id, workload, input, guarantee == "exactly-once");

@@ -41,9 +41,6 @@ internal static class StreamizWorkloads
             LingerMs = 100,
             BatchSize = 65536,
             Logger = NullLoggerFactory.Instance,
-
-            // Otherwise, the join may process the stream before it has fetched the table.
-            MaxTaskIdleMs = 1000,
         });
         await streams.StartAsync();
         return () => Task.Run(streams.Dispose);

@@ -29,18 +29,18 @@ internal sealed class WorkloadData(string bootstrap)
     }
 
     /// <summary>Waits until the application has committed its whole input.</summary>
-    public async Task WaitAsync(string id, string input)
+    public async Task WaitAsync(string id, string input, int records)
     {
         await using var admin = new KafkaAdmin(options);
         while ((await admin.ListGroupOffsetsAsync(id)).Where(row => row.Partition.Topic == input).Sum(static row => row.Offset)
-            < inputs[input].Records)
+            < records)
         {
             await Task.Delay(50);
         }
     }
 
-    /// <summary>Compares the output with a sequential computation, and deletes the application's topics.</summary>
-    public async Task CheckAsync(string id, string workload, string input)
+    /// <summary>Returns whether the output matches a sequential computation, and deletes the application's topics.</summary>
+    public async Task<bool> CheckAsync(string id, string workload, string input)
     {
         var isTable = workload is "count" or "windowed-sum";
         if (!digests.TryGetValue((workload, input), out var expected))
@@ -51,11 +51,12 @@ internal sealed class WorkloadData(string bootstrap)
         var actual = await DigestAsync(ReadAsync($"{id}-out"), isTable);
         if (actual != expected)
         {
-            throw new InvalidDataException($"{id} has wrong results: their count and hash are {actual} instead of {expected}.");
+            Console.WriteLine($"{id} has wrong results: their count and hash are {actual} instead of {expected}.");
         }
 
         await using var admin = new KafkaAdmin(options);
         await admin.DeleteTopicsAsync([$"{id}-out", $"{id}-state-changelog"]);
+        return actual == expected;
     }
 
     /// <summary>Returns a digest that is independent of order. In a table, only the last value of each key counts.</summary>
