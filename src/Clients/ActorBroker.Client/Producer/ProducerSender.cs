@@ -495,7 +495,11 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
             return;
         }
 
-        ClientTrace.SendsAgain(options.Log, batch.Count, batch.Partition, error, message);
+        // It is normal for the first batch of a transaction to arrive before the markers of the previous transaction.
+        if (error != ErrorCode.ConcurrentTransactions || batch.Attempts > 2)
+        {
+            ClientTrace.SendsAgain(options.Log, batch.Count, batch.Partition, error, message);
+        }
     }
 
     private void Succeed(ProducerBatch batch, long baseOffset, long logAppendTime)
