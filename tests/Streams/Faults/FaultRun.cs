@@ -17,7 +17,10 @@ internal sealed class FaultRun(Launcher cluster, KafkaAdmin admin, List<Instance
     {
         var isShort = arguments.Contains("--short");
         var options = new Options([.. arguments.Where(static word => word != "--short")], "minutes", "nodes", "seed", "launcher", "dir");
-        var (nodes, seed) = (options.Number("nodes", isShort ? 1 : 3), options.Number("seed", Random.Shared.Next()));
+
+        // A single Apache Kafka broker can drop transaction markers while it restarts, which blocks its readers permanently.
+        var nodes = options.Number("nodes", isShort && !arguments.Contains("--launcher") ? 1 : 3);
+        var seed = options.Number("seed", Random.Shared.Next());
         var directory = Path.GetFullPath(Path.Combine(options.Text("dir", Path.GetTempPath()), $"streams-{Path.GetRandomFileName()[..8]}"));
         var ids = Enumerable.Range(1, nodes).ToList();
         var port = FreePorts.With([.. ids.SelectMany(static id => new[] { id, 100 + id, 200 + id })]);
