@@ -26,7 +26,7 @@ internal sealed class ProducerBatch : RecordsPayload
     private readonly RecordBatchBuilder builder;
     private static readonly TaskCompletionSource Finished = CreateFinished();
 
-    /// <summary>Null until there is a second one.</summary>
+    /// <summary>The deliveries after the first, up to the last that a caller waits for; null if there is none.</summary>
     private List<Delivery>? others;
     private Delivery first;
 
@@ -230,7 +230,7 @@ internal sealed class ProducerBatch : RecordsPayload
             headers.Add(new RecordHeader(Encoding.UTF8.GetString(header.Key), value));
         }
 
-        builder.Append(delivery.TimestampMs, record.Key, record.Value, CollectionsMarshal.AsSpan(headers));
+        builder.Append(record.Timestamp, record.Key, record.Value, CollectionsMarshal.AsSpan(headers));
         Track(delivery);
     }
 
@@ -240,13 +240,19 @@ internal sealed class ProducerBatch : RecordsPayload
         {
             first = delivery;
         }
-        else
+        else if (delivery.IsWanted)
         {
-            (others ??= []).Add(delivery);
+            others ??= [];
+            while (others.Count < Count - 2)
+            {
+                others.Add(default);
+            }
+
+            others.Add(delivery);
         }
     }
 
-    private Delivery DeliveryOf(int index) => index == 0 ? first : others![index - 1];
+    private Delivery DeliveryOf(int index) => index == 0 ? first : index <= others?.Count ? others[index - 1] : default;
 
     private void Finish() => Interlocked.CompareExchange(ref done, Finished, null)?.TrySetResult();
 }
