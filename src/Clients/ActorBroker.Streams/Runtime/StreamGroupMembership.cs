@@ -7,11 +7,14 @@ namespace ActorBroker.Streams;
 /// <summary>Sends a stream thread's heartbeats in the background, also while the thread processes or commits.</summary>
 internal sealed class StreamGroupMembership(StreamsInstance instance, string name, Action wake) : IDisposable
 {
-    private const int LeaveTimeoutMs = 5000;
+    private const int LeaveTimeoutMs = 10_000;
     private const int MaxTopologyAttempts = 5;
 
     /// <summary>The time for which a coordinator's metadata may lag behind the creation of topics or partitions.</summary>
     private const int TopicGraceMs = 15_000;
+
+    /// <summary>Exceeds the default session timeout, since classic Kafka Streams does not leave its group when it stops.</summary>
+    private const int OtherProtocolGraceMs = 60_000;
 
     /// <summary>The number of heartbeats during which the coordinator may still process a request that has failed here.</summary>
     private const int ChecksAfterFailure = 3;
@@ -22,6 +25,7 @@ internal sealed class StreamGroupMembership(StreamsInstance instance, string nam
     private volatile bool isSettled;
     private string lastStatus = "";
     private long? topicErrorSinceMs;
+    private long? otherProtocolSinceMs;
     private int assignmentChecks;
     private int topologyAttempts;
     private int failures;
@@ -112,8 +116,21 @@ internal sealed class StreamGroupMembership(StreamsInstance instance, string nam
         }
         catch (KafkaException error) when (error.Error == ErrorCode.GroupIdNotFound)
         {
-            throw new StreamsException($"Group {GroupId} has members of another protocol. Stop them, or change ApplicationId.", error);
+            return WaitForOtherProtocol(error);
         }
+    }
+
+    private int WaitForOtherProtocol(KafkaException error)
+    {
+        if (otherProtocolSinceMs is null)
+        {
+            otherProtocolSinceMs = Environment.TickCount64;
+            StreamsTrace.GroupStatus(instance.Log, GroupId, "It has members of another protocol. Waiting for their sessions to expire.");
+        }
+
+        return Environment.TickCount64 - otherProtocolSinceMs < OtherProtocolGraceMs
+            ? instance.Settings.Common.RetryBackoffMaxMs
+            : throw new StreamsException($"Group {GroupId} has members of another protocol. Stop them, or change ApplicationId.", error);
     }
 
     private async Task<int> HeartbeatAsync(CancellationToken cancellation)
@@ -130,7 +147,7 @@ internal sealed class StreamGroupMembership(StreamsInstance instance, string nam
             return instance.Settings.Common.RetryBackoffMs;
         }
 
-        (failures, topologyAttempts) = (0, 0);
+        (failures, topologyAttempts, otherProtocolSinceMs) = (0, 0, null);
         if (response.ActiveTasks is not null)
         {
             Assign(new ThreadAssignment(ToTasks(response.ActiveTasks), ToTasks(response.StandbyTasks), ToTasks(response.WarmupTasks)));

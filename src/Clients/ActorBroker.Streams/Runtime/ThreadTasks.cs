@@ -44,8 +44,14 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
             }
 
             held.Remove(task.Id);
-            Close(task, task == LastUsed ? corruption : null);
-            instance.Tasks.Release(task);
+            try
+            {
+                Close(task, task == LastUsed ? corruption : null);
+            }
+            finally
+            {
+                instance.Tasks.Release(task);
+            }
         }
     }
 
