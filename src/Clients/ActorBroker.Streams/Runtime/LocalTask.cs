@@ -113,7 +113,7 @@ internal sealed class LocalTask(StreamTaskId id, SubtopologyDefinition subtopolo
         if (Directory.Exists(directory))
         {
             // The rename is atomic, so that a crash cannot leave a part of a database under the task's name.
-            var deleted = $"{directory}.{Guid.NewGuid():N}{InstanceDirectory.DeletedSuffix}";
+            var deleted = $"{directory}.{Guid.NewGuid():N}{ProcessDirectory.DeletedSuffix}";
             Directory.Move(directory, deleted);
             Directory.Delete(deleted, recursive: true);
         }

@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Streams;
 
 /// <summary>The first numbered directory of an application that no other instance has locked. It holds the process id.</summary>
-internal sealed class InstanceDirectory : IDisposable
+internal sealed class ProcessDirectory : IDisposable
 {
     public const string DeletedSuffix = ".deleted";
 
@@ -11,7 +11,7 @@ internal sealed class InstanceDirectory : IDisposable
 
     private readonly FileStream lockFile;
 
-    private InstanceDirectory(FileStream lockFile)
+    private ProcessDirectory(FileStream lockFile)
     {
         this.lockFile = lockFile;
         using var reader = new StreamReader(lockFile, leaveOpen: true);
@@ -31,7 +31,7 @@ internal sealed class InstanceDirectory : IDisposable
 
     public string Root => Path.GetDirectoryName(lockFile.Name)!;
 
-    public static InstanceDirectory Lock(StreamsOptions options)
+    public static ProcessDirectory Lock(StreamsOptions options)
     {
         var home = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
         var root = Path.Combine(options.StateDirectory ?? Path.Combine(home, "actorbroker-streams"), options.ApplicationId);
@@ -51,7 +51,7 @@ internal sealed class InstanceDirectory : IDisposable
                 }
             }
 
-            return new InstanceDirectory(file);
+            return new ProcessDirectory(file);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
