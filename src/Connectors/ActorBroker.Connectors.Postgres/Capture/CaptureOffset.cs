@@ -46,7 +46,8 @@ internal sealed class CaptureOffset
         var lsn = Number("lsn_proc") ?? Number("lsn") ?? commit ?? throw new ArgumentException("The offset needs a number named lsn.");
         var offset = new CaptureOffset { Commit = commit ?? lsn, TimeMicros = Number("ts_usec") ?? 0 };
         offset.Incremental.Load(stored);
-        if (Get("snapshot") is true or "true" or "INITIAL" && Get("snapshot_completed") is not true && Get("last_snapshot_record") is not true)
+        if (Get("snapshot") is true or "true" or "INITIAL"
+            && Get("snapshot_completed") is not true && Get("last_snapshot_record") is not true)
         {
             offset.Commit = commit ?? 0;
             offset.Snapshot = new(

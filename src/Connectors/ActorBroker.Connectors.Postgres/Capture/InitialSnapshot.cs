@@ -23,7 +23,7 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
     public HashSet<uint> UntouchedTables => !start.IsExact ? [] :
     [
         .. tables.Skip(start.Table + (start.LastKey is null ? 0 : 1)).Select(static entry => entry.Table)
-            .Where(table => !table.IsSignalTable && !settings.Options.SelectOverrides.ContainsKey(table.Name.Id))
+            .Where(table => !settings.Options.SelectOverrides.ContainsKey(table.Name.Id))
             .Select(static table => table.Name.Oid),
     ];
 
@@ -33,7 +33,7 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
         await session.ExecuteAsync($"SET LOCAL lock_timeout = {Math.Max(1, settings.Options.LockTimeoutMs)}");
         var catalog = await PgCatalog.LoadAsync(session, settings);
         var names = (await PgCatalog.ListAsync(session))
-            .Where(name => settings.Includes(name.Schema, name.Name))
+            .Where(name => settings.Includes(name.Schema, name.Name) && name.Id != settings.Options.SignalTable)
             .Where(name => settings.SnapshotTables.IsEmpty || settings.SnapshotTables.Matches(name.Id))
             .OrderBy(name => settings.TableOrder.IndexOf(name.Id)).ThenBy(static name => name.Id, StringComparer.Ordinal);
 
@@ -120,8 +120,9 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
         var (table, order) = tables[index];
         await LockAsync(table.Name);
         var query = settings.Options.SelectOverrides.GetValueOrDefault(table.Name.Id);
+        var scan = new TableScan(session, table, order) { After = after, Query = query };
         long rows = 0;
-        await foreach (var row in new TableScan(session, table, order) { After = after, Query = query }.ReadAsync(settings.Options.FetchSize))
+        await foreach (var row in scan.ReadAsync(settings.Options.FetchSize))
         {
             yield return row;
             if (++rows % RowsPerProgressMessage == 0)

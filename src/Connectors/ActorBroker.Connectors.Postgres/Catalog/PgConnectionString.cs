@@ -75,6 +75,8 @@ internal static class PgConnectionString
     private static string? ExistingFile(PluginContext context, string setting, string? path)
     {
         path = string.IsNullOrEmpty(path) ? null : context.ResolvePath(setting, path);
-        return path is null || File.Exists(path) ? path : throw new PluginSettingsException(setting, "The file does not exist on the worker.");
+        return path is null || File.Exists(path)
+            ? path
+            : throw new PluginSettingsException(setting, "The file does not exist on the worker.");
     }
 }

@@ -24,8 +24,10 @@ internal sealed record PgSlot(long Confirmed, bool IsLost, int? ActiveProcess)
 
     public static async Task<PgSlot?> FindAsync(PgSession session, CdcSettings settings) => (await session.QueryAsync(
         Query,
-        static row => row.GetBoolean(3) ? new PgSlot(row.GetInt64(0), row.GetBoolean(1), row[2] as int?) : throw new PluginSettingsException(
-            "slot.name", "The slot belongs to another database or does not use pgoutput. Choose another name."),
+        static row => row.GetBoolean(3)
+            ? new PgSlot(row.GetInt64(0), row.GetBoolean(1), row[2] as int?)
+            : throw new PluginSettingsException(
+                "slot.name", "The slot belongs to another database or does not use pgoutput. Choose another name."),
         settings.Options.SlotName)).SingleOrDefault();
 
     /// <summary>Waits until a previous task has released the slot. Returns null if the slot does not exist.</summary>
@@ -54,7 +56,8 @@ internal sealed record PgSlot(long Confirmed, bool IsLost, int? ActiveProcess)
     /// <summary>Creates a slot and returns the LSN at which it starts.</summary>
     /// <param name="reader">A session that starts a transaction in which it sees exactly the commits before that LSN.</param>
     /// <param name="isTemporary">Creates a separate slot only for that transaction, and drops it again.</param>
-    public static async Task<long> CreateAsync(CdcSettings settings, PgSession? reader, bool isTemporary, CancellationToken cancellationToken)
+    public static async Task<long> CreateAsync(
+        CdcSettings settings, PgSession? reader, bool isTemporary, CancellationToken cancellationToken)
     {
         var name = isTemporary ? $"snapshot_{Guid.NewGuid():N}" : settings.Options.SlotName;
         settings.Logger.CreatingSlot(name);

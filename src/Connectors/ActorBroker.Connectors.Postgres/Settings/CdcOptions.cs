@@ -45,7 +45,8 @@ internal enum NameAdjustment
 
 /// <summary>The settings of Debezium's PostgreSQL connector.</summary>
 [FixedSetting("topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy", Advice = "Use RegexRouter to rename topics.")]
-[FixedSetting("slot.failover", "false", Advice = "Create the failover slot with pg_create_logical_replication_slot before the first start.")]
+[FixedSetting("slot.failover", "false",
+    Advice = "Create the failover slot with pg_create_logical_replication_slot before the first start.")]
 [FixedSetting("flush.lsn.source", "true", Advice = "Set lsn.flush.mode=manual instead.")]
 [FixedSetting("signal.enabled.channels", "source", Advice = "Send signals through the table in signal.data.collection.")]
 [FixedSetting("sourceinfo.struct.maker", "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker")]

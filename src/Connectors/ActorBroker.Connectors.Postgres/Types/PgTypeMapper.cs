@@ -86,8 +86,8 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
         };
     }
 
-    private static PgMapping Text(string? name = null) =>
-        new(name is null ? ConnectSchema.String : PgMapping.Named(ConnectSchema.String, "data." + name), static text => text.ToString(), "");
+    private static PgMapping Text(string? name = null) => new(
+        name is null ? ConnectSchema.String : PgMapping.Named(ConnectSchema.String, "data." + name), static text => text.ToString(), "");
 
     private PgMapping Enum(PgType type)
     {

@@ -26,16 +26,21 @@ internal sealed record EnvelopeField(string? Parent, string Field, string Name)
         return new(parent, path[^1], prefix + (parts is [_, var name] ? name : string.Join('_', path)));
     }
 
-    public ConnectSchema SchemaIn(ConnectSchema envelope) =>
-        Child(Parent is null ? envelope : Child(envelope, Parent), Field) with { IsOptional = true, Default = null };
+    /// <summary>Returns null if the envelope has no such field. A column can exist in only some of the tables.</summary>
+    public BoundEnvelopeField? Bind(ConnectSchema envelope) =>
+        Child(Parent is null ? envelope : Child(envelope, Parent), Field) is { } schema
+            ? new(this, schema with { IsOptional = true, Default = null })
+            : null;
 
-    public object? ValueIn(ConnectStruct envelope, ConnectSchema schema)
+    private static ConnectSchema? Child(ConnectSchema? schema, string name) =>
+        schema?.IndexOf(name) is >= 0 and var index ? schema.Fields[index].Schema : null;
+}
+
+internal sealed record BoundEnvelopeField(EnvelopeField Entry, ConnectSchema Schema)
+{
+    public object? ValueIn(ConnectStruct envelope)
     {
-        var value = (Parent is null ? envelope : envelope[Parent] as ConnectStruct)?.GetWithoutDefault(Field);
-        return value is ConnectStruct inner ? new ConnectStruct(schema, inner.Values.ToArray()) : value;
+        var value = (Entry.Parent is null ? envelope : envelope[Entry.Parent] as ConnectStruct)?.GetWithoutDefault(Entry.Field);
+        return value is ConnectStruct inner ? new ConnectStruct(Schema, inner.Values.ToArray()) : value;
     }
-
-    private static ConnectSchema Child(ConnectSchema schema, string name) => schema.IndexOf(name) is >= 0 and var index
-        ? schema.Fields[index].Schema
-        : throw new ConnectDataException($"{schema} has no field named '{name}'. Check add.fields and add.headers.");
 }

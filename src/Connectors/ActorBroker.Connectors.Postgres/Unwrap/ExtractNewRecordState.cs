@@ -27,7 +27,8 @@ internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
             var (_, topic, inherited) = delete is { } previous && record.Offset is null && ReferenceEquals(previous.Key, record.Key.Value)
                 ? previous
                 : (null, record.Topic, record.Headers);
-            var operation = headers.Where(static header => header.Field == "op").Select(static header => new ConnectHeader(header.Name, "d"));
+            var operation = headers.Where(static header => header.Field == "op")
+                .Select(static header => new ConnectHeader(header.Name, "d"));
             return keepsTombstones ? record with { Topic = topic, Headers = [.. inherited, .. operation] } : null;
         }
 
@@ -61,19 +62,19 @@ internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
             Topic = topic.Length > 0 ? topic : record.Topic,
             Headers = headers.Length == 0 ? record.Headers : [.. record.Headers, .. AddedHeaders(envelope, layout)],
             Value = !isDelete || rewrites
-                ? Flatten(envelope, row, layout.Value, isDelete)
+                ? Flatten(envelope, row, layout, isDelete)
                 : new ConnectData(mode == "delete-to-tombstone" ? null : row.Schema, null),
         };
         lastDelete = isDelete ? (record.Key.Value, unwrapped.Topic, unwrapped.Headers) : null;
         return isDelete && mode == "drop" ? null : unwrapped;
     }
 
-    private IEnumerable<ConnectHeader> AddedHeaders(ConnectStruct envelope, RowLayout layout) =>
-        headers.Zip(layout.Headers, (header, schema) => new ConnectHeader(header.Name, new(schema, header.ValueIn(envelope, schema))));
+    private static IEnumerable<ConnectHeader> AddedHeaders(ConnectStruct envelope, RowLayout layout) =>
+        layout.Headers.Select(header => new ConnectHeader(header.Entry.Name, new(header.Schema, header.ValueIn(envelope))));
 
-    private ConnectStruct Flatten(ConnectStruct envelope, ConnectStruct row, ConnectSchema schema, bool isDelete)
+    private ConnectStruct Flatten(ConnectStruct envelope, ConnectStruct row, RowLayout layout, bool isDelete)
     {
-        var values = new object?[schema.Fields.Length];
+        var values = new object?[layout.Value.Fields.Length];
         var usesDefaults = rewrites && Options.ReplaceNullWithDefault;
         var index = 0;
         for (; index < row.Values.Length; index++)
@@ -86,25 +87,26 @@ internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
             values[index++] = isDelete ? "true" : "false";
         }
 
-        foreach (var field in fields)
+        foreach (var field in layout.Fields)
         {
-            values[index] = field.ValueIn(envelope, schema.Fields[index].Schema);
-            index++;
+            values[index++] = field.ValueIn(envelope);
         }
 
-        return new(schema, values);
+        return new(layout.Value, values);
     }
 
     private RowLayout Plan(ConnectSchema envelope)
     {
         var row = envelope.Fields[envelope.IndexOf("after")].Schema;
         ConnectField[] deleted = rewrites ? [new("__deleted", ConnectSchema.String.Optional())] : [];
-        var added = fields.Select(field => new ConnectField(field.Name, field.SchemaIn(envelope)));
-        var value = ConnectSchema.Struct([.. row.Fields, .. deleted, .. added]);
-        return new(
-            value with { Name = row.Name, Version = row.Version, Doc = row.Doc, Parameters = row.Parameters },
-            Array.ConvertAll(headers, header => header.SchemaIn(envelope)));
+        var added = Bind(fields);
+        var value = ConnectSchema.Struct(
+            [.. row.Fields, .. deleted, .. added.Select(static field => new ConnectField(field.Entry.Name, field.Schema))]);
+        return new(value with { Name = row.Name, Version = row.Version, Doc = row.Doc, Parameters = row.Parameters }, added, Bind(headers));
+
+        BoundEnvelopeField[] Bind(EnvelopeField[] entries) =>
+            [.. entries.Select(entry => entry.Bind(envelope)).OfType<BoundEnvelopeField>()];
     }
 
-    private sealed record RowLayout(ConnectSchema Value, ConnectSchema[] Headers);
+    private sealed record RowLayout(ConnectSchema Value, BoundEnvelopeField[] Fields, BoundEnvelopeField[] Headers);
 }

@@ -92,7 +92,8 @@ public sealed class CdcIncrementalTests(CdcServer server) : CdcTestBase(server)
     {
         Set("signal.data.collection=public.signals", "table.include.list=public.(t|keyless)", "incremental.snapshot.chunk.size=2",
             "snapshot.mode=no_data");
-        await SqlAsync($"CREATE TABLE signals (id text PRIMARY KEY, type text, data text); INSERT INTO t SELECT generate_series(1, {rows})");
+        await SqlAsync("CREATE TABLE signals (id text PRIMARY KEY, type text, data text)");
+        await SqlAsync($"INSERT INTO t SELECT generate_series(1, {rows})");
         await SnapshotAsync();
     }
 

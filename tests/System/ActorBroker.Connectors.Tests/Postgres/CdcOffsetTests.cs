@@ -92,7 +92,8 @@ public sealed class CdcOffsetTests(CdcServer server) : CdcTestBase(server)
 
     [Theory]
     [InlineData("SELECT pg_drop_replication_slot('s')", "does not exist", "snapshot.mode=when_needed", "r1")]
-    [InlineData("SELECT pg_replication_slot_advance('s', pg_current_wal_lsn())", "is already at", "offset.mismatch.strategy=trust_slot", "")]
+    [InlineData(
+        "SELECT pg_replication_slot_advance('s', pg_current_wal_lsn())", "is already at", "offset.mismatch.strategy=trust_slot", "")]
     [InlineData(
         """
         ALTER SYSTEM SET max_slot_wal_keep_size = 0; SELECT pg_reload_conf();
@@ -101,7 +102,8 @@ public sealed class CdcOffsetTests(CdcServer server) : CdcTestBase(server)
         ALTER SYSTEM RESET max_slot_wal_keep_size; SELECT pg_reload_conf();
         """,
         "was invalidated", "snapshot.mode=when_needed", "r1")]
-    public async Task A_slot_that_lost_changes_fails_the_task_until_the_gap_is_accepted(string sql, string error, string remedy, string rows)
+    public async Task A_slot_that_lost_changes_fails_the_task_until_the_gap_is_accepted(
+        string sql, string error, string remedy, string rows)
     {
         await SnapshotAsync();
         await StopAsync();

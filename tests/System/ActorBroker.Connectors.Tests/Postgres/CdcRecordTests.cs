@@ -10,7 +10,8 @@ public sealed class CdcRecordTests(CdcServer server) : CdcTestBase(server)
         await SnapshotAsync();
 
         var records = await ChangesAsync(
-            "UPDATE t SET v = 'b'; UPDATE t SET id = 2; ALTER TABLE t REPLICA IDENTITY FULL; UPDATE t SET v = 'c'; DELETE FROM t; TRUNCATE t");
+            "UPDATE t SET v = 'b'; UPDATE t SET id = 2; ALTER TABLE t REPLICA IDENTITY FULL;"
+            + "UPDATE t SET v = 'c'; DELETE FROM t; TRUNCATE t");
 
         Assert.Equal("u1,b d1 tombstone c2,b u2,c d2,c tombstone t", Brief(records));
         Assert.Null(Value(records[0])["before"]);

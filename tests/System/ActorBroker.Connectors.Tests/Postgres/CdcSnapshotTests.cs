@@ -117,10 +117,10 @@ public sealed class CdcSnapshotTests(CdcServer server) : CdcTestBase(server)
     [Fact]
     public async Task Settings_select_the_tables_and_rows_and_bound_the_batches()
     {
-        Set("snapshot.include.collection.list=public.t", "snapshot.select.statement.overrides=public.t", "snapshot.locking.mode=shared",
+        Set("snapshot.include.collection.list=public.[tu]", "snapshot.select.statement.overrides=public.t", "snapshot.locking.mode=shared",
             "snapshot.select.statement.overrides.public.t=SELECT v, id FROM t WHERE id > current_setting('my.min')::int;",
-            "database.initial.statements=SET my.min = 1", "max.queue.size.in.bytes=1");
-        await SqlAsync("CREATE TABLE a AS VALUES (0); INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c')");
+            "database.initial.statements=SET my.min = 1", "max.queue.size.in.bytes=1", "signal.data.collection=public.u");
+        await SqlAsync("CREATE TABLE a AS VALUES (0); INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c'); SELECT 9 INTO u");
 
         Assert.Equal("r2,b", Brief(await Source.ReadAsync(1)));
         Assert.Equal("r3,c", Brief(await SnapshotAsync()));

@@ -71,13 +71,15 @@ public abstract class CdcTestBase(CdcServer server) : IAsyncLifetime
         Encoding.UTF8.GetString(new ConnectJsonWriter { ReplaceNullWithDefault = false }.Payload(data)).Replace("\"", "");
 
     /// <summary>Describes records by operation and the row's non-null values, such as <c>c1,a d2 tombstone</c>.</summary>
-    protected static string Brief(IEnumerable<ConnectRecord> records) => string.Join(' ', records.Select(static record => Value(record) switch
+    protected static string Brief(IEnumerable<ConnectRecord> records) => string.Join(' ', records.Select(Brief));
+
+    private static object? Brief(ConnectRecord record) => Value(record) switch
     {
         null => "tombstone",
         var value when value.Schema.IndexOf("after") < 0 => value[0],
         var value => value["op"] + string.Join(',', ((value["after"] ?? value["before"]) as ConnectStruct)?.Values.ToArray()
             .OfType<object>() ?? []),
-    }));
+    };
 
     protected void Set(params string[] settings) =>
         Array.ForEach(settings, setting => Settings[setting.Split('=')[0]] = setting.Split('=', 2)[1]);

@@ -91,7 +91,8 @@ public sealed class CdcTypeTests(CdcServer server) : CdcTestBase(server)
     [Fact]
     public async Task Defaults_enter_the_schema_and_nulls_stay_null()
     {
-        await SqlAsync("CREATE TABLE d (a serial, b text DEFAULT 'it''s', c int DEFAULT -1, d timestamp DEFAULT now(), e int DEFAULT 1 + 1)");
+        await SqlAsync(
+            "CREATE TABLE d (a serial, b text DEFAULT 'it''s', c int DEFAULT -1, d timestamp DEFAULT now(), e int DEFAULT 1 + 1)");
         await SnapshotAsync();
 
         var row = Part(Assert.Single(await ChangesAsync("INSERT INTO d VALUES (1, NULL, NULL, NULL, NULL)")), "after");

@@ -63,7 +63,8 @@ public sealed class CdcValidationTests(CdcServer server) : CdcTestBase(server)
         await Server.WriteFileAsync("pg_hba.conf", "hostssl all reader all scram-sha-256 clientcert=verify-full\nhost all all all trust");
         await CrashServerAsync();
         await SqlAsync("CREATE ROLE reader LOGIN REPLICATION PASSWORD 'a;b=''c'; GRANT SELECT ON t TO reader; INSERT INTO t VALUES (1)");
-        Set("database.user=reader", "database.password=a;b='c", "database.sslmode=verify-full", $"database.sslrootcert={certificates.RootFile}",
+        Set("database.user=reader", "database.password=a;b='c", "database.sslmode=verify-full",
+            $"database.sslrootcert={certificates.RootFile}",
             $"database.sslcert={certificates.Write("client.crt", client.ExportCertificatePem())}",
             $"database.sslkey={certificates.Write("client.key", TestCertificates.KeyOf(client))}");
 

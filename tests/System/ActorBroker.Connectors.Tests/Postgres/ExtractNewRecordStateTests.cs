@@ -35,7 +35,8 @@ public sealed class ExtractNewRecordStateTests
     [Fact]
     public void Fields_of_the_envelope_become_fields_and_headers()
     {
-        var record = Create("add.fields=op,source.table,before.to add.fields.prefix=_ add.headers=table:from").Apply(Change("c", null, Row))!;
+        var record = Create("add.fields=op,source.table,before.to add.fields.prefix=_ add.headers=table:from")
+            .Apply(Change("c", null, Row))!;
 
         Assert.Equal("Struct{to=eu,_op=c,_source_table=orders}", JavaText.Of(record.Value.Value));
         Assert.Equal(new("__from", new(ConnectSchema.String.Optional(), "orders")), Assert.Single(record.Headers));
@@ -51,10 +52,10 @@ public sealed class ExtractNewRecordStateTests
     }
 
     [Fact]
-    public void Invalid_field_names_are_reported()
+    public void Malformed_fields_are_rejected_and_missing_fields_are_left_out()
     {
         Assert.Throws<PluginSettingsException>(() => Create("add.fields=a.b.c"));
-        Assert.Contains("'x'", Assert.Throws<ConnectDataException>(() => Create("add.fields=x").Apply(Change("c", null, Row))).Message);
+        Assert.Single(Create("add.fields=after.x").Apply(Change("c", null, Row))!.Value.Schema!.Fields);
     }
 
     private static ConnectRecord Change(string operation, ConnectStruct? before, ConnectStruct? after) =>
