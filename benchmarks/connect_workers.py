@@ -1,5 +1,6 @@
 """Starts Connect workers for benchmarks, each in its own process, and reads their CPU time and memory."""
 import contextlib
+import importlib
 import json
 import os
 import subprocess
@@ -12,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+harness = importlib.import_module("beside_kafka")  # The module is untyped.
 PROGRAM = os.environ.get("ACTORBROKER", str(Path(__file__).resolve().parent.parent / "artifacts/actorbroker/actorbroker"))
 JSON_CONVERTER = "org.apache.kafka.connect.json.JsonConverter"
 TIMEOUT_SECONDS = 120
@@ -96,3 +98,12 @@ def start_worker(java: Path | None, bootstrap: str, port: int, directory: Path, 
                 process.wait(20)
             except subprocess.TimeoutExpired:
                 process.kill()
+
+
+def print_table(results: dict[str, dict[str, float]]) -> None:
+    columns = dict(results)
+    if "Java" in results:
+        columns["ratio"] = {key: ours / results["Java"][key] for key, ours in results["ActorBroker"].items()}
+    print(f"| | {' | '.join(columns)} |\n|---{'|---' * len(columns)}|")
+    for key in results["ActorBroker"]:
+        print(f"| {key} | {' | '.join(harness.figure(column[key]) for column in columns.values())} |")
