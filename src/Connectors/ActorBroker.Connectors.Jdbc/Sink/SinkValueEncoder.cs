@@ -47,7 +47,22 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
     }
 
     /// <exception cref="ConnectDataException">The value does not suit the column.</exception>
-    public object? Encode(JdbcField field, SqlColumn column) => field.Value switch
+    public object? Encode(JdbcField field, SqlColumn column) => EncodeValue(field, column) switch
+    {
+        var value when database is not MySqlDatabase => value,
+        // MySQL compares text with a number as numbers, so the key 0 would match 'a', and the key '7-b' would match 7.
+        IFormattable number when column.Kind is SqlKind.Text or SqlKind.Bytes => number.ToString(null, CultureInfo.InvariantCulture),
+        string text when column.IsNumber => RequireNumber(text, column),
+        byte[] bytes when column.IsNumber => RequireNumber(Encoding.UTF8.GetString(bytes), column),
+        var value => value,
+    };
+
+    private static string RequireNumber(string text, SqlColumn column) =>
+        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number)
+            ? text
+            : throw Unsuitable(column, "a value that is not a number");
+
+    private object? EncodeValue(JdbcField field, SqlColumn column) => field.Value switch
     {
         null => null,
         string text => EncodeText(field, text, column),

@@ -18,6 +18,24 @@ public abstract class JdbcSinkTests(TestDatabase database) : JdbcTestBase(databa
     }
 
     [Fact]
+    public async Task A_numeric_key_deletes_only_the_same_text()
+    {
+        await SqlAsync("CREATE TABLE @t (id VARCHAR(9) PRIMARY KEY); INSERT INTO @t VALUES ('007'), ('7'), ('a')");
+        await using var sink = Sink($"{Upsert}|delete.enabled=true");
+        await sink.WriteAsync(Tombstone(7), Tombstone(0), Tombstone(0) with { Key = new(ConnectSchema.Float64, 0.0) });
+        Assert.Equal("007;a", await RowsAsync());
+    }
+
+    [Fact]
+    public async Task A_text_key_deletes_only_the_same_number()
+    {
+        await SqlAsync("CREATE TABLE @t (id INT PRIMARY KEY); INSERT INTO @t VALUES (0), (7), (8)");
+        await using var sink = Sink($"{Upsert}|delete.enabled=true", tolerant: true);
+        await sink.WriteAsync([.. "a 7-b 8".Split(' ').Select(key => Tombstone(0) with { Key = key })]);
+        Assert.Equal("0;7", await RowsAsync());
+    }
+
+    [Fact]
     public async Task Update_mode_changes_only_existing_rows()
     {
         await SqlAsync("CREATE TABLE @t (id INT, name TEXT); INSERT INTO @t VALUES (1, 'a')");
