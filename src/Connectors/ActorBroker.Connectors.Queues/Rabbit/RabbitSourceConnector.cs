@@ -26,9 +26,10 @@ internal sealed class RabbitSourceConnector : QueueSourceConnector<RabbitSourceO
 
     protected override TimeSpan? ReconnectDelay(TimeSpan waited) => Options.Reconnects ? Options.ReconnectDelay : null;
 
-    private void ReducePrefetch()
+    /// <summary>Goes straight to a count that fits, because each requeue counts towards a quorum queue's delivery limit.</summary>
+    private void ReducePrefetch(int capacity)
     {
-        prefetch = Math.Max(1, prefetch / 2);
+        prefetch = Math.Max(1, Math.Min(prefetch, capacity / (Options.IsPrefetchGlobal ? 1 : Options.Queues.Count)) / 2);
         Context.Logger.PrefetchReduced(prefetch);
     }
 }

@@ -11,10 +11,10 @@ namespace ActorBroker.Connectors.Queues.Rabbit;
 /// acknowledgement always covers an unbroken prefix.
 /// </summary>
 /// <param name="onOverflow">
-/// Called when prefetched messages exceed the memory budget. RabbitMQ limits only their number, so the subscription leaves
-/// the rest to be requeued, and ends once those that it kept are acknowledged.
+/// Called with the number of messages that filled the memory budget. RabbitMQ has no limit in bytes, so the subscription
+/// leaves the rest to be requeued, and ends once those that it kept are acknowledged.
 /// </param>
-internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginContext context, ushort prefetch, Action onOverflow)
+internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginContext context, ushort prefetch, Action<int> onOverflow)
     : QueueSubscription
 {
     private const int HeaderBytes = 1024;
@@ -22,6 +22,7 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
     private readonly Lock gate = new();
     private IConnection? connection;
     private IChannel? channel;
+    private int pending;
     private long pendingBytes;
     private bool hasOverflowed;
 
@@ -90,6 +91,7 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
         bool isDrained;
         lock (gate)
         {
+            pending -= deliveries.Count;
             pendingBytes -= deliveries.Sum(static delivery => delivery.Bytes);
             isDrained = hasOverflowed && pendingBytes == 0;
         }
@@ -133,7 +135,7 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
             if (!hasOverflowed && prefetch > 1 && pendingBytes > context.BufferLimitBytes)
             {
                 hasOverflowed = true;
-                onOverflow();
+                onOverflow(pending);
             }
 
             if (hasOverflowed)
@@ -141,6 +143,7 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
                 return Task.CompletedTask;
             }
 
+            pending++;
             pendingBytes += bytes;
         }
 

@@ -19,11 +19,11 @@ public sealed class QueueServers : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(Rabbit.DisposeAsync().AsTask(), ActiveMq.DisposeAsync().AsTask());
 
     /// <summary>Declares a RabbitMQ queue, and runs an action on a new channel.</summary>
-    public async Task WithQueueAsync(string queue, Func<IChannel, Task> action)
+    public async Task WithQueueAsync(string queue, Func<IChannel, Task> action, Dictionary<string, object?>? arguments = null)
     {
         await using var connection = await new ConnectionFactory { HostName = "127.0.0.1", Port = Rabbit.Port }.CreateConnectionAsync();
         await using var channel = await connection.CreateChannelAsync(new(true, true));
-        await channel.QueueDeclareAsync(queue, durable: true, exclusive: false, autoDelete: false);
+        await channel.QueueDeclareAsync(queue, durable: true, exclusive: false, autoDelete: false, arguments);
         await action(channel);
     }
 

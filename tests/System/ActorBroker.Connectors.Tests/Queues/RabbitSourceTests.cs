@@ -12,6 +12,7 @@ public sealed class RabbitSourceTests(QueueServers servers)
 {
     private readonly string queue = $"q{Guid.NewGuid():N}";
     private PluginContext context = new();
+    private Dictionary<string, object?>? queueArguments;
 
     [Fact]
     public async Task A_message_becomes_a_key_a_body_and_headers()
@@ -93,6 +94,35 @@ public sealed class RabbitSourceTests(QueueServers servers)
     }
 
     [Fact]
+    public async Task A_small_memory_budget_does_not_exhaust_the_delivery_limit_of_a_quorum_queue()
+    {
+        context = new() { BufferLimitBytes = 1500 };
+        queueArguments = new() { ["x-queue-type"] = "quorum", ["x-delivery-limit"] = 2 };
+        const string Bodies = "abcdefghijklmnopqrstuvwxyz";
+        await SendAsync([.. Bodies.Select(char.ToString)]);
+        await using var source = Source();
+        var received = new SortedSet<char>();
+        while (received.Count < Bodies.Length)
+        {
+            received.UnionWith(await ReadAsync(source, 1));
+            await source.CommitAsync();
+        }
+
+        Assert.Equal(Bodies, string.Concat(received));
+    }
+
+    [Fact]
+    public async Task A_quorum_queue_redelivers_what_a_stopped_task_did_not_acknowledge()
+    {
+        queueArguments = new() { ["x-queue-type"] = "quorum" };
+        await SendAsync("a");
+        await using var source = Source();
+        Assert.Equal("a", await ReadAsync(source, 1));
+        await source.StopAsync();
+        Assert.Equal(1L, (await source.ReadAsync(1))[0].Headers.Single(static header => header.Name == "x-delivery-count").Data.Value);
+    }
+
+    [Fact]
     public async Task A_deleted_queue_fails_the_task()
     {
         await SendAsync("a");
@@ -156,5 +186,5 @@ public sealed class RabbitSourceTests(QueueServers servers)
         {
             await channel.BasicPublishAsync("", queue, Encoding.UTF8.GetBytes(body));
         }
-    });
+    }, queueArguments);
 }
