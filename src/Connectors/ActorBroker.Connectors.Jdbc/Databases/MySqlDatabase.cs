@@ -62,10 +62,10 @@ internal sealed class MySqlDatabase : SqlDatabase
         url.Take("characterEncoding", "UTF-8", "utf8", "utf8mb4");
         url.Take("zeroDateTimeBehavior", "CONVERT_TO_NULL", "convertToNull");
         if (new[] { url.Take("serverTimezone"), url.Take("connectionTimeZone") }.Any(zone =>
-            zone is not (null or "UTC") && zone != options.TimeZone))
+            zone is not (null or "UTC" or "GMT" or "Etc/UTC") && zone != options.TimeZone))
         {
             throw JdbcUrl.Invalid(
-                "The time zone in the URL differs from db.timezone. Set db.timezone to the zone of the DATETIME columns.");
+                "The time zone in the URL differs from db.timezone. Remove it: only db.timezone sets the zone of DATETIME columns.");
         }
     }
 

@@ -57,6 +57,8 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
             Timeout = Math.Min(new[] { url.TakeNumber("connectTimeout"), url.TakeNumber("loginTimeout") }.Max() ?? 30, 1024),
             CommandTimeout = url.TakeNumber("socketTimeout") ?? 0,
             TcpKeepAliveTime = url.TakeFlag("tcpKeepAlive") == false ? 0 : 30,
+            ChannelBinding =
+                Enum.Parse<ChannelBinding>(url.Take("channelBinding", "disable", "prefer", "require") ?? "prefer", ignoreCase: true),
             GssEncryptionMode = GssEncryptionMode.Disable,
             Pooling = false,
             Enlist = false,
@@ -70,6 +72,7 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
         // These values describe what the connector always does.
         url.Take("stringtype", "unspecified");
         url.Take("reWriteBatchedInserts", "true");
+        url.Take("gssEncMode", "disable");
         url.Take("prepareThreshold", "0");
     }
 
