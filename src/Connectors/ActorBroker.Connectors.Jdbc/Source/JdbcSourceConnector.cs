@@ -26,6 +26,7 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
         {
             await database.OpenAsync(deadline.Token, retry: false);
             (setting, action) = Options.Query is "" ? ("table.whitelist", "read the tables") : ("query", "run the query");
+            await selector.ValidateNamesAsync(deadline.Token);
             SqlTableName?[] tables = Options.Query is "" ? [.. await selector.ListAsync(deadline.Token)] : [null];
             foreach (var table in tables)
             {

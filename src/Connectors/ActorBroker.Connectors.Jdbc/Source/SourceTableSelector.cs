@@ -23,6 +23,27 @@ internal sealed class SourceTableSelector(JdbcSourceOptions options, SqlDatabase
             : tables;
     }
 
+    /// <summary>Rejects a listed name that misses an existing table by its type or case. Other tables can be created later.</summary>
+    public async Task ValidateNamesAsync(CancellationToken cancellationToken)
+    {
+        var all = await database.ListTablesAsync(cancellationToken);
+        foreach (var name in options.IncludedNames)
+        {
+            var named = all.FindAll(table => IsNamed([name], table.Name, allowsUnqualified: true));
+            if (named.FindAll(table => IsSelected(table.Name)) is [var first, ..] selected
+                && !selected.Exists(table => options.TableTypes.Contains(table.Type)))
+            {
+                throw new PluginSettingsException("table.types", $"{first.Name} is a {first.Type}. Add {first.Type} to table.types.");
+            }
+
+            if (named is [] && all.Find(table => name.Equals(table.Name.Name, StringComparison.OrdinalIgnoreCase)
+                || name.Equals($"{table.Name}", StringComparison.OrdinalIgnoreCase)) is { } similar)
+            {
+                throw new PluginSettingsException("table.whitelist", $"Table names are case-sensitive. Did you mean {similar.Name}?");
+            }
+        }
+    }
+
     /// <summary>Returns an empty name if the column is to be detected.</summary>
     public string IncrementingColumnOf(SqlTableName? table) => Lookup(incrementing, table)?[0] ?? options.IncrementingColumn;
 

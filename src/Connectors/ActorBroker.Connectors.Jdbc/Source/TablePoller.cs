@@ -67,38 +67,23 @@ internal sealed class TablePoller(
     private async IAsyncEnumerable<SourceBatch> ReadRowsAsync(
         DbCommand command, SourceRowDecoder rows, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (records, bytes, isFinished) = (new List<ConnectRecord>(), 0L, false);
+        var (records, bytes) = (new List<ConnectRecord>(), 0L);
         var (current, complete) = (cursor!.Value, cursor.Value);
-        var reader = await command.ExecuteReaderAsync(cancellationToken);
-        try
+        await foreach (var reader in SourceRowStream.ReadAsync(database, command, options.MaxBatchRows, cancellationToken))
         {
-            while (await reader.ReadAsync(cancellationToken))
+            // A position is complete only once a row with another one follows.
+            if (query.ReadCursor(reader) is var next && next != current)
             {
-                // A position is complete only once a row with another one follows.
-                if (query.ReadCursor(reader) is var next && next != current)
-                {
-                    (complete, current) = (current, next);
-                }
-
-                if (records.Count >= options.MaxBatchRows || bytes > maxBatchBytes)
-                {
-                    yield return CreateBatch(records, complete);
-                    (records, bytes) = ([], 0);
-                }
-
-                records.Add(new() { Topic = topic, Value = rows.Decode(reader, ref bytes) });
+                (complete, current) = (current, next);
             }
 
-            if (await reader.NextResultAsync(cancellationToken))
+            if (records.Count >= options.MaxBatchRows || bytes > maxBatchBytes)
             {
-                throw new PluginSettingsException("query.suffix", "The query and its suffix must form a single statement.");
+                yield return CreateBatch(records, complete);
+                (records, bytes) = ([], 0);
             }
 
-            isFinished = true;
-        }
-        finally
-        {
-            await (isFinished ? reader.DisposeAsync() : AbandonAsync(command, reader));
+            records.Add(new() { Topic = topic, Value = rows.Decode(reader, ref bytes) });
         }
 
         // Before the last batch, so that a paused task holds no locks.
@@ -106,20 +91,6 @@ internal sealed class TablePoller(
         if (records.Count > 0)
         {
             yield return CreateBatch(records, current);
-        }
-    }
-
-    /// <summary>Cancels the query, because closing its reader would first receive all remaining rows.</summary>
-    private static async ValueTask AbandonAsync(DbCommand command, DbDataReader reader)
-    {
-        try
-        {
-            command.Cancel();
-            await reader.DisposeAsync();
-        }
-        catch (Exception error) when (error is DbException or OperationCanceledException or InvalidOperationException)
-        {
-            // The caller closes the connection next, and reports the original failure.
         }
     }
 

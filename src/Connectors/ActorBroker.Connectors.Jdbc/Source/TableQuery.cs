@@ -10,6 +10,7 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
 {
     // The line break ends a trailing comment.
     private readonly string source = (table is null ? $"({options.Query}\n)" : database.Quote(table)) + " AS q";
+    private readonly string suffix = options.QuerySuffix.TrimEnd(';');
 
     private string? id;
     private string? timestamp;
@@ -44,7 +45,7 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
 
         // Drivers report the base column's NOT NULL even where a query adds nulls.
         var addsNulls = table is null
-            ? NullProducingKeyword().IsMatch(options.Query)
+            ? NullProducingKeyword().IsMatch(options.Query) || (database is SqliteDatabase && Subquery().IsMatch(options.Query))
             : database is SqliteDatabase && (await database.DescribeTableAsync(table, cancellationToken))?.Type == "VIEW";
         return addsNulls ? columns.ConvertAll(static column => column with { IsNullable = true }) : columns;
     }
@@ -61,7 +62,7 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
     {
         if (id is null && timestamp is null)
         {
-            return database.CreateCommand($"{(table is null ? options.Query : $"SELECT * FROM {source}")}\n{options.QuerySuffix}", []);
+            return database.CreateCommand($"{(table is null ? options.Query : $"SELECT * FROM {source}")}\n{suffix}", []);
         }
 
         var values = new List<object?>();
@@ -85,16 +86,20 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
         }
 
         var rows = $"FROM {source} WHERE {string.Join(" AND ", conditions)}";
-        var order = $"ORDER BY {string.Join(", ", new[] { timestamp, id }.OfType<string>())}";
+        var keys = string.Join(", ", new[] { timestamp, id }.OfType<string>());
         var select = $"SELECT q.*, {id ?? "NULL"} AS connect_id, {timestamp ?? "NULL"} AS connect_timestamp {rows}";
+        if ((id is not null && table is not null) || !LimitKeyword().IsMatch(suffix))
+        {
+            return database.CreateCommand($"{select} ORDER BY {keys} {suffix}", values);
+        }
 
-        // Without an id, a limit must not end among the rows of one timestamp.
+        // A limit must not end among the rows of one position, which share a timestamp or come from a join.
+        var page = $"(SELECT {timestamp ?? id} AS major, {id ?? timestamp} AS minor {rows} ORDER BY {keys} {suffix}\n) AS l";
+        var tieBreak = id is null || timestamp is null
+            ? ""
+            : $"AND ({keys}) <= (SELECT major, minor FROM {page} ORDER BY major DESC, minor DESC LIMIT 1)";
         return database.CreateCommand(
-            id is null && LimitKeyword().IsMatch(options.QuerySuffix)
-                ? $"{select} AND {timestamp} <= "
-                    + $"(SELECT MAX(t) FROM (SELECT {timestamp} AS t {rows} {order} {options.QuerySuffix}\n) AS l) {order}"
-                : $"{select} {order} {options.QuerySuffix}",
-            values);
+            $"{select} AND {timestamp ?? id} <= (SELECT MAX(major) FROM {page}) {tieBreak} ORDER BY {keys}", values);
 
         string Bind(object? value)
         {
@@ -169,6 +174,9 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
 
     [GeneratedRegex(@"\b(LEFT|RIGHT|FULL|UNION|ROLLUP|CUBE|GROUPING)\b", RegexOptions.IgnoreCase)]
     private static partial Regex NullProducingKeyword();
+
+    [GeneratedRegex(@"\(\s*SELECT\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Subquery();
 
     [GeneratedRegex(@"\b(LIMIT|FETCH)\b", RegexOptions.IgnoreCase)]
     private static partial Regex LimitKeyword();

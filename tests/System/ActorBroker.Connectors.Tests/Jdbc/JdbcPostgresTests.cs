@@ -27,6 +27,13 @@ public sealed class JdbcPostgresTests(PostgresTestDatabase database) : JdbcSourc
     }
 
     [Fact]
+    public async Task Each_batch_is_a_statement_so_that_statement_timeout_does_not_limit_the_table()
+    {
+        await using var source = Source("batch.max.rows=2|query=SELECT statement_timestamp()::text AS id FROM generate_series(1, 6)");
+        Assert.Equal([2, 2, 2], (await source.ReadAsync(6)).CountBy(Json).Select(static statement => statement.Value));
+    }
+
+    [Fact]
     public async Task The_window_ends_at_the_resolution_of_the_column()
     {
         await SqlAsync("CREATE TABLE @t (ts TIMESTAMP(0) NOT NULL)");
@@ -150,6 +157,9 @@ public sealed class JdbcPostgresTests(PostgresTestDatabase database) : JdbcSourc
             + "query=SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
         var trusted = $"{untrusted}|connection.sslrootcert={Database.Certificates.RootFile}";
         Assert.Equal("""{"ssl":true}""", Json(await ReadFirstAsync(trusted)));
+        const string Bound = "connection.channelBinding=require|connection.gssEncMode=disable";
+        Assert.Equal("""{"ssl":true}""", Json(await ReadFirstAsync($"{trusted}|{Bound}")));
+        Assert.StartsWith("connection.url: Failed", await ValidationErrorAsync($"{untrusted}|{Bound}|connection.sslmode=disable"));
         Assert.Contains("SSL", await ValidationErrorAsync(untrusted));
         Assert.Contains("password", await ValidationErrorAsync($"{trusted}|connection.password="));
     }

@@ -56,6 +56,33 @@ public abstract class JdbcSourceTests(TestDatabase database) : JdbcSinkTests(dat
         Assert.Equal("4", await ReadIdsAsync(source, 1));
     }
 
+    [Theory]
+    [InlineData("mode=incrementing")]
+    [InlineData($"{ByTimestamp}|mode=timestamp+incrementing")]
+    public async Task A_limit_among_the_joined_rows_of_one_id_loses_none(string mode)
+    {
+        await CreateEventsAsync("2020-01-01", "2020-01-01", "2020-01-02");
+        await using var source = Source($"{mode}|incrementing.column.name=id|query=SELECT a.* FROM @t a, @t b|query.suffix=LIMIT 2");
+        Assert.Equal("1 1 1", await ReadIdsAsync(source, 1));
+        Assert.Equal("2 2 2 3 3 3", await ReadIdsAsync(source, 6));
+    }
+
+    [Fact]
+    public async Task A_subquery_without_a_row_is_null()
+    {
+        await CreateEventsAsync("2020-01-01");
+        Assert.Equal("""{"ts":null}""", Json(await ReadFirstAsync("query=SELECT (SELECT ts FROM @t WHERE id = 2) AS ts FROM @t")));
+    }
+
+    [Fact]
+    public async Task Validation_names_a_listed_table_that_would_never_be_read()
+    {
+        await SqlAsync("CREATE VIEW @t AS SELECT 1 AS id; CREATE TABLE @t_a (id INT)");
+        Assert.Contains("Add VIEW to table.types", await ValidationErrorAsync("table.whitelist=@t_a,@t"));
+        Assert.Contains($"{Table}_a", await ValidationErrorAsync("table.whitelist=@t_A"));
+        await SourceConnector("table.whitelist=@t,@t_future|table.types=VIEW").ValidateAsync(default);
+    }
+
     [Fact]
     public async Task An_old_Java_offset_resumes_and_the_last_row_is_not_repeated()
     {
