@@ -14,9 +14,11 @@ internal sealed class ReplaceFieldOptions : NullReplacingOptions
     public IReadOnlyList<string> Renames { get; init; } = [];
 
     [Setting("whitelist", "Obsolete and without effect, as in Kafka 4. Use include.", Importance = SettingImportance.Low)]
+    [ObsoleteSetting("Rename it to include: since Kafka 4, whitelist removes no fields.")]
     public string? ObsoleteInclude { get; init; }
 
     [Setting("blacklist", "Obsolete and without effect, as in Kafka 4. Use exclude.", Importance = SettingImportance.Low)]
+    [ObsoleteSetting("Rename it to exclude: since Kafka 4, blacklist removes no fields.")]
     public string? ObsoleteExclude { get; init; }
 }
 

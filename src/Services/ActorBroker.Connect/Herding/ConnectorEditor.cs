@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
@@ -69,6 +70,12 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
             + ValidationHint;
     }
 
+    private static IEnumerable<PluginSettingError> FindObsolete(ConnectorCheck report, Dictionary<string, string> settings) =>
+        from setting in report.Settings
+        where !string.IsNullOrWhiteSpace(settings.GetValueOrDefault(setting.Name))
+        from obsolete in setting.Definition.Property.GetCustomAttributes<ObsoleteSettingAttribute>()
+        select new PluginSettingError(setting.Name, $"{setting.Name} is obsolete. {obsolete.Advice}");
+
     private ConfigRecord[] Decide(ConfigState state, string name, Dictionary<string, string> settings, TargetState? target)
     {
         var record = ConfigRecord.Connector(name, settings, owner);
@@ -124,6 +131,7 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
             throw BadRequest(prepared.Setup.Redact(error.Message));
         }
 
+        errors.AddRange(FindObsolete(report, settings));
         var found = errors.Count + report.Errors.Count > 0 ? report.Errors : await ProbeAsync(prepared.Setup.Context).ConfigureAwait(true);
         var further = found.Where(error => !errors.Exists(known => known.Setting == error.Setting))
             .Select(error => error with { Message = prepared.Setup.Redact(error.Message) });

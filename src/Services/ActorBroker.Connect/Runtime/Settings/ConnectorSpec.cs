@@ -16,6 +16,9 @@ internal sealed class ConnectorSpec
     {
         (this.runtime, this.context) = (runtime, context);
         reader = new ConnectorSettingsReader(context.ConnectorSettings);
+
+        // JSON has no comments, so tutorials annotate their configurations with such members.
+        reader.Take("_comment");
         Common = reader.Bind<FrameworkOptions>();
         var entry = runtime.Catalog.Resolve(PluginKind.Connector, Common.Class, "connector.class", Common.Version);
         reader.Amend("connector.plugin.version", "STRING", entry.Version);
