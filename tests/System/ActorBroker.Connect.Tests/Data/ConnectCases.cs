@@ -12,10 +12,7 @@ public sealed class ConnectCases(ITestOutputHelper output)
 {
     private static readonly PluginCatalog Catalog = new([], NullLogger.Instance);
 
-    /// <summary>A relative path starts at the root of the checkout, because the test host changes the working directory.</summary>
-    private static string Folder => Path.Combine(Checkout.Root, Environment.GetEnvironmentVariable("CONNECT_CASES") is { Length: > 0 } named
-        ? named
-        : "tests/System/ActorBroker.Connect.Tests/Data/Cases");
+    private static string Folder => CaseFolder.Named ?? Path.Combine(Checkout.Root, "tests/System/ActorBroker.Connect.Tests/Data/Cases");
 
     [Fact]
     public async Task Transforms_and_converters_give_the_results_of_Kafka()
@@ -23,7 +20,7 @@ public sealed class ConnectCases(ITestOutputHelper output)
         Assert.True(Directory.Exists(Folder), $"{Folder} does not exist. Set CONNECT_CASES to a folder of cases.");
         var cases = Directory.GetFiles(Folder, "*.json")
             .SelectMany(file => JsonNode.Parse(File.ReadAllText(file)) as JsonArray ?? []).OfType<JsonObject>().ToList();
-        Assert.True(cases.Count > 0, $"{Folder} has no transform or converter cases.");
+        Assert.True(cases.Count > 0 || File.Exists(Path.Combine(Folder, "rest.json")), $"{Folder} has no cases.");
 
         var failures = new List<string>();
         foreach (var test in cases)

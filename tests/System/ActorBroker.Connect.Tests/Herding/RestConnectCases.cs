@@ -15,8 +15,7 @@ public sealed class RecordedRestTheoryAttribute : TheoryAttribute
 
     public static string Recording => Path.Combine(Folder!, "rest.json");
 
-    private static string? Folder =>
-        Environment.GetEnvironmentVariable("CONNECT_CASES") is [_, ..] folder ? Path.Combine(Checkout.Root, folder) : null;
+    private static string? Folder => CaseFolder.Named;
 }
 
 /// <summary>Replays the requests that were recorded against Java's worker, and compares the responses, files and topics.</summary>
