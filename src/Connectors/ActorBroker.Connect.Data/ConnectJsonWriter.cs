@@ -61,7 +61,8 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
             string text => output.String(text),
             long number => output.Integer(number),
             int number => output.Integer(number),
-            ConnectStruct fields when encoded is not null => WriteStruct(encoded, fields),
+            ConnectStruct fields when encoded is not null =>
+                WriteStruct(schema!.Target is null ? encoded : schemas.Get(fields.Schema), fields),
             ConnectMap map => WriteMap(encoded, schema, map),
             bool flag => output.Raw(flag ? "true"u8 : "false"u8),
             double number => output.Float(number),
@@ -172,6 +173,8 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
                 Member("values");
                 WriteSchema(encoded.Values, schema.ValueSchema, null);
                 break;
+            case ConnectType.Struct when schema.Target is not null:
+                throw new ConnectDataException($"An envelope cannot hold the recursive schema {schema}. Set schemas.enable=false.");
             case ConnectType.Struct:
                 Member("fields").Raw('[');
                 foreach (var (index, field) in schema.Fields.Index())

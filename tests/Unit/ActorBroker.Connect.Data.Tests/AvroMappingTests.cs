@@ -104,7 +104,7 @@ public sealed class AvroMappingTests
     [InlineData("\"double\"", "00", "invalid")]
     [InlineData("""["null","int"]""", "04", "out of range")]
     [InlineData("""{"type":"array","items":{"type":"record","name":"E","fields":[]}}""", "FEFFFFFFFF7F", "too many")]
-    [InlineData("""{"type":"record","name":"N","fields":[{"name":"next","type":["null","N"]}]}""", "00", "contains itself")]
+    [InlineData("""{"type":"record","name":"N","fields":[{"name":"next","type":"N"}]}""", "00", "levels")]
     public void InvalidInputIsADataError(string schema, string hex, string message) => Assert.Contains(message,
         Assert.Throws<ConnectDataException>(() => new ConnectAvroReader(AvroSchema.Parse(new(schema)), new())
             .Read(Convert.FromHexString(hex))).Message);

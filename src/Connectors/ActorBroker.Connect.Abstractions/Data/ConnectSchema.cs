@@ -44,7 +44,7 @@ public sealed record ConnectSchema
     {
         (Type, IsOptional, Name, Version, Doc) = (other.Type, other.IsOptional, other.Name, other.Version, other.Doc);
         (Fields, KeySchema, ValueSchema, Parameters) = (other.Fields, other.KeySchema, other.ValueSchema, other.Parameters);
-        (indexes, defaultValue) = (other.indexes, other.defaultValue);
+        (indexes, defaultValue, Target) = (other.indexes, other.defaultValue, other.Target);
     }
 
     /// <summary>Gets the required int8 schema.</summary>
@@ -130,6 +130,7 @@ public sealed record ConnectSchema
     }
 
     /// <summary>Gets the fields of a struct. Other types have none.</summary>
+    /// <remarks>Where a struct contains itself, the inner schema has no fields. Use the value's own schema there.</remarks>
     public ImmutableArray<ConnectField> Fields { get; } = [];
 
     /// <summary>Gets the schema of a map's keys. Null means that they are schemaless.</summary>
@@ -143,6 +144,12 @@ public sealed record ConnectSchema
     public int Scale => int.TryParse(GetParameter("scale"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var scale)
         ? scale
         : throw new ConnectDataException("A Decimal schema needs an integer parameter named 'scale'.");
+
+    /// <summary>Gets the enclosing struct that this schema refers to, if it is recursive.</summary>
+    internal RecursionTarget? Target { get; init; }
+
+    /// <summary>Gets the schema that the values have.</summary>
+    internal ConnectSchema Resolved => Target?.Schema ?? this;
 
     /// <summary>Returns the required schema of a type other than array, map and struct.</summary>
     public static ConnectSchema Primitive(ConnectType type) => type switch
@@ -224,6 +231,7 @@ public sealed record ConnectSchema
     private bool HasContentOf(ConnectSchema other) =>
         GetHashCode() == other.GetHashCode()
         && (Type, IsOptional, Name, Version, Doc) == (other.Type, other.IsOptional, other.Name, other.Version, other.Doc)
+        && Target == other.Target
         && KeySchema == other.KeySchema
         && ValueSchema == other.ValueSchema
         && Fields.AsSpan().SequenceEqual(other.Fields.AsSpan())

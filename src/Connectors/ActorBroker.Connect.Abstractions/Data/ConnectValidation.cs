@@ -12,7 +12,7 @@ internal static class ConnectValidation
 
         if (value is not null && schema.Type >= ConnectType.Array)
         {
-            CheckContent(schema, value, field);
+            CheckContent(schema.Resolved, value, field);
         }
     }
 
@@ -43,7 +43,7 @@ internal static class ConnectValidation
             ConnectType.Bytes => value is byte[],
             ConnectType.Array => value is IReadOnlyList<object?>,
             ConnectType.Map => value is ConnectMap,
-            _ => value is ConnectStruct inner && inner.Schema == schema,
+            _ => value is ConnectStruct inner && inner.Schema == schema.Resolved,
         },
         ConnectLogicalType.Decimal => value is ConnectDecimal,
         _ => value is ConnectInstant,

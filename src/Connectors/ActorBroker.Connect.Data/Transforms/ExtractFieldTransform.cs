@@ -28,6 +28,7 @@ internal abstract class ExtractFieldTransform(bool isKey) : DataTransform<Extrac
             var input = value is null ? null : RequireStruct(value);
             var index = StructProjection.RequireField(input?.Schema ?? schema, name);
             (schema, value) = input is null ? new(schema.Fields[index].Schema, null) : StructProjection.Field(input, index, useDefault);
+            schema = schema?.Target is null ? schema : value is null ? schema.Resolved.Optional() : schema.Resolved;
         }
 
         return Replace(record, new ConnectData(schema, value));

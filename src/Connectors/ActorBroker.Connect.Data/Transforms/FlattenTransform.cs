@@ -79,6 +79,8 @@ internal abstract class FlattenTransform(bool isKey) : DataTransform<FlattenOpti
             var (isOptional, fallback) = (isParentOptional || schema.IsOptional, schema.Default ?? parentDefault?[i]);
             return schema.Type switch
             {
+                _ when schema.Target is not null =>
+                    throw new ConnectDataException($"Cannot flatten the recursive field '{name}'. Exclude it with ReplaceField."),
                 ConnectType.Struct => Leaves(schema, name, isOptional, fallback as ConnectStruct),
                 ConnectType.Map => throw new ConnectDataException($"Cannot flatten the map '{name}'. Exclude it with ReplaceField."),
                 _ => [new(name, schema with { IsOptional = isOptional, Default = fallback })],

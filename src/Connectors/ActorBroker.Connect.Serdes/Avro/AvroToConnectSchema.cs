@@ -10,9 +10,9 @@ namespace ActorBroker.Connect.Serdes;
 internal sealed class AvroToConnectSchema(AvroMappingOptions options)
 {
     // Connect repeats a named type at each use, so a short Avro schema can expand exponentially.
-    private const int MaxNodes = 100_000;
+    public const int MaxNodes = 100_000;
 
-    private readonly HashSet<AvroType> enclosing = [];
+    private readonly Dictionary<AvroType, RecursionTarget> enclosing = [];
     private int nodes;
 
     public ConnectSchema Map(AvroType type, bool optional = false, JsonElement? fieldDefault = null)
@@ -22,16 +22,19 @@ internal sealed class AvroToConnectSchema(AvroMappingOptions options)
             return Map(branch, optional: true, fieldDefault);
         }
 
-        if (!enclosing.Add(type))
-        {
-            throw new ConnectDataException($"The Avro type {type.FullName} contains itself. Recursive schemas are not supported.");
-        }
-
-        if ((nodes += 1 + type.Properties.Length) > MaxNodes || enclosing.Count > ConnectAvroReader.MaxDepth)
+        if ((nodes += 1 + type.Properties.Length) > MaxNodes || enclosing.Count >= ConnectAvroReader.MaxDepth)
         {
             throw new ConnectDataException($"The Avro schema exceeds {MaxNodes} elements or {ConnectAvroReader.MaxDepth} levels.");
         }
 
+        if (enclosing.TryGetValue(type, out var target))
+        {
+            return type.Kind == AvroKind.Record
+                ? target.CreateReference(type.FullName) with { IsOptional = optional }
+                : throw new ConnectDataException("An Avro map entry that contains itself is not supported.");
+        }
+
+        enclosing[type] = target = new();
         var bare = MapType(type);
         enclosing.Remove(type);
         var schema = bare with
@@ -43,6 +46,7 @@ internal sealed class AvroToConnectSchema(AvroMappingOptions options)
             Doc = options.ConnectMetaData ? type.TextProperty("connect.doc") : null,
             Parameters = [.. Parameters(type, bare)],
         };
+        target.Schema = schema;
         return WithDefault(type, schema, fieldDefault);
     }
 

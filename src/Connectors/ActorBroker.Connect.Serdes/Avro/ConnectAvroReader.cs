@@ -63,7 +63,7 @@ internal sealed class ConnectAvroReader
                 AvroKind.Fixed => ToBytes(Take(type.Size), schema),
                 AvroKind.Enum => type.Symbols.GetAt(ReadIndex(type.Symbols.Count)).Key,
                 AvroKind.Union => ReadUnion(type, schema, depth),
-                AvroKind.Record => ReadRecord(type, schema, depth + 1),
+                AvroKind.Record => ReadRecord(type, schema?.Resolved, depth + 1),
                 AvroKind.Array when schema?.Type == ConnectType.Array || !type.Element.IsMapEntry() =>
                     ReadArray(type.Element, schema?.ValueSchema, depth + 1),
                 _ => ReadMap(type, schema, depth + 1),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -15,6 +16,10 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
     private static readonly string[] SchemalessPrimitives = ["boolean", "bytes", "double", "float", "int", "long", "string"];
 
     private readonly Dictionary<ConnectSchema, string> generatedNames = [];
+
+    // The names of the records that are being defined. Variants of a struct schema share one array of fields.
+    private readonly Dictionary<ImmutableArray<ConnectField>, string> enclosing = [];
+    private int nodes;
 
     public static AvroSchema Convert(ConnectSchema? schema, AvroMappingOptions options)
     {
@@ -65,8 +70,19 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
         return new JsonArray(!schema.IsOptional ? branches : schema.Default is null ? ["null", .. branches] : [.. branches, "null"]);
     }
 
-    private JsonObject Define(ConnectSchema schema)
+    private JsonNode Define(ConnectSchema schema)
     {
+        if (++nodes > AvroToConnectSchema.MaxNodes)
+        {
+            throw new ConnectDataException($"The Avro schema would exceed {AvroToConnectSchema.MaxNodes} elements.");
+        }
+
+        schema = schema.Resolved;
+        if (enclosing.TryGetValue(schema.Fields, out var outer))
+        {
+            return outer;
+        }
+
         var node = DefineType(schema);
         if (schema.LogicalType == ConnectLogicalType.Decimal)
         {
@@ -122,9 +138,24 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
         ConnectType.Array => ArrayOf(Map(schema.ValueSchema)),
         ConnectType.Map when HasStringKeys(schema) => new() { ["type"] = "map", ["values"] = Map(schema.ValueSchema) },
         ConnectType.Map => ArrayOf(DefineEntry(schema)),
-        _ => Record(NameOf(schema, UnnamedStruct), schema.GetParameter(RecordDoc),
-            schema.Fields.Select(field => Field(field.Name, field.Schema, schema.GetParameter(FieldDoc + field.Name)))),
+        _ => DefineRecord(schema),
     };
+
+    private JsonObject DefineRecord(ConnectSchema schema)
+    {
+        var name = NameOf(schema, UnnamedStruct);
+        while (enclosing.ContainsValue(CleanFullName(name)))
+        {
+            // A transform has changed the outermost level of a recursive struct, and Avro allows one definition per name.
+            name += "Inner";
+        }
+
+        enclosing[schema.Fields] = CleanFullName(name);
+        var record = Record(name, schema.GetParameter(RecordDoc),
+            schema.Fields.Select(field => Field(field.Name, field.Schema, schema.GetParameter(FieldDoc + field.Name))));
+        enclosing.Remove(schema.Fields);
+        return record;
+    }
 
     private JsonObject DefineEnum(ConnectSchema schema, string name)
     {
@@ -175,7 +206,7 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
 
     private JsonObject Named(string type, string fullName, string? doc, string attribute, JsonNode content)
     {
-        var (space, name) = AvroType.Split(string.Join('.', fullName.Split('.').Select(Clean)));
+        var (space, name) = AvroType.Split(CleanFullName(fullName));
         return new() { ["type"] = type, ["name"] = name, ["namespace"] = space, ["doc"] = doc, [attribute] = content };
     }
 
@@ -215,6 +246,8 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
 
     private bool HasStringKeys(ConnectSchema? map) =>
         map?.KeySchema is { Type: ConnectType.String } keys && (!keys.IsOptional || options.AllowOptionalMapKeys);
+
+    private string CleanFullName(string name) => string.Join('.', name.Split('.').Select(Clean));
 
     private string Clean(string name) => options.ScrubInvalidNames ? Scrub(name) : name;
 }

@@ -44,7 +44,7 @@ internal sealed class JsonSchemaPayloads(JsonSchemaConverterOptions options)
                 && json.GetString() is ("NaN" or "Infinity" or "-Infinity") and var special => JavaNumbers.TryParse(special, schema.Type),
             _ when Fit(schema, json) == 0 => throw new ConnectDataException($"'{field ?? "$"}' does not match its schema ({schema})."),
             { Name: UnionName } => ReadUnion(schema, json, budget),
-            { Type: ConnectType.Struct } => new ConnectStruct(schema, [.. schema.Fields.Select(one =>
+            { Type: ConnectType.Struct } => new ConnectStruct(schema.Resolved, [.. schema.Resolved.Fields.Select(one =>
                 json.TryGetProperty(one.Name, out var member) ? Read(one.Schema, member, budget, one.Name) : null)]),
             { Type: ConnectType.Array } => json.EnumerateArray().Select(item => Read(schema.ValueSchema, item, budget, field)).ToArray(),
             { Type: ConnectType.Map } => ReadMap(schema, json, budget),
@@ -53,14 +53,16 @@ internal sealed class JsonSchemaPayloads(JsonSchemaConverterOptions options)
     }
 
     /// <summary>Scores how well a value suits a schema, to choose the member of a union. Zero means that it cannot be read.</summary>
-    private static int Fit(ConnectSchema schema, JsonElement json) => (schema.Type, json.ValueKind) switch
+    /// <param name="follow">Whether to follow a recursive reference. Following all of them would take exponential time.</param>
+    private static int Fit(ConnectSchema schema, JsonElement json, bool follow = true) => (schema.Type, json.ValueKind) switch
     {
+        (_, JsonValueKind.Object) when follow && schema.Target is not null => Fit(schema.Resolved, json, follow: false),
         _ when schema.Name == UntypedName => 1,
-        _ when schema.Name == UnionName => schema.Fields.Select(member => Fit(member.Schema, json)).DefaultIfEmpty().Max(),
+        _ when schema.Name == UnionName => schema.Fields.Select(member => Fit(member.Schema, json, follow)).DefaultIfEmpty().Max(),
         (ConnectType.Struct, JsonValueKind.Object) =>
-            1 + schema.Fields.Sum(field => json.TryGetProperty(field.Name, out var member) ? Fit(field.Schema, member) : 0),
+            1 + schema.Fields.Sum(field => json.TryGetProperty(field.Name, out var member) ? Fit(field.Schema, member, follow) : 0),
         (ConnectType.Array, JsonValueKind.Array) =>
-            1 + (schema.ValueSchema is { } items && json.GetArrayLength() > 0 ? Fit(items, json[0]) : 0),
+            1 + (schema.ValueSchema is { } items && json.GetArrayLength() > 0 ? Fit(items, json[0], follow) : 0),
         (ConnectType.String, JsonValueKind.String) =>
             schema.Parameters.IsEmpty || schema.GetParameter($"{EnumParameter}.{json}") is null ? 1 : 2,
         ( <= ConnectType.Int64, JsonValueKind.Number) =>

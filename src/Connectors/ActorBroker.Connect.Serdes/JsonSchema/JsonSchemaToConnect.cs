@@ -12,6 +12,8 @@ internal sealed class JsonSchemaToConnect(
 {
     private static readonly ConnectSchema Untyped = ConnectSchema.String with { Name = UntypedName, IsOptional = true };
 
+    private readonly Stack<(JsonObject[] Properties, RecursionTarget Target)> enclosing = [];
+
     /// <summary>Returns null for a schema that allows any type.</summary>
     public ConnectSchema? MapRoot(int? version) =>
         Map(documents.Root, 0) is { Name: not UntypedName } schema ? schema with { Version = schema.Version ?? version } : null;
@@ -62,7 +64,7 @@ internal sealed class JsonSchemaToConnect(
         budget.Check();
         if (depth > WorkBudget.MaxDepth)
         {
-            throw new FormatException($"it is recursive or has over {WorkBudget.MaxDepth} levels, which the converter does not support");
+            throw new FormatException($"it has over {WorkBudget.MaxDepth} levels, or is recursive other than through an object's property");
         }
 
         if (node is not JsonObject schema)
@@ -113,15 +115,22 @@ internal sealed class JsonSchemaToConnect(
 
     private ConnectSchema MapObject(Keywords keywords, int depth)
     {
+        var properties = Every<JsonObject>(keywords, "properties").ToArray();
+        if (enclosing.FirstOrDefault(outer => outer.Properties.SequenceEqual(properties)).Target is { } target)
+        {
+            return target.CreateReference(null);
+        }
+
+        enclosing.Push((properties, new()));
         var required = Every<JsonArray>(keywords, "required").SelectMany(static names => names.Select(SchemaJson.TextOf)).ToHashSet();
-        return ConnectSchema.Struct(
-            from property in Every<JsonObject>(keywords, "properties").SelectMany(static declared => declared)
-                .GroupBy(static one => one.Key)
+        var result = ConnectSchema.Struct(
+            from property in properties.SelectMany(static declared => declared).GroupBy(static one => one.Key)
             let merged = property.SelectMany(one => Collect(one.Value, depth)).ToList()
             let schema = Map(merged, depth) ?? Untyped
             let isOptional = options.OptionalForNonRequired && !required.Contains(property.Key)
             orderby (int?)First(merged, "connect.index") ?? int.MaxValue
             select new ConnectField(property.Key, isOptional ? schema.Optional() : schema));
+        return enclosing.Pop().Target.Schema = result;
     }
 
     private ConnectSchema Annotate(ConnectSchema schema, Keywords keywords)

@@ -9,10 +9,11 @@ namespace ActorBroker.Connect.Serdes;
 /// <summary>A Connect schema, and how to read its value from a message.</summary>
 internal sealed record ProtobufMapping(ConnectSchema Schema, Func<ProtobufWireMessage, object?> Read);
 
-/// <summary>Maps one message type to Connect. As in Confluent's converter, oneofs precede the other fields.</summary>
+/// <summary>Maps one message type to Connect. As in Confluent's converter, oneofs precede the other fields. Not thread-safe.</summary>
 internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, WorkBudget budget)
 {
-    private readonly HashSet<ProtobufType> enclosing = [];
+    private readonly Dictionary<ProtobufType, ProtobufMapping> enclosing = [];
+    private int readDepth;
 
     private delegate object? ValueReader(ProtobufWireValue value, WorkBudget limit);
 
@@ -46,11 +47,14 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
     private ProtobufMapping MapMessage(ProtobufType type, Func<ConnectSchema, ConnectSchema> annotate)
     {
         budget.Check(enclosing.Count);
-        if (!enclosing.Add(type))
+        if (enclosing.TryGetValue(type, out var reference))
         {
-            throw new FormatException($"the message {type.LocalName} is recursive, which the converter does not support");
+            return reference with { Schema = annotate(reference.Schema) };
         }
 
+        var target = new RecursionTarget();
+        ProtobufMapping? mapping = null;
+        enclosing[type] = new(target.CreateReference(NameOf(type.FullName)), message => mapping!.Read(message));
         var byOneof = type.Fields.Values.ToLookup(static field => ProtobufField.OneofIndexOf(field.Descriptor));
         List<(string, ProtobufMapping)> members =
         [
@@ -58,7 +62,22 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
             .. byOneof[null].Select(field => (field.Name, MapField(type, field))),
         ];
         enclosing.Remove(type);
-        return Struct(members, schema => annotate(schema with { Name = NameOf(type.FullName) }));
+        mapping = Struct(members, schema => annotate(schema with { Name = NameOf(type.FullName) }));
+        target.Schema = mapping.Schema;
+        return mapping;
+    }
+
+    private object? ReadNested(ProtobufMapping mapping, ProtobufWireMessage message)
+    {
+        try
+        {
+            message.Budget.Check(++readDepth);
+            return mapping.Read(message);
+        }
+        finally
+        {
+            readDepth--;
+        }
     }
 
     private List<(string, ProtobufMapping)> MapOneof(ProtobufType type, int index, List<ProtobufField> fields)
@@ -82,13 +101,13 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
         var isOptional = hasKeyword || field.IsRepeated || field.Type is not null || field.Descriptor.HasOneofIndex
             || !(options.OptionalForNullables || options.WrapperForNullables);
         var (schema, read) = MapValue(owner, field, field.IsRepeated ? static items => items.Optional() : Annotate);
-        if (IsMap(field))
+        if (IsMap(field) && schema.Target is null)
         {
             var name = JsonNamingPolicy.SnakeCaseLower.ConvertName(schema.Name![..^"Entry".Length]);
             return new(Annotate(ConnectSchema.Map(schema.Fields[0].Schema, schema.Fields[1].Schema) with { Name = name }), ReadMap);
         }
 
-        var absent = hasPresence && !options.StructForNulls && !owner.IsMapEntry
+        var absent = schema.Target is not null || (hasPresence && !options.StructForNulls && !owner.IsMapEntry)
             ? null
             : read(ProtobufScalarMapping.DefaultOf(field), budget);
         return field.IsRepeated ? new(Annotate(ConnectSchema.Array(schema)), ReadAll) : new(schema, ReadOne);
@@ -129,7 +148,7 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
                 ? MapWrapper(type, connectType)
                 : ProtobufScalarMapping.Logical(type, metadata);
             var mapping = leaf is null ? MapMessage(type, annotate) : leaf with { Schema = annotate(leaf.Schema) };
-            return (mapping.Schema, (value, limit) => mapping.Read(new(type, value.Bytes, limit)));
+            return (mapping.Schema, (value, limit) => ReadNested(mapping, new(type, value.Bytes, limit)));
         }
 
         if (field.Type?.Enum is not { } declared)

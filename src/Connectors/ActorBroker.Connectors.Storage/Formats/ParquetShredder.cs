@@ -30,6 +30,7 @@ internal sealed class ParquetShredder
         {
             { Type: ConnectType.Array } => [new(ListField.ElementName, schema.ValueSchema, replaceNulls)],
             { Type: ConnectType.Map } => [new("key", schema.KeySchema, replaceNulls), new("value", schema.ValueSchema, replaceNulls)],
+            { Target: not null } => throw new ConnectDataException($"Parquet cannot hold the recursive field '{name}'. Use Avro or JSON."),
             { Fields: [] } => throw new ConnectDataException($"Parquet cannot hold '{name}', a struct without fields. Exclude it."),
             _ => [.. schema.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, replaceNulls))],
         };

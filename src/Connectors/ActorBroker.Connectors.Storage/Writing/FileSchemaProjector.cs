@@ -21,6 +21,7 @@ internal static class FileSchemaProjector
     private static bool CanProject(ConnectSchema? from, ConnectSchema? to) => from is null || to is null
         ? from == to
         : from.Name == to.Name
+        && (from.Target ?? to.Target) is null
         && (from.Type == to.Type || (from.Type < to.Type && to.Type <= ConnectType.Float64))
         && (from.LogicalType != ConnectLogicalType.Decimal || from.Scale == to.Scale)
         && (from.Type != ConnectType.String || from.Parameters.All(to.Parameters.Contains))

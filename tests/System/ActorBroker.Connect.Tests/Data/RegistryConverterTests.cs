@@ -5,6 +5,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Serdes;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connect.Plugins;
+using ActorBroker.Connect.Serdes;
 using ActorBroker.Connect.Tests.Herding;
 using ActorBroker.Schemas;
 using ActorBroker.Testing;
@@ -181,10 +182,61 @@ public sealed class RegistryConverterTests(SecuredWorker worker) : IDisposable
     }
 
     [Theory]
-    [InlineData("Protobuf", SchemaType.Protobuf, "message Node { optional Node next = 1; }")]
-    [InlineData("JsonSchema", SchemaType.Json, """{"type":"object","properties":{"next":{"$ref":"#"}}}""")]
-    public async Task A_recursive_schema_is_rejected(string format, SchemaType type, string schema) =>
-        await FailsAsync("recursive", ReadAsync(format, await SerializeAsync(type, schema, "{}")));
+    [InlineData("Protobuf", SchemaType.Protobuf, "message Node { optional string id = 1; repeated Node next = 2; }")]
+    [InlineData("JsonSchema", SchemaType.Json, """{"properties":{"id":{"type":"string"},"next":{"items":{"$ref":"#"}}}}""")]
+    [InlineData("Avro", SchemaType.Avro, """
+        {"type":"record","name":"a.N","fields":[{"name":"id","type":"string"},
+          {"name":"next","type":{"type":"array","items":"N"},"default":[]}]}
+        """)]
+    public async Task A_recursive_value_is_read_and_written_as_JSON_and_Avro(string format, SchemaType type, string schema)
+    {
+        const string Tree = """{"id":"a","next":[{"id":"b","next":[{"id":"c","next":[]}]},{"id":"d","next":[]}]}""";
+
+        var data = await ReadAsync(format, await SerializeAsync(type, schema, Tree));
+
+        data.Schema!.Validate(data.Value);
+        Assert.Equal((Tree, Tree), (JsonOf(data), JsonOf(ThroughAvro(data))));
+        var inserted = Apply(data, "InsertField", "topic.field=topic");
+        Assert.Equal(Tree[..^1] + ""","topic":"t"}""", JsonOf(ThroughAvro(inserted)));
+    }
+
+    [Fact]
+    public async Task Mutually_recursive_fields_can_be_extracted_but_not_flattened()
+    {
+        const string Schema = """
+            {"type":"record","name":"Root","fields":[
+              {"name":"a","type":{"type":"record","name":"A","fields":[
+                {"name":"b","type":{"type":"record","name":"B","fields":[{"name":"a","type":["null","A"]}]}}]}},
+              {"name":"b","type":"B"}]}
+            """;
+        var data = await ReadAsync(
+            "Avro", await SerializeAsync(SchemaType.Avro, Schema, """{"a":{"b":{"a":{"A":{"b":{"a":null}}}}},"b":{"a":null}}"""));
+
+        Assert.Equal("""{"a":{"b":{"a":{"b":{"a":null}}}},"b":{"a":null}}""", JsonOf(ThroughAvro(data)));
+        Assert.Equal("""{"a":null}""", JsonOf(ThroughAvro(Apply(data, "ExtractField", "field=a.b.a.b", "field.syntax.version=V2"))));
+        Assert.Contains("recursive field 'a.b.a'", Assert.Throws<ConnectDataException>(() => Apply(data, "Flatten")).Message);
+    }
+
+    [Fact]
+    public async Task A_Protobuf_Struct_is_read()
+    {
+        const string Schema = """syntax = "proto3"; import "google/protobuf/struct.proto"; message M { google.protobuf.Struct s = 1; }""";
+
+        var data = await ReadAsync("Protobuf", await SerializeAsync(SchemaType.Protobuf, Schema, """{"s":{"a":[{"b":"deep"}]}}"""));
+
+        Assert.Contains("\"string_value\":\"deep\"", JsonOf(data));
+        Assert.Equal(JsonOf(data), JsonOf(ThroughAvro(data)));
+    }
+
+    [Fact]
+    public async Task The_depth_of_a_recursive_message_is_limited()
+    {
+        var prefix = await SerializeAsync(SchemaType.Protobuf, "message Node { optional Node next = 1; }", "{}");
+        var nested = Enumerable.Range(0, 100).Aggregate(Array.Empty<byte>(), (inner, _) =>
+            [0x0A, (byte)(inner.Length | 0x80), (byte)(inner.Length >> 7), .. inner]);
+
+        await FailsAsync("64 levels", ReadAsync("Protobuf", [.. prefix, .. nested]));
+    }
 
     [Fact]
     public async Task A_field_name_cannot_add_text_to_a_Protobuf_schema()
@@ -232,6 +284,21 @@ public sealed class RegistryConverterTests(SecuredWorker worker) : IDisposable
 
     private static async Task FailsAsync(string part, Task operation) =>
         Assert.Contains(part, (await Assert.ThrowsAsync<ConnectDataException>(() => operation)).Message);
+
+    private static string JsonOf(ConnectData data) => Encoding.UTF8.GetString(new ConnectJsonWriter().Payload(data));
+
+    private static ConnectData Apply(ConnectData data, string transform, params string[] settings) =>
+        Catalog.Resolve(PluginKind.Transformation, $"org.apache.kafka.connect.transforms.{transform}$Value", "type")
+            .Create<Transform>(settings.Select(one => one.Split('=')).ToDictionary(one => one[0], string? (one) => one[1]), new())
+            .Apply(new() { Topic = "t", Value = data })!.Value;
+
+    private static ConnectData ThroughAvro(ConnectData data)
+    {
+        var writer = new ConnectAvroWriter(data.Schema, new());
+        using var output = new MemoryStream();
+        writer.Write(output, data.Value);
+        return new ConnectAvroReader(AvroSchema.Parse(new(writer.Schema.Canonicalize(false))), new()).Read(output.ToArray());
+    }
 
     private static ParsedSchema Parse(SchemaDefinition schema) =>
         ParsedSchema.Parse(Enum.Parse<SchemaFormat>($"{schema.Type}"), new(schema.Text));
