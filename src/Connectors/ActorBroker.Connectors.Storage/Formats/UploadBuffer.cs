@@ -4,9 +4,10 @@ namespace ActorBroker.Connectors.Storage.Formats;
 internal sealed class UploadBuffer : Stream
 {
     private MemoryStream pending = new();
-    private long uploaded;
+    private int start;
+    private long released;
 
-    public ArraySegment<byte> Pending => new(pending.GetBuffer(), 0, (int)pending.Length);
+    public ArraySegment<byte> Pending => new(pending.GetBuffer(), start, (int)pending.Length - start);
 
     public int Capacity => pending.Capacity;
 
@@ -16,11 +17,19 @@ internal sealed class UploadBuffer : Stream
 
     public override bool CanWrite => true;
 
-    public override long Length => uploaded + pending.Length;
+    public override long Length => released + pending.Length;
 
     public override long Position { get => Length; set => throw new NotSupportedException(); }
 
-    public void MarkUploaded() => (uploaded, pending) = (Length, new MemoryStream());
+    public void MarkUploaded(int count) => start += count;
+
+    /// <summary>Frees the memory of the uploaded bytes.</summary>
+    public void Trim()
+    {
+        var rest = Pending;
+        (released, start, pending) = (released + start, 0, new MemoryStream(rest.Count));
+        pending.Write(rest);
+    }
 
     public override void Write(ReadOnlySpan<byte> buffer) => pending.Write(buffer);
 

@@ -10,7 +10,7 @@ namespace ActorBroker.Connectors.Storage.Writing;
 /// them, and then advances the offset. The group rejects the first step from a replaced task, and the next owner
 /// finishes whatever is listed. See docs/formats/sink-commits.md.
 /// </summary>
-internal sealed class FileCommitter(SinkPartition partition, IStagingStore store, SinkTaskContext task, ILogger logger)
+internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, IStagingStore store, SinkTaskContext task, ILogger logger)
 {
     private const int MaxConcurrentRequests = 8;
 
@@ -67,8 +67,11 @@ internal sealed class FileCommitter(SinkPartition partition, IStagingStore store
         await ConcludeAsync(next, cancellationToken);
 
         // The commit proves that this task owned the partition when it listed these, so they are not a successor's.
-        await DiscardAsync(abandoned, cancellationToken);
-        abandoned = [];
+        // Those in other directories may belong to a connector whose topics.dir is inside this one's.
+        var directories = files.Select(file => layout.TopicDirectoryOf(file.Path)).ToHashSet();
+        var isOwn = abandoned.ToLookup(file => file.Path == "" || directories.Contains(layout.TopicDirectoryOf(file.Path)));
+        await DiscardAsync(isOwn[true], cancellationToken);
+        abandoned = [.. isOwn[false]];
     }
 
     public Task DiscardAsync(IEnumerable<StagedFile> files, CancellationToken cancellationToken) =>

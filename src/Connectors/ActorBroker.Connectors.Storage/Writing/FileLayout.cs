@@ -64,6 +64,9 @@ internal sealed class FileLayout(StorageSinkOptions options, OutputFormat values
     public string PathOf(string directory, SinkPartition origin, long first, long last, OutputFormat format) =>
         $"{directory}/{Stem(origin.Topic)}{origin.Partition}{Offset(first)}{(NamesLastOffset ? Offset(last) : "")}{format.Extension}";
 
+    /// <summary>Returns the first name in a path after <see cref="Root"/>.</summary>
+    public string TopicDirectoryOf(string path) => path[Root.Length..].TrimStart('/').Split('/')[0];
+
     public bool HasOwnExtension(string path) =>
         new[] { values, Keys, Headers }.Any(format => format is not null && path.EndsWith(format.Extension, StringComparison.Ordinal));
 

@@ -3,7 +3,7 @@ using ActorBroker.Connect;
 namespace ActorBroker.Connectors.Storage.Writing;
 
 /// <summary>Uploaded data that readers cannot see yet. It is stored as JSON in commits, so its names must not change.</summary>
-/// <param name="Path">Where the file is published.</param>
+/// <param name="Path">Where the file is published. Empty in a listing of the connector's own staging directory.</param>
 /// <param name="Id">The multipart upload id or the temporary path.</param>
 /// <param name="Length">The bytes uploaded.</param>
 /// <param name="Parts">The ETags of an S3 upload.</param>

@@ -9,6 +9,7 @@ internal sealed class OutputFile(FileLayout layout, string directory, SinkPartit
 {
     private const int OverheadBytes = 4096;
 
+    private int? partBytes;
     private bool finished;
 
     public FileEncoder Encoder { get; } = format.CreateEncoder(schema);
@@ -25,14 +26,18 @@ internal sealed class OutputFile(FileLayout layout, string directory, SinkPartit
 
     public long MemoryBytes => OverheadBytes + Encoder.WorkingBytes + Encoder.Output.Capacity;
 
-    public async Task UploadAsync(IStagingStore store, CancellationToken cancellationToken)
+    /// <param name="preferredBytes">The length of a part, unless the file already has one.</param>
+    public bool HasPart(int preferredBytes) => PendingBytes >= (partBytes ?? preferredBytes);
+
+    /// <summary>Uploads all full parts. Cloudflare R2 rejects a file unless they have the same length.</summary>
+    public async Task UploadPartsAsync(IStagingStore store, int preferredBytes, CancellationToken cancellationToken)
     {
-        Staged ??= await store.BeginAsync(origin, Path, cancellationToken);
-        if (PendingBytes > 0 || Staged.Length == 0)
+        while (HasPart(preferredBytes))
         {
-            Staged = await store.UploadAsync(Staged, Encoder.Output.Pending, cancellationToken);
-            Encoder.Output.MarkUploaded();
+            await UploadAsync(store, partBytes ??= preferredBytes, cancellationToken);
         }
+
+        Encoder.Output.Trim();
     }
 
     /// <summary>Uploads the rest of the file. It can be repeated after a failure.</summary>
@@ -44,7 +49,24 @@ internal sealed class OutputFile(FileLayout layout, string directory, SinkPartit
             finished = true;
         }
 
-        await UploadAsync(store, cancellationToken);
+        if (Staged is not { Length: > 0 } && PendingBytes == 0)
+        {
+            await UploadAsync(store, 0, cancellationToken);
+        }
+
+        while (PendingBytes > 0)
+        {
+            await UploadAsync(store, Math.Min(PendingBytes, partBytes ?? layout.PartBytes), cancellationToken);
+        }
+
+        Encoder.Output.Trim();
         Staged = Staged! with { Path = Path };
+    }
+
+    private async Task UploadAsync(IStagingStore store, int count, CancellationToken cancellationToken)
+    {
+        Staged ??= await store.BeginAsync(origin, Path, cancellationToken);
+        Staged = await store.UploadAsync(Staged, Encoder.Output.Pending[..count], cancellationToken);
+        Encoder.Output.MarkUploaded(count);
     }
 }

@@ -66,9 +66,9 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
         (nextOffset, skipBelow) = (record.Offset + 1, 0);
         foreach (var file in files)
         {
-            if (file.PendingBytes >= layout.PartBytes)
+            if (file.HasPart(layout.PartBytes))
             {
-                await UploadPartAsync(file, cancellationToken);
+                await UploadPartsAsync(file, layout.PartBytes, cancellationToken);
             }
         }
 
@@ -87,12 +87,12 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
             return true;
         }
 
-        if (Files.MaxBy(static file => file.PendingBytes) is not { PendingBytes: >= FileLayout.MinPartBytes } largest)
+        if (Files.Where(static file => file.HasPart(FileLayout.MinPartBytes)).MaxBy(static file => file.PendingBytes) is not { } largest)
         {
             return false;
         }
 
-        await UploadPartAsync(largest, cancellationToken);
+        await UploadPartsAsync(largest, FileLayout.MinPartBytes, cancellationToken);
         return true;
     }
 
@@ -206,9 +206,9 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
             options.RotateScheduleMs > 0 ? layout.Partitioner.NextScheduled(now, options.RotateScheduleMs) : long.MaxValue);
     }
 
-    private async Task UploadPartAsync(OutputFile file, CancellationToken cancellationToken)
+    private async Task UploadPartsAsync(OutputFile file, int preferredBytes, CancellationToken cancellationToken)
     {
-        await file.UploadAsync(store, cancellationToken);
+        await file.UploadPartsAsync(store, preferredBytes, cancellationToken);
         MemoryBytes = MemoryOf([.. Files]);
         deadline = file.Staged!.Parts.Length >= MaxParts ? long.MinValue : deadline;
     }

@@ -26,7 +26,7 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
     {
         foreach (var partition in partitions)
         {
-            writers[partition] = new(layout, store!, new FileCommitter(partition, store!, task, Context.Logger));
+            writers[partition] = new(layout, store!, new FileCommitter(partition, layout, store!, task, Context.Logger));
         }
 
         return default;

@@ -18,6 +18,8 @@ internal sealed class MemoryStagingStore : IStagingStore
 
     public SortedDictionary<string, byte[]> Files { get; } = new(StringComparer.Ordinal);
 
+    public List<int> PartLengths { get; } = [];
+
     public SinkGroup Group(params string[] settings) => new(SinkGroup.Settings([.. Defaults, .. settings])) { Store = this };
 
     public Task<StagedFile> BeginAsync(SinkPartition partition, string path, CancellationToken cancellationToken)
@@ -30,6 +32,7 @@ internal sealed class MemoryStagingStore : IStagingStore
     public Task<StagedFile> UploadAsync(StagedFile file, ArraySegment<byte> part, CancellationToken cancellationToken)
     {
         var earlier = staged.GetValueOrDefault(file.Id) ?? throw new IOException("No such upload.");
+        PartLengths.Add(part.Count);
         staged[file.Id] = [.. earlier.AsSpan(0, (int)file.Length), .. part];
         return Task.FromResult(file with { Length = staged[file.Id].Length });
     }

@@ -41,6 +41,18 @@ public sealed class S3SinkTests(S3Fixture fixture) : IClassFixture<S3Fixture>
     public Task AFileLargerThanTheBudgetIsUploadedInParts() => Scenarios.AFileLargerThanTheBudgetIsUploadedInPartsAsync();
 
     [Fact]
+    public async Task TheUploadsOfAConnectorInASubdirectoryAreNotAborted()
+    {
+        await using var task = await Site("topics.dir=shared").Group.JoinAsync();
+        var other = await task.Store.BeginAsync(Origin, "shared/v2/t/partition=0/t+0+0000000000.json", default);
+        other = await task.Store.UploadAsync(other, "content"u8.ToArray(), default);
+
+        await task.WriteAsync(Entry(0));
+
+        Assert.True(await task.Store.PublishAsync(other, default));
+    }
+
+    [Fact]
     public async Task TwoTasksCanPublishTheSameFileConcurrently()
     {
         var site = Site("s3.send.digest=true", "s3.acl.canned=private");

@@ -104,6 +104,21 @@ public sealed class StorageSinkTests
         Assert.InRange(store.Files.Count, 180, 199);
     }
 
+    [Theory]
+    [InlineData(64, 6, 6)]
+    [InlineData(12, 25, 5)]
+    public async Task AllPartsButTheLastHaveOneLength(int budgetMiB, int configuredMiB, int partMiB)
+    {
+        var settings = Settings([.. MemoryStagingStore.Defaults, "flush.size=14", $"s3.part.size={configuredMiB << 20}"]);
+        await using var task = await new SinkGroup(settings) { Store = store, BudgetBytes = budgetMiB << 20 }.JoinAsync();
+        var values = Enumerable.Range(0, 14).Select(i => new string((char)('a' + i), 1_000_000 + i)).ToArray();
+
+        await task.WriteAsync(values.Select((value, i) => Entry(i, value)));
+
+        Assert.Equal([partMiB << 20, partMiB << 20], store.PartLengths[..^1]);
+        Assert.True(values.Select(value => $"\"{value}\"").SequenceEqual(Lines(Assert.Single(store.Files).Value)));
+    }
+
     [Fact]
     public async Task TopicsThatATransformMergesKeepSeparateFiles()
     {
