@@ -106,11 +106,11 @@ public sealed partial class KafkaConsumer : RecordConsumer
     /// <summary>Assigns partitions manually, starting at the given offsets.</summary>
     public void Assign(IEnumerable<KeyValuePair<TopicPartition, long>> offsets) => Assign(offsets.Select(offset => (offset.Key, (long?)offset.Value)));
 
-    /// <summary>Moves fetched records to a list, up to a count. It does not wait or update <see cref="GroupMetadata"/>.</summary>
+    /// <summary>Moves fetched records to a list, within limits. It does not wait or update <see cref="GroupMetadata"/>.</summary>
     internal void Drain(List<ConsumeResult> records, int maxCount)
     {
         KeepAlive();
-        if (states.Drain(records, maxCount))
+        if (states.Drain(records, maxCount, options.BufferLimit?.Invoke() ?? long.MaxValue))
         {
             Wake();
         }

@@ -289,24 +289,36 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
     }
 
-    /// <summary>Consumes records until the list has a given count. Returns whether a fetch was used up.</summary>
-    public bool Drain(List<ConsumeResult> records, int maxCount)
+    /// <summary>Consumes records until they reach a count or a decompressed size. Returns whether a fetch was used up.</summary>
+    public bool Drain(List<ConsumeResult> records, int maxCount, long maxBytes)
     {
         lock (gate)
         {
             var hasRoom = false;
-            while (records.Count < maxCount && TryConsume(out var record, out var isUsedUp))
+            while (WantsMore() && TryConsume(out var record, out var isUsedUp))
             {
-                records.Add(record);
+                Add(record);
                 hasRoom |= isUsedUp;
                 var state = inHand!;
-                while (records.Count < maxCount && state.Buffered.Peek().HasOpenedRecords && TryConsume(state, out record))
+                while (WantsMore() && state.Buffered.Peek().HasOpenedRecords && TryConsume(state, out record))
                 {
-                    records.Add(record!);
+                    Add(record!);
                 }
             }
 
-            return hasRoom || records.Count < maxCount;
+            return hasRoom || WantsMore();
+        }
+
+        bool WantsMore() => records.Count < maxCount && maxBytes > 0;
+
+        void Add(ConsumeResult record)
+        {
+            records.Add(record);
+            maxBytes -= record.Key.GetValueOrDefault().Length + record.Value.GetValueOrDefault().Length;
+            for (var i = 0; i < record.Headers.Count; i++)
+            {
+                maxBytes -= record.Headers[i].Key.Length + record.Headers[i].Value.GetValueOrDefault().Length;
+            }
         }
     }
 
