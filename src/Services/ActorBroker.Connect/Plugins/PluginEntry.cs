@@ -30,6 +30,9 @@ internal sealed class PluginEntry(IReadOnlyList<string> names, PluginKind kind, 
 
     public string Version { get; } = version;
 
+    /// <summary>Whether it comes from <c>plugin.path</c>.</summary>
+    public bool IsExternal { get; init; }
+
     public OptionsDefinition Options => OptionsDefinition.OfPlugin(type.Value);
 
     /// <summary>The kind of the classes that derive from a base class of this name, with or without type arguments.</summary>

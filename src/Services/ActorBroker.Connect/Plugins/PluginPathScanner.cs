@@ -79,7 +79,7 @@ internal sealed class PluginPathScanner(Action<string, string> report)
 
         // An invalid options class fails here, instead of in a request.
         OptionsDefinition.OfPlugin(type);
-        Found.Add(new(names, PluginEntry.KindOf(type), PluginEntry.VersionOf(type.Assembly), () => type));
+        Found.Add(new(names, PluginEntry.KindOf(type), PluginEntry.VersionOf(type.Assembly), () => type) { IsExternal = true });
     }
 
     private void Guard(string path, Action action)

@@ -21,6 +21,8 @@ internal sealed class TaskRun
     private readonly CancellationTokenSource aborting = new();
     private readonly TaskCompletionSource<Exception?> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskThreads threads;
+    private readonly PoolCompensation compensation = new();
+    private bool hasExternalCode;
 
     public TaskRun(TaskRuntime runtime, TaskHandle handle)
     {
@@ -59,6 +61,7 @@ internal sealed class TaskRun
             TaskTrace.Abandoned(Log, Handle.Name, timeoutMs);
         }
 
+        compensation.Close();
         Statistics[TaskCounter.Partitions] = 0;
         if (failure is not null)
         {
@@ -76,6 +79,7 @@ internal sealed class TaskRun
     {
         try
         {
+            CompensateExternalCode();
             await work();
         }
         catch (Exception error)
@@ -138,6 +142,15 @@ internal sealed class TaskRun
     private static void Cancel(CancellationTokenSource source) =>
         _ = Task.Factory.StartNew(source.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>Built-in plug-ins do not block the shared pool, so more threads would only add context switches.</summary>
+    private void CompensateExternalCode()
+    {
+        if (hasExternalCode)
+        {
+            compensation.Attach();
+        }
+    }
+
     private Exception Explain(Exception error)
     {
         var topic = Runtime.Options.OffsetTopic;
@@ -170,6 +183,8 @@ internal sealed class TaskRun
         var spec = clients.Spec;
         Handle.Kind = spec.Plugin.Entry.Kind;
         spec.ThrowIfInvalid();
+        hasExternalCode = spec.Pipeline.All.Append(spec.Plugin).Any(static plugin => plugin.Entry.IsExternal);
+        CompensateExternalCode();
         Runtime.Memory.AddTask();
         try
         {
