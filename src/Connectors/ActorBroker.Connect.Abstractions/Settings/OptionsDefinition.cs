@@ -84,7 +84,7 @@ internal sealed class OptionsDefinition
 
     private static PluginSettingError? Assign(object options, OptionDefinition setting, KeyValuePair<string, string?>[] given)
     {
-        if (setting.IsPrefix)
+        if (setting.IsPrefix && (given.Length > 0 || (!setting.IsRequired && setting.Property.GetValue(options) is null)))
         {
             setting.Property.SetValue(options, given.ToDictionary(entry => entry.Key[setting.Name.Length..], static entry => entry.Value));
             return null;
