@@ -24,13 +24,14 @@ public enum SourceTransactionAction
 /// </summary>
 /// <param name="records">May be empty, to store a position alone.</param>
 /// <param name="positions">One for each source partition that advanced.</param>
+/// <exception cref="ArgumentException">A position has a value that cannot be stored, such as a date.</exception>
 public sealed class SourceBatch(IReadOnlyList<ConnectRecord> records, params IReadOnlyList<SourcePosition> positions)
 {
     /// <summary>The records, in order.</summary>
     public IReadOnlyList<ConnectRecord> Records { get; } = records;
 
     /// <summary>Where to resume after the records.</summary>
-    public IReadOnlyList<SourcePosition> Positions { get; } = positions;
+    public IReadOnlyList<SourcePosition> Positions { get; } = Check(positions);
 
     /// <summary>Ends the transaction, if the connector defines the boundaries.</summary>
     public SourceTransactionAction Transaction { get; init; }
@@ -40,4 +41,18 @@ public sealed class SourceBatch(IReadOnlyList<ConnectRecord> records, params IRe
     /// Acknowledge queue messages here. It can run concurrently with the source's <c>ReadAsync</c>.
     /// </summary>
     public Func<CancellationToken, ValueTask>? OnDelivered { get; init; }
+
+    /// <summary>At the commit it would be too late: the records are sent by then, and every restart would repeat them.</summary>
+    private static IReadOnlyList<SourcePosition> Check(IReadOnlyList<SourcePosition> positions)
+    {
+        foreach (var (partition, offset) in positions)
+        {
+            foreach (var (name, value) in offset is null ? partition : partition.Concat(offset))
+            {
+                PositionMember.Check(name, value);
+            }
+        }
+
+        return positions;
+    }
 }

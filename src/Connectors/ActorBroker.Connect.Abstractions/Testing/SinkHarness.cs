@@ -59,9 +59,14 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
         commitRequested = false;
         var offsets = new Dictionary<SinkPartition, long>(positions);
         await (running?.FlushAsync(offsets, deadline.Token) ?? default);
-        foreach (var (partition, offset) in offsets)
+        ApplySeeks();
+        foreach (var (partition, allowed) in offsets)
         {
-            committed[partition] = new(offset, "");
+            var offset = Math.Min(allowed, positions.GetValueOrDefault(partition, -1));
+            if (offset >= 0 && (!committed.TryGetValue(partition, out var checkpoint) || checkpoint.Offset != offset))
+            {
+                committed[partition] = new(offset, "");
+            }
         }
     }
 

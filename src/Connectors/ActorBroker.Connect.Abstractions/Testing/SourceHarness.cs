@@ -7,8 +7,9 @@ namespace ActorBroker.Connect.Testing;
 /// <param name="create">Creates a configured connector, usually with <see cref="PluginHarness.Create"/>.</param>
 public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<string, string> offsets = new();
+    private readonly ConcurrentDictionary<string, IReadOnlyDictionary<string, object?>?> offsets = new();
     private readonly List<SourceBatch> uncommitted = [];
+    private readonly List<SourceBatch> transaction = [];
     private CancellationTokenSource stopping = new();
     private SourceConnector? connector;
     private IAsyncEnumerator<SourceBatch>? batches;
@@ -20,6 +21,9 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
     /// <summary>What the task sees in <see cref="SourceTaskContext.IsExactlyOnce"/>.</summary>
     public bool IsExactlyOnce { get; init; }
 
+    /// <summary>Acts like <c>transaction.boundary=connector</c>: a commit leaves out open and aborted transactions.</summary>
+    public bool UsesConnectorTransactions { get; init; }
+
     /// <summary>Returns the next batch, or null if the stream has ended. The task's exceptions propagate.</summary>
     public async Task<SourceBatch?> ReadBatchAsync()
     {
@@ -28,10 +32,12 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
         next = null;
         if (!more)
         {
+            EndTransaction(SourceTransactionAction.Commit);
             return null;
         }
 
-        uncommitted.Add(batches!.Current);
+        transaction.Add(batches!.Current);
+        EndTransaction(UsesConnectorTransactions ? batches.Current.Transaction : SourceTransactionAction.Commit);
         return batches.Current;
     }
 
@@ -74,12 +80,12 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
     }
 
     /// <summary>Stores an offset without telling the task.</summary>
-    public void SetOffset(SourcePosition position) => offsets[KeyOf(position.Partition)] = JsonSerializer.Serialize(position.Offset);
+    public void SetOffset(SourcePosition position) => offsets[KeyOf(position.Partition)] =
+        position.Offset?.ToDictionary(static member => member.Key, static member => PositionMember.RoundTrip(member.Key, member.Value));
 
     /// <summary>Returns a stored offset as a task would read it, after a round trip through JSON.</summary>
     public IReadOnlyDictionary<string, object?>? GetOffset(IReadOnlyDictionary<string, object?> partition) =>
-        JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(offsets.GetValueOrDefault(KeyOf(partition), "null"))
-            ?.ToDictionary(static member => member.Key, static member => ToPrimitive(member.Value));
+        offsets.GetValueOrDefault(KeyOf(partition));
 
     /// <summary>Stops the task without a commit. The next read starts a new instance at the stored offsets.</summary>
     public async Task StopAsync()
@@ -95,6 +101,7 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
         await (connector?.DisposeAsync() ?? default);
         (next, batches, connector, stopping) = (null, null, null, new());
         uncommitted.Clear();
+        transaction.Clear();
     }
 
     /// <summary>Stops the task.</summary>
@@ -103,13 +110,14 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
     private static string KeyOf(IReadOnlyDictionary<string, object?> partition) =>
         JsonSerializer.Serialize(partition.OrderBy(static member => member.Key, StringComparer.Ordinal));
 
-    private static object? ToPrimitive(JsonElement value) => value.ValueKind switch
+    private void EndTransaction(SourceTransactionAction action)
     {
-        JsonValueKind.Number => value.TryGetInt64(out var integer) ? (object)integer : value.GetDouble(),
-        JsonValueKind.True or JsonValueKind.False => value.GetBoolean(),
-        JsonValueKind.String or JsonValueKind.Null => value.GetString(),
-        _ => throw new InvalidOperationException($"An offset may hold only strings, numbers and booleans, not {value}."),
-    };
+        if (action != SourceTransactionAction.Continue)
+        {
+            uncommitted.AddRange(action == SourceTransactionAction.Commit ? transaction : []);
+            transaction.Clear();
+        }
+    }
 
     private async Task<bool> MoveNextAsync()
     {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -68,14 +67,7 @@ internal static class OffsetJson
         var map = new Dictionary<string, object?>();
         foreach (var member in json.EnumerateObject())
         {
-            var value = member.Value;
-            map[member.Name] = value.ValueKind switch
-            {
-                JsonValueKind.Number => value.TryGetInt64(out var integer) ? (object)integer : value.GetDouble(),
-                JsonValueKind.True or JsonValueKind.False => value.GetBoolean(),
-                JsonValueKind.String or JsonValueKind.Null => value.GetString(),
-                _ => throw NotPrimitive(member.Name),
-            };
+            map[member.Name] = PositionMember.Read(member.Name, member.Value);
         }
 
         return map;
@@ -99,28 +91,12 @@ internal static class OffsetJson
             }
             else
             {
-                json.WriteRawValue(LiteralOf(value) ?? throw NotPrimitive(name));
+                json.WriteRawValue(PositionMember.LiteralOf(name, value));
             }
         }
 
         json.WriteEndObject();
     }
-
-    private static string? LiteralOf(object value)
-    {
-        var text = Convert.ToString(value, CultureInfo.InvariantCulture);
-        return value switch
-        {
-            bool flag => flag ? "true" : "false",
-            sbyte or byte or short or ushort or int or uint or long or ulong or decimal => text,
-            float or double when double.IsFinite(Convert.ToDouble(value, CultureInfo.InvariantCulture)) =>
-                text.AsSpan().ContainsAny('.', 'E') ? text : text + ".0",
-            _ => null,
-        };
-    }
-
-    private static ArgumentException NotPrimitive(string name) =>
-        new($"The member \"{name}\" of a partition or offset must be a string, a finite number, a boolean or null.");
 
     private static string Write(Action<Utf8JsonWriter> write)
     {
