@@ -23,6 +23,8 @@ internal sealed class FileLineBuffer(Encoding encoding)
     /// <summary>Gets whether an unfinished line fills the buffer, so that the next read may exceed the limit.</summary>
     public bool IsFull => end - start == buffer.Length;
 
+    public bool IsEmpty => start == end;
+
     /// <summary>Gets the size of a code unit in bytes.</summary>
     public int Width => lineFeed.Length;
 

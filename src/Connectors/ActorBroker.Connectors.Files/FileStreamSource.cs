@@ -33,6 +33,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     private const string PositionKey = "position";
     private const string FingerprintKey = "fingerprint";
     private const int RecordOverheadChars = 64;
+    private const int UnfinishedPolls = 5;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -41,6 +42,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     private List<ConnectRecord> records = [];
     private long batchChars;
     private bool hasWarned;
+    private int unfinishedPolls;
 
     public override bool SupportsExactlyOnce => FileName.Length > 0;
 
@@ -146,6 +148,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
                 yield return TakeBatch(MoveTo(file, lines.Position));
             }
 
+            WarnOnceIfUnfinished(lines, isIdle: count == 0);
             if (count == 0)
             {
                 using var named = TryOpen();
@@ -178,6 +181,19 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
             while (Collect(lines, isFinal: count == 0) || records.Count > 0)
             {
                 yield return TakeBatch();
+            }
+        }
+    }
+
+    /// <summary>Many editors save no final line feed, and the last record would be missing without an explanation.</summary>
+    private void WarnOnceIfUnfinished(FileLineBuffer lines, bool isIdle)
+    {
+        if (unfinishedPolls < UnfinishedPolls)
+        {
+            unfinishedPolls = isIdle && !lines.IsEmpty ? unfinishedPolls + 1 : 0;
+            if (unfinishedPolls == UnfinishedPolls)
+            {
+                FileTrace.Unfinished(Context.Logger, FileName, lines.Position);
             }
         }
     }

@@ -16,4 +16,7 @@ internal static partial class FileTrace
 
     [LoggerMessage(7503, LogLevel.Warning, "{File} is not valid {Encoding} text near byte {Position}; set file.encoding")]
     public static partial void InvalidText(ILogger logger, string file, string encoding, long position);
+
+    [LoggerMessage(7504, LogLevel.Warning, "The last line of {File}, at byte {Position}, waits for a line feed; append one to send it")]
+    public static partial void Unfinished(ILogger logger, string file, long position);
 }

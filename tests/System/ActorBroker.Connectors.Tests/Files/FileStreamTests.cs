@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Testing;
 using ActorBroker.Connectors.Files;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connectors.Tests.Files;
 
@@ -45,6 +46,20 @@ public sealed class FileStreamTests : IAsyncLifetime
         File.AppendAllText(path, "more\n", encoding);
 
         await ExpectAsync("more");
+    }
+
+    [Fact]
+    public async Task Warns_about_a_last_line_without_a_line_feed()
+    {
+        var log = new FirstMessageLogger();
+        context = context with { Logger = log };
+        File.WriteAllText(path, "a\nb");
+
+        var reading = ExpectAsync("a", "b");
+
+        Assert.Contains("at byte 2, waits for a line feed", await log.Message.Task.WaitAsync(source.Timeout));
+        File.AppendAllText(path, "\n");
+        await reading;
     }
 
     [Fact]
@@ -168,4 +183,18 @@ public sealed class FileStreamTests : IAsyncLifetime
 
     private async Task ExpectAsync(params string[] lines) =>
         Assert.Equal(lines, (await source.ReadAsync(lines.Length)).Select(static record => (string?)record.Value.Value));
+
+    private sealed class FirstMessageLogger : ILogger
+    {
+        public TaskCompletionSource<string> Message { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Message.TrySetResult(formatter(state, exception));
+    }
 }
