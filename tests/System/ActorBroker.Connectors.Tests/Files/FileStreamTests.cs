@@ -149,12 +149,14 @@ public sealed class FileStreamTests : IAsyncLifetime
     [InlineData("file", "outside")]
     [InlineData("topic", "a,b")]
     [InlineData("file.encoding", "klingon")]
-    public void Rejects_an_invalid_setting(string name, string? value)
+    public async Task Rejects_an_invalid_setting(string name, string? value)
     {
         settings[name] = value;
         context = context with { PathResolver = file => file == "outside" ? throw new UnauthorizedAccessException() : file };
 
-        Assert.Equal(name, Assert.Throws<PluginSettingsException>(CreateSource).Errors[0].Setting);
+        var error = await Assert.ThrowsAsync<PluginSettingsException>(() => CreateSource().ValidateAsync(default));
+
+        Assert.Equal(name, error.Errors[0].Setting);
     }
 
     [Fact]
