@@ -15,6 +15,9 @@ internal sealed class ConnectJsonReader
 
     public bool ReplaceNullWithDefault { get; init; } = true;
 
+    /// <summary>Gets the budget, which the caller resets for each record.</summary>
+    public ImpliedValueBudget? Budget { get; init; }
+
     /// <exception cref="ConnectDataException">The JSON is invalid or does not match the schema.</exception>
     public object? Payload(ReadOnlySpan<byte> json, ConnectSchema? schema = null)
     {
@@ -41,6 +44,7 @@ internal sealed class ConnectJsonReader
         var token = reader.TokenType;
         if (token == JsonTokenType.Null)
         {
+            Budget?.Charge(schema?.Default);
             return ConnectValues.ResolveNull(schema, ReplaceNullWithDefault, null);
         }
 
@@ -181,6 +185,11 @@ internal sealed class ConnectJsonReader
         for (var i = 0; i < values.Length; i++)
         {
             var (name, field) = fields[i];
+            if (values[i] is null)
+            {
+                Budget?.Charge(field.Default, name);
+            }
+
             values[i] ??= ConnectValues.ResolveNull(field, ReplaceNullWithDefault && !isSet[i], name);
             if (field.Type is ConnectType.Array or ConnectType.Map)
             {

@@ -25,6 +25,7 @@ internal sealed class ConnectJsonOptions : PlainConverterOptions
 [Plugin("org.apache.kafka.connect.json.JsonConverter")]
 internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
 {
+    private readonly ImpliedValueBudget budget = new();
     private ConnectJsonWriter writer = null!;
     private ConnectJsonReader payloads = null!;
     private JsonEnvelopeReader envelopes = null!;
@@ -34,7 +35,7 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
     {
         var useDefaults = Options.ReplaceNullWithDefault;
         writer = new(Options.CacheSize) { NumericDecimals = Options.DecimalFormat == "NUMERIC", ReplaceNullWithDefault = useDefaults };
-        payloads = new() { ReplaceNullWithDefault = useDefaults };
+        payloads = new() { ReplaceNullWithDefault = useDefaults, Budget = budget };
         envelopes = new(payloads, Options.CacheSize);
         try
         {
@@ -52,7 +53,11 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
     protected override void Write(ConnectData data, IBufferWriter<byte> output) =>
         output.Write(Options.HasEnvelope ? writer.Envelope(data) : writer.Payload(data));
 
-    protected override ConnectData Read(ReadOnlySpan<byte> bytes) => !Options.HasEnvelope || configuredSchema is not null
-        ? new(configuredSchema, payloads.Payload(bytes, configuredSchema))
-        : envelopes.Read(bytes);
+    protected override ConnectData Read(ReadOnlySpan<byte> bytes)
+    {
+        budget.Reset();
+        return !Options.HasEnvelope || configuredSchema is not null
+            ? new(configuredSchema, payloads.Payload(bytes, configuredSchema))
+            : envelopes.Read(bytes);
+    }
 }
