@@ -28,7 +28,16 @@ internal sealed class PreparedConnector
             Logger = redactor.Wrap(stored.Version < 0 ? worker.Logger : worker.Loggers.Get($"{WorkerLoggers.Category}.{stored.Name}")),
             AllowsAmbientCredentials = isTrusted || host.Options.AmbientCredentials,
             AllowsStandardStreams = host.IsStandalone,
-            PathResolver = path => host.Files.Resolve(path, isTrusted),
+            PathResolver = path =>
+            {
+                var real = host.Files.Resolve(path, isTrusted);
+                if (stored.Version >= 0)
+                {
+                    host.Files.CreateRootOf(real); // Validation creates nothing.
+                }
+
+                return real;
+            },
             Services = host.ServicesOf(stored.Owner),
         };
         Setup = new ConnectorSetup(context, host.AccessOf(stored.Owner)) { Redact = redactor.Redact };

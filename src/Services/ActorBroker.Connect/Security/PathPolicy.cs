@@ -43,6 +43,22 @@ internal sealed class PathPolicy(string setting, IReadOnlyList<string> allowed)
                 $"The path {path} belongs to the worker's own data or plug-ins. Use another directory.");
     }
 
+    /// <summary>Creates the allowed directory that contains a resolved path, if it is missing.</summary>
+    public void CreateRootOf(string real)
+    {
+        try
+        {
+            foreach (var root in allowed.Where(root => DepthIn([root], Path.GetDirectoryName(real) ?? real) >= 0))
+            {
+                Directory.CreateDirectory(root);
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // A source can wait for the directory, and a sink reports that it cannot open its file.
+        }
+    }
+
     /// <summary>Returns the length of the longest root that contains the path, or -1.</summary>
     private static int DepthIn(IEnumerable<string> roots, string real)
     {

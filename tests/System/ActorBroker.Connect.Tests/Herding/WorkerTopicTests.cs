@@ -115,6 +115,21 @@ public sealed class WorkerTopicTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_missing_allowed_directory_is_created_when_a_connector_runs()
+    {
+        var inbox = new DirectoryInfo(Path.Combine(files.FullName, "inbox"));
+        await using var kafka = await TestKafka.StartAsync(options => WorkerApi.Configure(options, inbox).Topic("days"));
+        var api = new WorkerApi(kafka.Nodes[0]);
+        var settings = WorkerApi.Settings("name=out", "connector.class=FileStreamSink", "file=out.txt", "topics=days");
+        (await api.SendAsync("PUT", "/connector-plugins/FileStreamSink/config/validate", settings)).Expect(200, "\"error_count\":0");
+        Assert.False(Directory.Exists(inbox.FullName));
+
+        (await api.SendAsync("PUT", "/connectors/out/config", settings)).Expect(201);
+
+        await Eventually.Holds(() => File.Exists(Path.Combine(inbox.FullName, "out.txt")));
+    }
+
     /// <summary>Writes the records of stored-topics.tsv. Without headers, they are what a Java worker writes.</summary>
     private static async Task StoreAsync(TestKafka kafka, string prefix, bool withHeaders)
     {
