@@ -83,7 +83,8 @@ internal static class ConnectorRoutes
 
     private static async Task<JsonNode?> DeleteAsync(ConnectCall call)
     {
-        await call.ChangeAsync(static connector => ConfigRecord.Deletion(connector.Name)).ConfigureAwait(false);
+        await call.ChangeAsync(connector => [.. call.Worker.EraseSecrets(connector, 0), .. ConfigRecord.Deletion(connector.Name)])
+            .ConfigureAwait(false);
         call.Worker.Store.Statuses.ResetTopics(call.Name);
         return call.Respond(204);
     }

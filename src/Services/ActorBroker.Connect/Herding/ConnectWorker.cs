@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Plugins;
 using ActorBroker.Connect.Runtime;
+using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
 using ActorBroker.Model.Services;
@@ -85,6 +86,11 @@ internal sealed class ConnectWorker : IAsyncDisposable
         return [.. UnitsOf(connector).Union(known.Keys).OrderBy(static unit => unit.Task)
             .Select(unit => (unit, known.GetValueOrDefault(unit) ?? new(UnitStatus.Unassigned, "")))];
     }
+
+    /// <summary>Returns tombstones for the records of removed tasks that contain secrets. Compaction would keep them forever.</summary>
+    public IEnumerable<ConfigRecord> EraseSecrets(StoredConnector connector, int remainingTasks) => connector.TaskRecords
+        .Where(task => task.Key >= remainingTasks && new SecretSettings(Catalog, task.Value).Secrets.Any())
+        .Select(task => new ConfigRecord($"{ConfigRecord.TaskPrefix}{connector.Name}-{task.Key}", null));
 
     public bool NeedsFencing(StoredConnector connector) =>
         Host.Options.ExactlyOnceSources && !connector.IsFenced && FindPlugin(connector)?.Kind == PluginKind.Source;

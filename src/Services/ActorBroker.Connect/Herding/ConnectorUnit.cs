@@ -58,7 +58,7 @@ internal sealed class ConnectorUnit(ConnectWorker worker, UnitId id) : Supervise
 
         var limit = Worker.Host.Options.MaxTasks;
         return state.Connectors.Sum(static other => other.Tasks.Count) - current.Tasks.Count + tasks.Count <= limit
-            ? ConfigRecord.Tasks(planned.Name, tasks)
+            ? [.. ConfigRecord.Tasks(planned.Name, tasks), .. Worker.EraseSecrets(current, tasks.Count)]
             : throw new PluginSettingsException("tasks.max", $"The cluster would have more than {limit} tasks (connect.max-tasks).");
     }
 }

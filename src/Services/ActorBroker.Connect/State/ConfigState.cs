@@ -80,6 +80,11 @@ internal sealed record ConfigState
 
     private ConfigState Apply(string prefix, string name, ConfigRecord record, long offset)
     {
+        if (prefix == ConfigRecord.TaskPrefix)
+        {
+            return ApplyTask(name, record.Value);
+        }
+
         var entry = Entry(name);
         if (record.Value is null)
         {
@@ -97,11 +102,6 @@ internal sealed record ConfigState
         {
             case ConfigRecord.ConnectorPrefix:
                 return With(entry with { Settings = SettingsOf(value), Version = offset, Owner = record.Owner });
-            case ConfigRecord.TaskPrefix:
-                var hyphen = name.LastIndexOf('-');
-                var id = int.Parse(name.AsSpan(hyphen + 1), CultureInfo.InvariantCulture);
-                entry = Entry(name[..hyphen]);
-                return With(entry with { UncommittedTasks = entry.UncommittedTasks.SetItem(id, SettingsOf(value)) });
             case ConfigRecord.CommitPrefix:
                 return With(Commit(entry, value.GetProperty("tasks").GetInt32(), record.IsForeign ? -1 : offset));
             case ConfigRecord.TargetPrefix:
@@ -115,6 +115,23 @@ internal sealed record ConfigState
             default:
                 return this with { Loggers = Loggers.SetItem(name, (value.GetProperty("level").ToString(), offset)) };
         }
+    }
+
+    private ConfigState ApplyTask(string name, string? value)
+    {
+        var hyphen = name.LastIndexOf('-');
+        var (entry, id) = (Entry(name[..hyphen]), int.Parse(name.AsSpan(hyphen + 1), CultureInfo.InvariantCulture));
+        if (value is null)
+        {
+            return With(entry with { TaskRecords = entry.TaskRecords.Remove(id) });
+        }
+
+        var settings = SettingsOf(JsonElement.Parse(value));
+        return With(entry with
+        {
+            UncommittedTasks = entry.UncommittedTasks.SetItem(id, settings),
+            TaskRecords = entry.TaskRecords.SetItem(id, settings),
+        });
     }
 
     private StoredConnector Entry(string name) => Entries.GetValueOrDefault(name) ?? new(name);

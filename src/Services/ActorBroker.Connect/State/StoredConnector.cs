@@ -30,6 +30,9 @@ internal sealed record StoredConnector(string Name)
 
     public ImmutableDictionary<int, IReadOnlyDictionary<string, string>> UncommittedTasks { get; init; } = [];
 
+    /// <summary>Gets the latest record of every task id, including the tasks that no longer exist.</summary>
+    public ImmutableDictionary<int, IReadOnlyDictionary<string, string>> TaskRecords { get; init; } = [];
+
     /// <summary>Gets the number of transactional ids that may be in use (KIP-618). It survives a deletion.</summary>
     public int ProducerCount { get; init; }
 

@@ -119,6 +119,19 @@ public sealed class WorkerSecurityTests(SecuredWorker worker)
         Assert.DoesNotContain("marlin", string.Concat((await worker.Kafka.RecordsAsync(ConfigTopic)).Select(static one => one.ValueText)));
     }
 
+    [Fact]
+    public async Task Compaction_can_remove_every_secret_of_a_deleted_connector()
+    {
+        (await api.PutAsync("erased", Careless, "pin=barracuda")).Expect(201);
+        await api.UntilTaskAsync("erased", "RUNNING");
+        (await api.SendAsync("PUT", "/connectors/erased/stop")).Expect(204);
+
+        (await api.SendAsync("DELETE", "/connectors/erased")).Expect(204);
+
+        var keys = (await worker.Kafka.RecordsAsync(ConfigTopic)).GroupBy(static record => record.KeyText);
+        Assert.DoesNotContain("barracuda", string.Concat(keys.Select(static records => records.Last().ValueText)));
+    }
+
     [Theory]
     [InlineData("../outside.txt", "connect.allowed-paths")]
     [InlineData("../files2/in.txt", "connect.allowed-paths")]
