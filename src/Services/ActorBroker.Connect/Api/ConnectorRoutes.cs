@@ -94,7 +94,7 @@ internal static class ConnectorRoutes
         var connector = await call.FindAsync().ConfigureAwait(false);
         return connector.Tasks.Select((settings, task) => new JsonObject
         {
-            ["id"] = ConnectorViews.TaskId(connector, task), ["config"] = ConnectorViews.Settings(call.Worker, settings),
+            ["id"] = ConnectorViews.TaskId(connector, task), ["config"] = ConnectorViews.TaskSettings(call.Worker, settings),
         }).ToJsonArray();
     }
 }

@@ -11,6 +11,17 @@ internal static class ConnectorViews
     public static JsonObject Settings(ConnectWorker worker, IReadOnlyDictionary<string, string> settings) =>
         ConfigRecord.ToJson(new SecretSettings(worker.Catalog, settings).Masked);
 
+    /// <summary>A connector may copy a secret into a task's assignment, under any name.</summary>
+    public static JsonObject TaskSettings(ConnectWorker worker, IReadOnlyDictionary<string, string> settings)
+    {
+        var redactor = new SecretRedactor(new SecretSettings(worker.Catalog, settings).Secrets, new Dictionary<string, string>());
+        return Settings(worker, settings.ToDictionary(
+            static setting => setting.Key,
+            setting => setting.Key.StartsWith(PreparedConnector.AssignmentPrefix, StringComparison.Ordinal)
+                ? redactor.Redact(setting.Value)
+                : setting.Value));
+    }
+
     public static JsonObject TaskId(StoredConnector connector, int task) => new() { ["connector"] = connector.Name, ["task"] = task };
 
     public static JsonObject Info(ConnectWorker worker, StoredConnector connector) => new()

@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Herding;
 /// <summary>A connector with its placeholders resolved, and with the identity and the limits under which it runs.</summary>
 internal sealed class PreparedConnector
 {
-    private const string AssignmentPrefix = "task.assignment.";
+    public const string AssignmentPrefix = "task.assignment.";
 
     private readonly StoredConnector stored;
 

@@ -128,8 +128,9 @@ internal sealed partial class SecretSettings(PluginCatalog catalog, IReadOnlyDic
     /// <summary>Matches a password in a URL's authority, a secret parameter, and the credentials of an Authorization header.</summary>
     [GeneratedRegex(
         """
-        (?<start>://[^/:@$\s]*:)(?<secret>\$\{[^{}]*\}|[^/?\s]+)(?=@)
-        | (?<start>(password|pwd|secret|token|api[_-]?key|[?&](key|code|sig|signature))=)(?<secret>[^&;\s]+)
+        (?<start>://(\$\{[^{}]*\}|[^/:$\s])*:)(?<secret>\$\{[^{}]*\}|[^/?\s]+)(?=@)
+        | (?<start>(password|pwd|secret|token|api[_-]?key|[?&](key|code|sig|signature))=)
+          (?<secret>(?<=[?&][\w.-]{1,40}=)[^&]+|("[^"]*"|'[^']*')[^&;\s]*|[^&;\s]+)
         | (?<start>authorization:\ ?\w+\ )(?<secret>[^|,\s]+)
         """, RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Embedded();

@@ -71,6 +71,9 @@ public sealed class CarelessSource : SourceConnector<CarelessOptions>
 {
     public static ConcurrentQueue<(string Connector, string Pin)> Starts { get; } = new();
 
+    public override IAsyncEnumerable<TaskPlan> PlanTasksAsync(int maxTasks, CancellationToken cancellationToken) =>
+        AsyncEnumerable.Repeat(new TaskPlan([new Dictionary<string, string> { ["login"] = Options.Pin }]), 1);
+
     public override IAsyncEnumerable<SourceBatch> ReadAsync(SourceTaskContext task, CancellationToken cancellationToken)
     {
         Starts.Enqueue((Context.ConnectorName, Options.Pin));

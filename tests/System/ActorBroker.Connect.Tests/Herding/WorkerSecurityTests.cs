@@ -133,6 +133,15 @@ public sealed class WorkerSecurityTests(SecuredWorker worker)
     }
 
     [Theory]
+    [InlineData("db://me@corp:swordfish@h/", "db://me@corp:[hidden]@h/")]
+    [InlineData("db://${file:/users:name}:swordfish@h/", "db://${file:/users:name}:[hidden]@h/")]
+    [InlineData("db://h/?password=sword;fi sh&user=u", "db://h/?password=[hidden]&user=u")]
+    [InlineData("Password='sword; fish';User=u", "Password=[hidden];User=u")]
+    public async Task A_password_inside_a_setting_is_masked_whole(string target, string masked) =>
+        (await api.SendAsync("PUT", "/connector-plugins/CarelessSource/config/validate", WorkerApi.Settings($"target={target}")))
+            .Expect(200, masked);
+
+    [Theory]
     [InlineData("../outside.txt", "connect.allowed-paths")]
     [InlineData("../files2/in.txt", "connect.allowed-paths")]
     [InlineData("link/outside.txt", "connect.allowed-paths")]
