@@ -5,6 +5,7 @@ namespace ActorBroker.Connect.Runtime;
 /// <summary>The converters, transforms and predicates that a connector's settings select. It is complete only if they are valid.</summary>
 internal sealed class PipelineSpec
 {
+    private const string RegistryUrl = "schema.registry.url";
     private const string JsonConverterName = "org.apache.kafka.connect.json.JsonConverter";
     private const string HeaderConverterName = "org.apache.kafka.connect.storage.SimpleHeaderConverter";
 
@@ -52,9 +53,14 @@ internal sealed class PipelineSpec
         var workers = defaults.GetValueOrDefault(setting, role == ConverterRole.Header ? HeaderConverterName : JsonConverterName);
         if (string.IsNullOrEmpty(name))
         {
+            // The worker's credentials are only for the worker's registry.
+            var isRedirected = settings.TryGetValue(RegistryUrl, out var url) && url != defaults.GetValueOrDefault(prefix + RegistryUrl);
             foreach (var (key, value) in ConnectorSettingsReader.Under(defaults, prefix))
             {
-                settings.TryAdd(key, value);
+                if (!isRedirected || key.Split('.') is not (["schema", "registry", ..] or ["basic" or "bearer", "auth", ..]))
+                {
+                    settings.TryAdd(key, value);
+                }
             }
 
             settings.Remove("plugin.version", out var workersVersion);
