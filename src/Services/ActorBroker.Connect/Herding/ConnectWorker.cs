@@ -169,7 +169,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
             }
 
             position = state.Position;
-            await changed.WaitAsync(stopping).ConfigureAwait(false);
+            await SweepUntilAsync(changed, stopping).ConfigureAwait(false);
         }
     }
 
@@ -186,6 +186,24 @@ internal sealed class ConnectWorker : IAsyncDisposable
     private static IEnumerable<UnitId> UnitsOf(StoredConnector connector) => Enumerable
         .Range(0, connector.Target == TargetState.Stopped ? 0 : connector.Tasks.Count)
         .Select(task => new UnitId(connector.Name, task)).Prepend(new(connector.Name));
+
+    private async Task SweepUntilAsync(Task changed, CancellationToken stopping)
+    {
+        while (true)
+        {
+            await changed.WaitAsync(SampleInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.ThrowIfCancellationRequested();
+            if (changed.IsCompleted)
+            {
+                return;
+            }
+
+            if (Store.IsActive)
+            {
+                Store.Statuses.ReleaseOrphans(Host.LiveWorkers(), unit => Find(unit) is not null);
+            }
+        }
+    }
 
     private async Task RunUnitAsync(string name, CancellationToken stop)
     {

@@ -84,6 +84,19 @@ internal sealed class StatusBoard(string workerId, bool isShared)
         }
     }
 
+    /// <summary>Clears the statuses of removed units that no live worker will clear. A wrong guess is corrected by the owner.</summary>
+    public void ReleaseOrphans(IReadOnlyList<string> liveWorkers, Func<UnitId, bool> exists)
+    {
+        lock (gate)
+        {
+            var idle = stored.Where(entry => entry.Value.State == UnitStatus.Unassigned || !liveWorkers.Contains(entry.Value.WorkerId));
+            foreach (var (unit, _) in idle.Where(entry => !owned.ContainsKey(entry.Key) && !exists(entry.Key)).ToList())
+            {
+                Release(unit, stillExists: false);
+            }
+        }
+    }
+
     public void AddTopic(UnitId task, string topic)
     {
         lock (gate)

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Client;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Connect.Tests.Herding;
@@ -21,6 +22,20 @@ public sealed class WorkerApiTests(SecuredWorker worker)
     [InlineData("""{"name":"n","config":{"connector.class":"FileStreamSink","topics":"t"}}""", "Only a standalone worker")]
     public async Task A_bad_request_is_explained(string body, string message) =>
         (await api.SendAsync("POST", "/connectors", body)).Expect(400, message);
+
+    [Fact]
+    public async Task The_status_of_a_removed_task_on_a_dead_worker_is_deleted()
+    {
+        const string Key = "status-task-gone-0";
+        var topic = new ConnectOptions().StatusTopic;
+        (await api.PutAsync("sweeper", "connector.class=CarelessSource")).Expect(201);
+        await using var producer =
+            new KafkaProducer(new() { BootstrapServers = worker.Kafka.BootstrapServers, Security = worker.Kafka.SecurityOf("admin") });
+
+        await producer.ProduceAsync(new(topic, Key, """{"state":"FAILED","worker_id":"node-9"}"""));
+
+        await worker.Kafka.ExpectAsync(topic, static record => record is { KeyText: Key, ValueText: null }, Eventually.Deadline);
+    }
 
     [Fact]
     public async Task Unusual_names_and_encodings_work_and_repeating_a_request_changes_nothing()
