@@ -64,6 +64,9 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
         }
     }
 
+    /// <inheritdoc cref="INodeGateway.AuditChange"/>
+    public void AuditChange(string resource, string details) => gateway.AuditChange(identity, resource, details);
+
     public async ValueTask DisposeAsync()
     {
         IAsyncDisposable[] values;

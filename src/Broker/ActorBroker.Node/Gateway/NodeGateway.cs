@@ -63,6 +63,9 @@ internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> cu
         caller.IsNode || current()?.Host.AccessOf(WithListener(caller).Listener!)
             .Allows(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name), audit) == true;
 
+    public void AuditChange(CallerIdentity caller, string resource, string details) =>
+        current()?.Host.AccessOf(WithListener(caller).Listener!).AuditChange(caller, resource, details);
+
     public StatePartition? FindStatePartition(string topic)
     {
         if (Image?.FindTopic(topic) is not { Partitions: [var first, ..] } found)

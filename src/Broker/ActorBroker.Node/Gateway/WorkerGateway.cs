@@ -84,6 +84,9 @@ internal sealed class WorkerGateway(NodeId self, Func<WorkerTarget?> current) : 
             && target.Authorizer?.Allows(Principal.Parse(caller.Principal), address, (AclOperation)operation, resource) != false);
     }
 
+    public void AuditChange(CallerIdentity caller, string resource, string details) =>
+        throw new NotSupportedException("A dedicated worker serves no requests from users.");
+
     public StatePartition? FindStatePartition(string topic) =>
         current()?.Cluster.Image.FindTopic(topic) is { Partitions: [var first, ..] } found
             ? new(found.Id.Value, found.Partitions.Count, first.Leader.Value, first.LeaderEpoch.Value,

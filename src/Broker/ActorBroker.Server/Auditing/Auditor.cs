@@ -44,7 +44,15 @@ internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrai
     {
         foreach (var change in AuditedChanges.Of(request, response))
         {
-            var line = AuditLine.Of(trail!.Node, time.GetUtcNow(), client, change);
+            Changed(client, change);
+        }
+    }
+
+    public void Changed(in AuditedClient client, AuditedChange change)
+    {
+        if (trail is not null)
+        {
+            var line = AuditLine.Of(trail.Node, time.GetUtcNow(), client, change);
             foreach (var stream in trail.Streams)
             {
                 stream.Write(line);

@@ -53,6 +53,10 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
         return isAllowed;
     }
 
+    public void AuditChange(CallerIdentity caller, string resource, string details) => services.Auditor?.Changed(
+        new AuditedClient(Principal.Parse(caller.Principal), AddressQuotas.Plain(caller.Address), listener.Name, null, AuditedClient.Http),
+        new AuditedChange(resource, details, Protocol.ErrorCode.None));
+
     private void Record(IPAddress from, string? failure)
     {
         if (failure is null)

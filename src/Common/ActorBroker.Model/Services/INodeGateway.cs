@@ -27,6 +27,9 @@ internal interface INodeGateway
     /// <summary>Checks a permission. The operation and the resource type are Kafka's wire codes.</summary>
     bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name, bool audit);
 
+    /// <summary>Writes a successful change to the audit log, if the node has one.</summary>
+    void AuditChange(CallerIdentity caller, string resource, string details);
+
     /// <summary>Opens an authenticated stream to another node's services.</summary>
     /// <exception cref="IOException">The node is unreachable or too old.</exception>
     ValueTask<Stream> OpenChannelAsync(int nodeId, CancellationToken cancellation);

@@ -58,6 +58,13 @@ internal abstract class ConnectApiService : INodeService
 
     protected abstract ConnectWorker OpenWorker();
 
+    private static string ResourceOf(ConnectRoute route, ServiceRequest request, JsonNode? response) => route.Pattern.Split('/') switch
+    {
+        [_, "connectors"] => $"connector {response?["name"]}",
+        [_, "connectors", ..] => $"connector {request.Route("connector")}",
+        _ => "Connect worker",
+    };
+
     private JsonObject DescribeServer()
     {
         var version = typeof(ConnectApiService).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>();
@@ -94,6 +101,10 @@ internal abstract class ConnectApiService : INodeService
         {
             var path = request.Http.Request.Path.ToUriComponent();
             HerderTrace.Changed(Worker.Logger, request.Caller.Principal, route.Method, path);
+            if (!Worker.Host.IsStandalone)
+            {
+                request.Caller.AuditChange(ResourceOf(route, request, body), $"{route.Method} {path}");
+            }
         }
 
         await (body is null ? Task.CompletedTask : WriteAsync(request.Http, body)).ConfigureAwait(false);

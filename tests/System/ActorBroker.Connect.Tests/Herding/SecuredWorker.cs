@@ -22,7 +22,7 @@ public sealed class SecuredWorker : IAsyncLifetime, ILoggerFactory, ILogger
     {
         options.Loggers = this;
         WorkerApi.Configure(options, Root.CreateSubdirectory("files")).Config("connect.plugin-path", AppContext.BaseDirectory)
-            .Config("connect.providers.allowed-variables", "CONNECT_TEST_.*")
+            .Config("connect.providers.allowed-variables", "CONNECT_TEST_.*").Config("audit.file", PathOf("../audit.log"))
             .User("admin", "pw").User("ann", "pw").User("vic", "pw").User("wil", "pw")
             .Acl(new(new(AclResourceType.Cluster, "kafka-cluster"), "User:ann", AclOperation.AlterConfigs))
             .Acl(new(new(AclResourceType.Cluster, "kafka-cluster"), "User:vic", AclOperation.DescribeConfigs))

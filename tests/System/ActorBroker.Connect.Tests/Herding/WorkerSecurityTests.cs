@@ -132,6 +132,23 @@ public sealed class WorkerSecurityTests(SecuredWorker worker)
         Assert.DoesNotContain("barracuda", string.Concat(keys.Select(static records => records.Last().ValueText)));
     }
 
+    [Fact]
+    public async Task Changes_are_audited_without_their_settings()
+    {
+        var body = $$"""{"name":"audited","config":{{WorkerApi.Settings(Careless, "pin=halibut")}}}""";
+        (await worker.As("ann").SendAsync("POST", "/connectors", body)).Expect(201);
+        (await api.SendAsync("DELETE", "/connectors/audited")).Expect(204);
+
+        var (path, entries) = (worker.PathOf("../audit.log"), "");
+        await Eventually.Holds(() => File.Exists(path));
+        using var log = new StreamReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        await Eventually.Holds(() => (entries += log.ReadToEnd()).Contains("/connectors/audited", StringComparison.Ordinal));
+
+        Assert.Matches("User:ann.*connector audited.*POST", entries);
+        Assert.Matches("User:admin.*connector audited.*DELETE", entries);
+        Assert.DoesNotContain("halibut", entries);
+    }
+
     [Theory]
     [InlineData("db://me@corp:swordfish@h/", "db://me@corp:[hidden]@h/")]
     [InlineData("db://${file:/users:name}:swordfish@h/", "db://${file:/users:name}:[hidden]@h/")]
