@@ -9,7 +9,8 @@ namespace ActorBroker.Connect.Herding;
 internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit(worker, id), IDisposable
 {
     /// <summary>How long a restarted task must run before it is no longer reported as failed, so that its status does not flap.</summary>
-    private const int MaxProbationMs = 2000;
+    /// <remarks>It exceeds a group's initial rebalance delay of 3 s, during which a sink receives no record to fail on.</remarks>
+    private const int MaxProbationMs = 5000;
 
     private readonly Lock gate = new();
     private volatile TaskHandle? handle;
@@ -85,7 +86,7 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
             OnChanged();
             var running = task.RunAsync(cancellation);
             await Task.WhenAny(running, started.Task).ConfigureAwait(false);
-            var probationMs = State == UnitStatus.Failed ? Math.Min(Worker.Host.Options.RestartBackoffMs * 2L, MaxProbationMs) : 0;
+            var probationMs = State == UnitStatus.Failed ? Math.Min(Worker.Host.Options.RestartBackoffMs * 5L, MaxProbationMs) : 0;
             if (await Task.WhenAny(running, Task.Delay((int)probationMs, CancellationToken.None)).ConfigureAwait(false) != running)
             {
                 Enter(UnitStatus.Running);
