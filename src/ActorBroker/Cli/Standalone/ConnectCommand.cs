@@ -40,7 +40,14 @@ internal static class ConnectCommand
         {
             Options = new() { Console = new() { Hosts = properties.HostNames } },
         };
-        await worker.RunAsync(connectors, stopping);
+        try
+        {
+            await worker.RunAsync(connectors, stopping);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // A signal during startup is a normal stop too.
+        }
     }
 
     private static Socket Listen(HostPort address)

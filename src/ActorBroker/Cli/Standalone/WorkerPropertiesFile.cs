@@ -74,6 +74,10 @@ internal sealed class WorkerPropertiesFile
         || name.Split('.') is ["config" or "offset" or "status", "storage", "topic" or "partitions" or "replication", ..]
             or ["internal", _, "converter", ..] or ["rest", "advertised", _];
 
+    private bool IsDisabledFeature(string name) => properties[name].Value is ""
+        && name is "rest.extension.classes" or "response.http.headers.config" or "access.control.allow.origin"
+            or "access.control.allow.methods";
+
     private ConnectOptions ReadOptions()
     {
         var usual = new ConnectOptions();
@@ -89,10 +93,22 @@ internal sealed class WorkerPropertiesFile
             TopicTracking = Flag("topic.tracking.enable", true),
             TopicTrackingReset = Flag("topic.tracking.allow.reset", true),
             AmbientCredentials = Flag("allow.ambient.credentials", false),
-            PluginPath = List("plugin.path"),
+            PluginPath = ReadPluginPath(),
             AllowedPaths = List(AllowedPaths),
             Defaults = Select(static name => ConnectOptions.IsDefault(name) && name != "admin.listeners"),
         };
+    }
+
+    /// <summary>Kafka's quick start lists the JAR file of the file connectors.</summary>
+    private string[] ReadPluginPath()
+    {
+        var byIsJar = List("plugin.path").ToLookup(static entry => entry.EndsWith(".jar", StringComparison.OrdinalIgnoreCase));
+        foreach (var jar in byIsJar[true])
+        {
+            context.Warn($"plugin.path: skipping {jar}. Java plug-ins cannot be loaded, and the built-in connectors need no path.");
+        }
+
+        return [.. byIsJar[false]];
     }
 
     private ClientAccess ReadAccess()
@@ -158,7 +174,7 @@ internal sealed class WorkerPropertiesFile
     {
         foreach (var name in properties.Keys.Except(known))
         {
-            if (!HasNoEffect(name))
+            if (!HasNoEffect(name) && !IsDisabledFeature(name))
             {
                 var nearest = NearestName.Find(name, known.Concat(ClientPropertyNames.Connecting));
                 throw Invalid(name, $"the setting is not supported. {(nearest is null ? "Remove it." : $"Did you mean {nearest}?")}");

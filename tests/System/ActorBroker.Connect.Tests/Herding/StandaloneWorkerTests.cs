@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using ActorBroker.Cli;
 using ActorBroker.Cli.Standalone;
@@ -37,6 +39,24 @@ public sealed class StandaloneWorkerTests(SecuredWorker cluster)
         }
 
         Assert.Equal("run 1\nrun 2\n", await File.ReadAllTextAsync(output));
+    }
+
+    [Fact]
+    public async Task Harmless_Java_settings_are_accepted_and_a_signal_during_startup_is_a_normal_stop()
+    {
+        using var errors = new StringWriter();
+        using var stop = new CancellationTokenSource();
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        var file = WriteWorker($"bootstrap.servers={silent.LocalEndpoint}\nrest.extension.classes=\nplugin.path=libs/connect-file.jar");
+        var running = ConnectCommand.Build(ContextOf(errors)).Parse([file]).InvokeAsync(
+            new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false }, stop.Token);
+        using var connection = await silent.AcceptSocketAsync().WaitAsync(Eventually.Deadline);
+
+        await stop.CancelAsync();
+
+        Assert.Equal(0, await running);
+        Assert.Contains("the built-in connectors need no path", errors.ToString());
     }
 
     [Theory]
