@@ -46,8 +46,8 @@ internal sealed class ConnectorPrinter(CommandContext context, bool asJson)
         errors, ["TIME", "#TASK", "RECORD", "STAGE", "OUTCOME", "MESSAGE"], Items(errors).Select(static error => (object?[])
         [
             $"{DateTimeOffset.FromUnixTimeMilliseconds((long)error["time_ms"]!):u}", error["task"],
-            error["offset"] is null
-                ? $"{Cell(error["source_partition"])} up to {Cell(error["source_offset"])}"
+            (error["offset"] ?? error["source_offset"]) is null ? null
+                : error["offset"] is null ? $"{Cell(error["source_partition"])} up to {Cell(error["source_offset"])}"
                 : $"{error["topic"]}-{error["partition"]}@{error["offset"]}",
             error["stage"], error["outcome"], error["message"],
         ]));

@@ -43,9 +43,8 @@ internal sealed record ConnectorSummary(
         var (type, state) = ($"{expanded?["info"]?["type"]}", (string?)status?["connector"]?["state"] ?? "UNASSIGNED");
         var failed = tasks.Count(static task => task.State == "FAILED");
 
-        // Committed offsets trail by a flush interval, so they are used only if a task is not running.
-        var lag = type != "sink" || metrics is null ? null
-            : tasks.Count > 0 && tasks.All(static task => task is { State: "RUNNING", Lag: not null }) ? tasks.Sum(static task => task.Lag)
+        // Without partitions the lag is unknown, for example because the connector may not describe its topics.
+        var lag = type != "sink" || metrics?["partitions"] is not JsonArray { Count: > 0 } ? null
             : Items(metrics["partitions"]).Sum(static partition => (long?)partition["lag"]);
         return new(
             name, type, state != "RUNNING" || failed == 0 ? state : failed == tasks.Count ? "FAILED" : "DEGRADED",

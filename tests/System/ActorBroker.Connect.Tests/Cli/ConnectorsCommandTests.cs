@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli;
+using ActorBroker.Cli.Connectors;
 using ActorBroker.Client;
 using ActorBroker.Testing;
 
@@ -92,6 +93,17 @@ public sealed class ConnectorsCommandTests : IAsyncLifetime
         await AwaitAsync($"doctor --watch-ms 0 {ConnectUrl}", "to-file has skipped");
         await SucceedAsync("--restart --name to-file --task 0");
         await Eventually.Holds(async () => !(await RunAsync("doctor --watch-ms 0")).Text.Contains("connector to-file"));
+    }
+
+    [Fact]
+    public void An_unknown_record_position_is_a_dash()
+    {
+        using var output = new StringWriter();
+        var printer = new ConnectorPrinter(new(static () => Stream.Null, output, output, false, false), asJson: false);
+
+        printer.Errors(JsonNode.Parse("""[{"time_ms":0,"task":7,"stage":"TASK_PUT"}]""")!.AsArray());
+
+        Assert.Matches("7 +- +TASK_PUT", $"{output}");
     }
 
     private string Write(string name, string text, Encoding? encoding = null)
