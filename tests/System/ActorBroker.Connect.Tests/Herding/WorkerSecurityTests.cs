@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.Security;
 using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
@@ -147,6 +148,31 @@ public sealed class WorkerSecurityTests(SecuredWorker worker)
         Assert.Matches("User:ann.*connector audited.*POST", entries);
         Assert.Matches("User:admin.*connector audited.*DELETE", entries);
         Assert.DoesNotContain("halibut", entries);
+    }
+
+    [Theory]
+    [InlineData("http://ours.invalid", true)]
+    [InlineData("http://theirs.invalid", false)]
+    public void The_workers_registry_credentials_are_inherited_only_with_its_URL(string url, bool isInherited)
+    {
+        var defaults = new Dictionary<string, string>
+        {
+            ["value.converter"] = "AvroConverter",
+            ["value.converter.schema.registry.url"] = "http://ours.invalid",
+            ["value.converter.basic.auth.user.info"] = "worker:pw",
+            ["value.converter.auto.register.schemas"] = "false",
+        };
+        var reader = new ConnectorSettingsReader(new Dictionary<string, string?>
+        {
+            ["name"] = "n",
+            ["connector.class"] = "CarelessSource",
+            ["value.converter.schema.registry.url"] = url,
+        });
+
+        var pipeline = new PipelineSpec(reader, reader.Bind<FrameworkOptions>(), new([], worker), defaults);
+
+        var settings = pipeline.Converters[ConverterRole.Value].Settings;
+        Assert.Equal((isInherited, "false"), (settings.ContainsKey("basic.auth.user.info"), settings["auto.register.schemas"]));
     }
 
     [Theory]
