@@ -33,6 +33,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
     public ConnectWorker(WorkerHost host, WorkerStore store, WorkerLoggers loggers)
     {
         (Host, Store, Loggers, Logger) = (host, store, loggers, loggers.Get(WorkerLoggers.Category));
+        loggers.Get(WorkerLoggers.Root); // Kafka always lists it.
         catalog = new(() => new PluginCatalog(host.Options.PluginPath, Logger));
         runtime = new(() => new TaskRuntime(host.Options, host.Access, Catalog, host.Meter, host.OffsetFile));
     }

@@ -11,7 +11,7 @@ internal sealed class WorkerLoggers(ILoggerFactory factory)
     public const string Category = "ActorBroker.Connect";
     public const int MaxLevels = 10_000;
 
-    private const string Root = "root";
+    public const string Root = "root";
 
     /// <summary>Log4j's names, in the order of <see cref="LogLevel"/>.</summary>
     private static readonly string[] LevelNames = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF"];
