@@ -111,7 +111,12 @@ class Node(Process):
         program = os.path.abspath(os.environ.get("ACTORBROKER", ROOT / "artifacts" / "actorbroker" / "actorbroker"))
         sets = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
         name = f"{'broker' if node_id in voters else 'worker'}-{node_id}"
-        super().__init__(directory, name, [program, "start", "--config", str(ROOT / "hocon" / "cluster.conf"), *sets])
+        # A busy machine must not look like a failure. A killed process is detected without heartbeats.
+        profile = directory / "cluster.conf"
+        profile.write_text((ROOT / "hocon" / profile.name).read_text() + "akka.cluster.failure-detector.acceptable-heartbeat-pause = 10s")
+        # Nodes restart so often that recompiling their hot methods would cost more CPU time than it saves.
+        super().__init__(directory, name, [program, "start", "--config", str(profile), *sets],
+                         env=os.environ | {"DOTNET_TC_CallCounting": "0"})
 
     def is_ready(self) -> bool:
         if not self.is_running:
@@ -160,6 +165,12 @@ class S3(Process):
 
     def is_ready(self) -> bool:
         return bool(self.call("GET", "/"))
+
+    def close(self) -> None:
+        self.kill()
+        for port in (word.partition("=")[2] for word in self.command if ".port" in word):
+            for socket in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
+                socket.unlink(missing_ok=True)
 
     def keys(self) -> Iterator[str]:
         query = {"list-type": "2", "prefix": "topics/"}

@@ -28,7 +28,7 @@ internal sealed class WorkAllocation(Cluster cluster, string role, ShardedWork w
             && currentShardAllocations.Count < cluster.State.Members.Count(one => one.HasRole(role) && one.Status == MemberStatus.Up);
 
         // The coordinator requests a new home for every shard that it has freed, and drops the request if it gets no region.
-        var isUnwanted = requester.Equals(cluster.System.IgnoreRef) && IsUnlisted(shardId);
+        var isUnwanted = requester.Equals(cluster.System.IgnoreRef) && unlistedRounds.GetValueOrDefault(shardId) == FreeingRound;
         return Task.FromResult(isGathering || isUnwanted
             ? ActorRefs.Nobody
             : currentShardAllocations.MinBy(region => WorkSpread.LoadFor(shardId, region.Value)).Key);
