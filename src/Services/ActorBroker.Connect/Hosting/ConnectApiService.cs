@@ -44,7 +44,7 @@ internal abstract class ConnectApiService : INodeService
     public virtual Task RunAsync(CancellationToken stopping) => Task.CompletedTask;
 
     public Task WriteErrorAsync(HttpContext http, HttpProblem problem) =>
-        WriteAsync(http, new JsonObject { ["error_code"] = problem.Status, ["message"] = $"{problem.Message} {problem.Hint}".TrimEnd() });
+        WriteAsync(http, new JsonObject { ["error_code"] = problem.Status, ["message"] = Describe(problem) });
 
     public virtual ValueTask DisposeAsync() => default;
 
@@ -57,6 +57,9 @@ internal abstract class ConnectApiService : INodeService
     }
 
     protected abstract ConnectWorker OpenWorker();
+
+    protected virtual string Describe(HttpProblem problem) =>
+        problem.Hint is null ? problem.Message : $"{problem.Message.TrimEnd('.')}. {problem.Hint}";
 
     private static string ResourceOf(ConnectRoute route, ServiceRequest request, JsonNode? response) => route.Pattern.Split('/') switch
     {

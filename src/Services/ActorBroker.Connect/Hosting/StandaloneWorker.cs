@@ -101,5 +101,9 @@ internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILogger
     private sealed class StandaloneService(ConnectWorker worker) : ConnectApiService
     {
         protected override ConnectWorker OpenWorker() => worker;
+
+        protected override string Describe(HttpProblem problem) => problem.Status == (int)HttpStatusCode.MisdirectedRequest
+            ? "This host name is not allowed. Use the worker's IP address, or add the name to rest.advertised.host.name."
+            : base.Describe(problem);
     }
 }

@@ -33,6 +33,8 @@ public sealed class StandaloneWorkerTests(SecuredWorker cluster)
 
             await api.UntilAsync("/connectors/solo-out/offsets", $"\"kafka_offset\":{run}");
             (await api.GetAsync("/health")).Expect(200, "healthy");
+            using var proxied = new HttpClient { DefaultRequestHeaders = { Host = "worker.example" } };
+            Assert.Contains("rest.advertised.host.name", await (await proxied.GetAsync(url)).Content.ReadAsStringAsync());
             (await api.PutSourceAsync("other", connectors[0], topic)).Expect(400, "allowed.paths");
             await stop.CancelAsync();
             Assert.Equal(0, await running);
