@@ -14,6 +14,13 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
             AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END)
         """;
 
+    private const string IsMember =
+        "c.oid IN (SELECT prrelid FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = $1)";
+
+    /// <summary>Lists each table that stores rows, followed by the partitioned tables that it belongs to.</summary>
+    private const string LineagesQuery =
+        "SELECT oid || ARRAY(SELECT relid::oid FROM pg_partition_ancestors(oid)) FROM pg_class WHERE relkind = 'r'";
+
     private readonly CdcOptions options = settings.Options;
 
     /// <summary>Warns about tables that the application cannot update once they are published. Append-only tables are fine.</summary>
@@ -34,6 +41,7 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
     {
         await SetIdentitiesAsync();
         await CheckAsync();
+        await WarnAboutUnmatchedNamesAsync();
         var isForAllTables = await FindAsync();
         var name = PgSession.Quote(options.PublicationName);
         try
@@ -43,15 +51,21 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
                 var scope = options.PublicationMode switch
                 {
                     PublicationMode.NoTables => "",
-                    PublicationMode.Filtered => $"FOR TABLE {await TableListAsync()}",
+                    PublicationMode.Filtered => $"FOR {TableList(await WantedAsync())}",
                     _ => "FOR ALL TABLES",
                 };
                 await session.ExecuteAsync($"CREATE PUBLICATION {name} {scope} WITH (publish_via_partition_root={options.PublishViaRoot})");
             }
             else if (isForAllTables is false && options.PublicationMode == PublicationMode.Filtered)
             {
-                await session.ExecuteAsync($"ALTER PUBLICATION {name} SET TABLE {await TableListAsync()}");
+                await UpdateTablesAsync(name);
             }
+        }
+        catch (PostgresException error)
+            when (isForAllTables is null && error.SqlState is PostgresErrorCodes.DuplicateObject or PostgresErrorCodes.UniqueViolation)
+        {
+            // Another connector has just created it.
+            return await EnsureAsync();
         }
         catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
@@ -59,9 +73,72 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
                 + "Create it as a privileged user and set publication.autocreate.mode=disabled.");
         }
 
-        var missing = await CapturedAsync($"relkind = 'r' AND NOT relispartition AND NOT {IsPublished}", options.PublicationName);
-        missing.ForEach(table => settings.Logger.TableNotPublished(table.Id, options.PublicationName));
+        await WarnAboutUnpublishedTablesAsync();
         return isForAllTables is null;
+    }
+
+    // Without ONLY, excluded child tables would be published too. Partitions are published either way.
+    private static string TableList(IEnumerable<PgTableName> tables) =>
+        "TABLE " + string.Join(", ", tables.Select(static table => "ONLY " + table.Quoted));
+
+    // SET TABLE would discard row filters and column lists, and requires ownership even if nothing changes.
+    private async Task UpdateTablesAsync(string name)
+    {
+        var wanted = await WantedAsync();
+        var members = await PgCatalog.ListAsync(session, IsMember, options.PublicationName);
+        if (wanted.Except(members).ToList() is [_, ..] added)
+        {
+            await session.ExecuteAsync($"ALTER PUBLICATION {name} ADD {TableList(added)}");
+        }
+
+        if (members.Except(wanted).ToList() is [_, ..] removed)
+        {
+            await session.ExecuteAsync($"ALTER PUBLICATION {name} DROP {TableList(removed)}");
+            removed.ForEach(table => settings.Logger.TableUnpublished(table.Id, options.PublicationName));
+        }
+    }
+
+    private async Task WarnAboutUnpublishedTablesAsync()
+    {
+        var captured = (await CapturedAsync("true")).ToDictionary(static table => table.Oid);
+        var published = (await PgCatalog.ListAsync(session, IsPublished, options.PublicationName)).ToDictionary(static table => table.Oid);
+        var reported = new HashSet<PgTableName>();
+        foreach (var lineage in await session.QueryAsync(LineagesQuery, static row => row.GetFieldValue<uint[]>(0)))
+        {
+            var table = lineage.Select(captured.GetValueOrDefault).OfType<PgTableName>().FirstOrDefault();
+            var publishedAs = lineage.Select(published.GetValueOrDefault).OfType<PgTableName>().LastOrDefault();
+            if (table is null || (publishedAs is not null && captured.ContainsKey(publishedAs.Oid)) || !reported.Add(table))
+            {
+                continue;
+            }
+
+            if (publishedAs is null)
+            {
+                settings.Logger.TableNotPublished(table.Id, options.PublicationName);
+            }
+            else
+            {
+                settings.Logger.PublishedUnderOtherName(table.Id, publishedAs.Id, options.PublicationName);
+            }
+        }
+    }
+
+    private async Task WarnAboutUnmatchedNamesAsync()
+    {
+        const string Setting = "table.include.list";
+        var tables = (await PgCatalog.ListAsync(session)).ConvertAll(static table => table.Id);
+        foreach (var pattern in NamePatterns.Split(options.IncludedTables))
+        {
+            if (!tables.Exists(new NamePatterns(Setting, pattern).Matches))
+            {
+                settings.Logger.NoTableMatches(pattern, Setting);
+            }
+        }
+
+        if (options.SignalTable is { Length: > 0 } signals && !tables.Contains(signals))
+        {
+            settings.Logger.NoTableMatches(signals, "signal.data.collection");
+        }
     }
 
     /// <summary>Returns whether the publication is for all tables, or null if it is yet to be created.</summary>
@@ -72,8 +149,8 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
             "publication.name", "The publication does not exist. Create it, or change publication.autocreate.mode.");
     }
 
-    private async Task<string> TableListAsync() => await CapturedAsync(IsLogged) is { Count: > 0 } tables
-        ? string.Join(", ", tables.Select(static table => table.Quoted))
+    private async Task<List<PgTableName>> WantedAsync() => await CapturedAsync(IsLogged) is { Count: > 0 } tables
+        ? tables
         : throw new PluginSettingsException("table.include.list", "No table matches the filters. Patterns must match all of schema.table.");
 
     private async Task<List<PgTableName>> CapturedAsync(string condition, params object?[] parameters) =>

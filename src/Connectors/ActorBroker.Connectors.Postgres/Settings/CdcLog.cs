@@ -53,4 +53,24 @@ internal static partial class CdcLog
     [LoggerMessage(7534, LogLevel.Warning,
         "Changes to {Table} are not captured because it is not in publication {Publication}. Add it with ALTER PUBLICATION")]
     public static partial void TableNotPublished(this ILogger logger, string table, string publication);
+
+    [LoggerMessage(7535, LogLevel.Warning,
+        "Changes to {Table} are not captured because they are published as {PublishedTable}. "
+        + "Capture that table too, or change publish_via_partition_root with ALTER PUBLICATION {Publication}")]
+    public static partial void PublishedUnderOtherName(this ILogger logger, string table, string publishedTable, string publication);
+
+    [LoggerMessage(7536, LogLevel.Warning,
+        "Removed {Table} from publication {Publication} because the filters exclude it. "
+        + "If another connector needs that table, give each connector its own publication.name")]
+    public static partial void TableUnpublished(this ILogger logger, string table, string publication);
+
+    [LoggerMessage(7537, LogLevel.Warning, "No table matches {Pattern} in {Setting}. Names have the form schema.table")]
+    public static partial void NoTableMatches(this ILogger logger, string pattern, string setting);
+
+    [LoggerMessage(7538, LogLevel.Warning, "Row-level security may hide rows of {Table} from the snapshot. Give the role BYPASSRLS")]
+    public static partial void RowsMayBeHidden(this ILogger logger, string table);
+
+    [LoggerMessage(7539, LogLevel.Warning,
+        "Column {Column} is not masked because its type {Type} is not captured as a string. Hide it with column.exclude.list")]
+    public static partial void ColumnNotMasked(this ILogger logger, string column, string type);
 }
