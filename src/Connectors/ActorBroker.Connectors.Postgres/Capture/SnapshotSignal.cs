@@ -12,6 +12,9 @@ internal sealed record SnapshotSignal(
 {
     private static readonly JsonSerializerOptions Format = new() { PropertyNamingPolicy = JsonNamingPolicy.KebabCaseLower };
 
+    /// <summary>Gets the older form of a condition, which applies to all tables of the signal.</summary>
+    public string? AdditionalCondition { get; init; }
+
     public static SnapshotSignal Parse(string? data) =>
         JsonSerializer.Deserialize<SnapshotSignal>(string.IsNullOrWhiteSpace(data) ? "{}" : data, Format)
             ?? throw new JsonException("Expected a JSON object.");
@@ -20,7 +23,8 @@ internal sealed record SnapshotSignal(
 
     public IncrementalRequest RequestFor(PgTableName table) => new(
         table.Id,
-        AdditionalConditions?.FirstOrDefault(condition => Patterns([condition?.DataCollection]).Matches(table.Id))?.Filter,
+        AdditionalConditions?.FirstOrDefault(condition => Patterns([condition?.DataCollection]).Matches(table.Id))?.Filter
+            ?? AdditionalCondition,
         SurrogateKey?.Trim('"'));
 
     // A name in quotes, such as "public"."My.Table", is not a pattern.

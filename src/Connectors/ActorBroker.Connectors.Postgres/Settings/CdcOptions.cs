@@ -52,11 +52,11 @@ internal enum NameAdjustment
 [FixedSetting("sourceinfo.struct.maker", "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker")]
 [FixedSetting("transaction.metadata.factory", "io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory")]
 [FixedSetting("event.processing.failure.handling.mode", "fail")]
-[FixedSetting("include.schema.changes", "false")]
+[FixedSetting("include.schema.changes", "false", Advice = NoSchemaHistory)]
 [FixedSetting("include.schema.comments", "false")]
 [FixedSetting("schema.refresh.mode", "columns_diff", "columns_diff_exclude_unchanged_toast")]
 [FixedSetting("table.ignore.builtin", "true")]
-[FixedSetting("read.only", "true")]
+[FixedSetting("read.only", "true", "false")]
 [FixedSetting("snapshot.max.threads", "1")]
 [FixedSetting("snapshot.isolation.mode", "serializable", "repeatable_read")]
 [FixedSetting("snapshot.query.mode", "select_all")]
@@ -65,8 +65,21 @@ internal enum NameAdjustment
 [FixedSetting("xmin.fetch.interval.ms", "0")]
 [FixedSetting("guardrail.collections.max", "0")]
 [FixedSetting("openlineage.integration.enabled", "false")]
+[FixedSetting("schema.whitelist", Advice = "Rename it to schema.include.list.")]
+[FixedSetting("schema.blacklist", Advice = "Rename it to schema.exclude.list.")]
+[FixedSetting("table.whitelist", Advice = "Rename it to table.include.list.")]
+[FixedSetting("table.blacklist", Advice = "Rename it to table.exclude.list.")]
+[FixedSetting("column.whitelist", Advice = "Rename it to column.include.list.")]
+[FixedSetting("column.blacklist", Advice = "Rename it to column.exclude.list.")]
+[FixedSetting("database.include.list", Advice = "Remove it. A connector captures only the database in database.dbname.")]
+[FixedSetting("database.history.kafka.bootstrap.servers", Advice = NoSchemaHistory)]
+[FixedSetting("database.history.kafka.topic", Advice = NoSchemaHistory)]
+[FixedSetting("schema.history.internal.kafka.bootstrap.servers", Advice = NoSchemaHistory)]
+[FixedSetting("schema.history.internal.kafka.topic", Advice = NoSchemaHistory)]
 internal sealed class CdcOptions
 {
+    private const string NoSchemaHistory = "Remove it. As in Debezium, the PostgreSQL connector has no schema history.";
+
     [Setting("database.hostname", "The host name or IP address of the server.", Group = "Connection")]
     public required string Hostname { get; init; }
 
@@ -172,8 +185,14 @@ internal sealed class CdcOptions
     [Setting("poll.interval.ms", "The longest time that a batch waits for more changes.", Group = "Replication", Min = 1)]
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    [Setting("topic.prefix", "Starts the topic names and identifies the offsets.", Group = "Topics", Aliases = ["database.server.name"])]
-    public required string TopicPrefix { get; init; }
+    [Setting("topic.prefix", "Starts the topic names and identifies the offsets. Required.",
+        Group = "Topics", Importance = SettingImportance.High)]
+    public string TopicPrefix { get => field ?? ServerName ?? ""; init; }
+
+    // This is not an alias, because many configurations give the two settings different values.
+    [Setting("database.server.name", "The older name of topic.prefix, which takes precedence.",
+        Group = "Topics", Importance = SettingImportance.Low)]
+    public string? ServerName { get; init; }
 
     [Setting("topic.delimiter", "Separates the parts of a topic name.", Group = "Topics")]
     public string TopicDelimiter { get; init; } = ".";

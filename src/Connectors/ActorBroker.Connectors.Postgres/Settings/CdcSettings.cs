@@ -100,8 +100,8 @@ internal sealed partial class CdcSettings
             "Expected one host name or IP address, without a port.");
         Require(options.User.Length > 0, "database.user", "The user must not be empty.");
         Require(options.Database.Length > 0, "database.dbname", "The database must not be empty.");
-        Require(options.TopicPrefix.Length > 0 && !InvalidInTopic().IsMatch(options.TopicPrefix), "topic.prefix",
-            "Use only letters, digits, dots, hyphens and underscores.");
+        Require(options.TopicPrefix.Length > 0, "topic.prefix", "Missing required configuration \"topic.prefix\".");
+        Require(!InvalidInTopic().IsMatch(options.TopicPrefix), "topic.prefix", "Use only letters, digits, dots, hyphens and underscores.");
         Require(ValidSlotName().IsMatch(options.SlotName), "slot.name", "Use 1 to 63 lowercase letters, digits and underscores.");
         Require(Encoding.UTF8.GetByteCount(options.PublicationName) is > 0 and < 64, "publication.name", "Use 1 to 63 bytes.");
         Require(string.IsNullOrEmpty(options.SignalTable) || options.SignalTable.Contains('.'), "signal.data.collection",
