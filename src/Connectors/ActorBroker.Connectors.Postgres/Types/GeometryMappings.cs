@@ -31,7 +31,12 @@ internal static class GeometryMappings
             "circle" => new(Circle, static text => ToCircle(Coordinates(text)), "<(0,0),0>") { HasDefaults = false },
             "line" => new(Line, static text => new ConnectStruct(Line, [.. Coordinates(text)]), "{0,1,0}") { HasDefaults = false },
             "box" => Shape("(0,0),(1,1)"),
-            "lseg" or "path" => Shape("[(0,0),(1,0)]"),
+            "lseg" => Shape("[(0,0),(1,0)]"),
+            "path" => Shape("[(0,0),(1,0)]") with
+            {
+                // Debezium's neutral path is neither open nor closed.
+                Fallback = new ConnectStruct(Geometry, [Wkb([WkbLineString, 2], [0, 0, 1, 0]), null, new ConnectMap { ["type"] = type }]),
+            },
             "polygon" => Shape("((0,0),(1,0),(0,1))"),
             _ => null,
         };
