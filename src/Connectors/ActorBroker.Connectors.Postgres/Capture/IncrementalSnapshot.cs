@@ -180,6 +180,7 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
         if (table is null || !table.Definition.Columns.SequenceEqual(definition.Columns))
         {
             table = new(settings, catalog.Mapper, definition);
+            await PgCatalog.WarnAboutRowSecurityAsync(session, settings, table.Name);
         }
 
         var next = new IncrementalChunk(table, unique.Length > 0 ? unique : order, visibility, await session.CurrentLsnAsync());

@@ -119,6 +119,7 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
     {
         var (table, order) = tables[index];
         await LockAsync(table.Name);
+        await PgCatalog.WarnAboutRowSecurityAsync(session, settings, table.Name);
         var query = settings.Options.SelectOverrides.GetValueOrDefault(table.Name.Id);
         var scan = new TableScan(session, table, order) { After = after, Query = query };
         long rows = 0;

@@ -55,6 +55,14 @@ internal sealed class PgCatalog(PgSession session, PgTypeMapper mapper)
             static row => new PgTableName(row.GetFieldValue<uint>(0), row.GetString(1), row.GetString(2)),
             parameters);
 
+    public static async Task WarnAboutRowSecurityAsync(PgSession session, CdcSettings settings, PgTableName table)
+    {
+        if (await session.ScalarAsync<bool>("SELECT row_security_active($1::oid)", table.Oid))
+        {
+            settings.Logger.RowsMayBeHidden(table.Id);
+        }
+    }
+
     public async Task LoadEnumsAsync()
     {
         foreach (var (oid, name, labels) in await session.QueryAsync(
@@ -95,7 +103,7 @@ internal sealed class PgCatalog(PgSession session, PgTypeMapper mapper)
             columns.Add(new(name, await TypeAsync(type), modifier, isNullable, known?.Default));
         }
 
-        var table = current with { Columns = [.. columns] };
+        var table = current with { Columns = [.. columns], IsStreamed = true };
         var identity = relation.Columns.Where(static column => column.InIdentity).Select(static column => column.Name).ToArray();
         if (relation.Identity == 'd' && identity.Length > 0)
         {

@@ -15,6 +15,9 @@ internal sealed record PgColumn(string Name, PgType Type, int Modifier, bool IsN
 /// <param name="UniqueKey">The columns of the primary key, or else of a unique index. May be empty.</param>
 internal sealed record PgTable(PgTableName Name, PgColumn[] Columns, string[] UniqueKey)
 {
+    /// <summary>Gets whether the columns come from the stream rather than from the catalog.</summary>
+    public bool IsStreamed { get; init; }
+
     public int IndexOf(string column) => Array.FindIndex(Columns, candidate => candidate.Name == column);
 
     /// <summary>Returns whether a scan can be ordered by these columns and resumed after any row.</summary>

@@ -24,23 +24,32 @@ internal sealed class CapturedColumn
     private readonly object? absentValue;
     private bool hasWarned;
 
-    public CapturedColumn(CdcSettings settings, PgTableName table, PgColumn column, PgMapping mapping)
+    public CapturedColumn(CdcSettings settings, PgTable table, PgColumn column, PgMapping mapping)
     {
-        (this.settings, this.mapping, id) = (settings, mapping, $"{table.Id}.{column.Name}");
+        (this.settings, this.mapping, id) = (settings, mapping, $"{table.Name.Id}.{column.Name}");
         (length, var scale) = column.Type.Dimensions(column.Modifier);
         var schema = (column.IsNullable ? mapping.Schema.Optional() : mapping.Schema) with { Default = mapping.DefaultOf(column.Default) };
         absentValue = column.IsNullable ? null : schema.Default ?? mapping.Fallback;
         KeyField = new(settings.FieldName(column.Name), schema);
 
         var type = TypeName(column);
-        if (settings.DescribedColumns.Matches(id) || settings.DescribedTypes.Matches($"{table.Id}.{type}"))
+        if (settings.DescribedColumns.Matches(id) || settings.DescribedTypes.Matches($"{table.Name.Id}.{type}"))
         {
-            schema = schema.WithParameter(TypeParameter + "type", type).WithParameter(TypeParameter + "length", $"{length}")
-                .WithParameter(TypeParameter + "scale", $"{scale}").WithParameter(TypeParameter + "name", column.Name);
+            // Debezium reports the dimensions of an unconstrained numeric only in the stream.
+            schema = schema.WithParameter(TypeParameter + "type", type);
+            schema = !table.IsStreamed && column is { Type.Name: "numeric", Modifier: < 0 }
+                ? schema.WithParameter(TypeParameter + "length", "0")
+                : schema.WithParameter(TypeParameter + "length", $"{length}").WithParameter(TypeParameter + "scale", $"{scale}");
+            schema = schema.WithParameter(TypeParameter + "name", column.Name);
         }
 
         mask = Array.Find(settings.Masks, candidate =>
             (mapping.Fallback is string || (mapping.Fallback is byte[] && candidate.Truncates)) && candidate.Columns.Matches(id));
+        if (mask is null or { Truncates: true } && Array.Exists(settings.Masks, other => !other.Truncates && other.Columns.Matches(id)))
+        {
+            settings.Logger.ColumnNotMasked(id, column.Type.Name);
+        }
+
         ValueField = KeyField with { Schema = mask is null ? schema : schema.WithParameter(mask.Parameter.Name, mask.Parameter.Value) };
     }
 

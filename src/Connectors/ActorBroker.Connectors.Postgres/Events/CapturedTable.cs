@@ -30,7 +30,7 @@ internal sealed class CapturedTable
             var isKey = KeyColumns.Contains(index) || table.UniqueKey.Contains(column.Name);
             if ((isIncluded || isKey) && mapper.Map(column.Type, column.Modifier, isKey) is { } mapping)
             {
-                Columns[index] = new(settings, Name, column, mapping);
+                Columns[index] = new(settings, table, column, mapping);
                 included.AddRange(isIncluded ? [index] : []);
             }
             else if (isIncluded)
