@@ -42,7 +42,7 @@ internal static class ClusterHocon
             string[] needed =
             [
                 RemotingHocon.Text, RemotingHocon.OfMembers, Of(options, workKinds), ControllerHocon.Text, BootstrapSerializer.Hocon,
-                TransactionMessageSerializer.Hocon, ShareStateSerializer.Hocon, FiguresSerializer.Hocon,
+                TransactionMessageSerializer.Hocon, ShareStateSerializer.Hocon, FiguresSerializer.Hocon, GossipMailbox.Hocon,
             ];
             config = needed.Aggregate(config, (all, text) => all.WithFallback(ConfigurationFactory.ParseString(text)));
             config = config.WithFallback(DowningOf(options.Cluster));
