@@ -17,7 +17,7 @@ internal static class WorkSpread
     public static IEnumerable<string> Surplus(IReadOnlyCollection<IEnumerable<string>> workers) =>
         from category in workers.SelectMany(static hosted => hosted).CountBy(CategoryOf)
         from worker in workers.Select(hosted => hosted.Where(unit => CategoryOf(unit) == category.Key).ToList())
-            .OrderByDescending(static hosted => hosted.Count).Index()
+            .OrderByDescending(static hosted => (hosted.Count, hosted.DistinctBy(ParentOf).Count())).Index()
         let share = (category.Value / workers.Count) + (worker.Index < category.Value % workers.Count ? 1 : 0)
         from unit in InterleaveSiblings(worker.Item).Skip(share)
         select unit;

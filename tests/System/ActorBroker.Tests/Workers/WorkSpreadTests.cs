@@ -4,6 +4,10 @@ namespace ActorBroker.Tests.Workers;
 
 public sealed class WorkSpreadTests
 {
+    [Fact]
+    public void OfTwoEquallyLoadedWorkersTheOneWithSiblingsGivesUpAUnit() =>
+        Assert.Equal(["task/a/2"], WorkSpread.Surplus([["task/a/0", "task/b/0"], ["task/a/1", "task/a/2"], []]));
+
     [Theory]
     [InlineData(0, 1, 0, 0)]
     [InlineData(0, 2, 3, 2)]
