@@ -45,17 +45,18 @@ internal enum NameAdjustment
 
 /// <summary>The settings of Debezium's PostgreSQL connector.</summary>
 [FixedSetting("topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy", Advice = "Use RegexRouter to rename topics.")]
-[FixedSetting("slot.failover", "false", Advice = "Create the failover slot with pg_create_logical_replication_slot before the first start.")]
+[FixedSetting("slot.failover", "false",
+    Advice = "Create the failover slot with pg_create_logical_replication_slot before the first start.")]
 [FixedSetting("flush.lsn.source", "true", Advice = "Set lsn.flush.mode=manual instead.")]
 [FixedSetting("signal.enabled.channels", "source", Advice = "Send signals through the table in signal.data.collection.")]
 [FixedSetting("sourceinfo.struct.maker", "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker")]
 [FixedSetting("transaction.metadata.factory", "io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory")]
 [FixedSetting("event.processing.failure.handling.mode", "fail")]
-[FixedSetting("include.schema.changes", "false")]
+[FixedSetting("include.schema.changes", "false", Advice = NoSchemaHistory)]
 [FixedSetting("include.schema.comments", "false")]
 [FixedSetting("schema.refresh.mode", "columns_diff", "columns_diff_exclude_unchanged_toast")]
 [FixedSetting("table.ignore.builtin", "true")]
-[FixedSetting("read.only", "true")]
+[FixedSetting("read.only", "true", "false")]
 [FixedSetting("snapshot.max.threads", "1")]
 [FixedSetting("snapshot.isolation.mode", "serializable", "repeatable_read")]
 [FixedSetting("snapshot.query.mode", "select_all")]
@@ -64,8 +65,21 @@ internal enum NameAdjustment
 [FixedSetting("xmin.fetch.interval.ms", "0")]
 [FixedSetting("guardrail.collections.max", "0")]
 [FixedSetting("openlineage.integration.enabled", "false")]
+[FixedSetting("schema.whitelist", Advice = "Rename it to schema.include.list.")]
+[FixedSetting("schema.blacklist", Advice = "Rename it to schema.exclude.list.")]
+[FixedSetting("table.whitelist", Advice = "Rename it to table.include.list.")]
+[FixedSetting("table.blacklist", Advice = "Rename it to table.exclude.list.")]
+[FixedSetting("column.whitelist", Advice = "Rename it to column.include.list.")]
+[FixedSetting("column.blacklist", Advice = "Rename it to column.exclude.list.")]
+[FixedSetting("database.include.list", Advice = "Remove it. A connector captures only the database in database.dbname.")]
+[FixedSetting("database.history.kafka.bootstrap.servers", Advice = NoSchemaHistory)]
+[FixedSetting("database.history.kafka.topic", Advice = NoSchemaHistory)]
+[FixedSetting("schema.history.internal.kafka.bootstrap.servers", Advice = NoSchemaHistory)]
+[FixedSetting("schema.history.internal.kafka.topic", Advice = NoSchemaHistory)]
 internal sealed class CdcOptions
 {
+    private const string NoSchemaHistory = "Remove it. As in Debezium, the PostgreSQL connector has no schema history.";
+
     [Setting("database.hostname", "The host name or IP address of the server.", Group = "Connection")]
     public required string Hostname { get; init; }
 
@@ -171,8 +185,14 @@ internal sealed class CdcOptions
     [Setting("poll.interval.ms", "The longest time that a batch waits for more changes.", Group = "Replication", Min = 1)]
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    [Setting("topic.prefix", "Starts the topic names and identifies the offsets.", Group = "Topics", Aliases = ["database.server.name"])]
-    public required string TopicPrefix { get; init; }
+    [Setting("topic.prefix", "Starts the topic names and identifies the offsets. Required.",
+        Group = "Topics", Importance = SettingImportance.High)]
+    public string TopicPrefix { get => field ?? ServerName ?? ""; init; }
+
+    // This is not an alias, because many configurations give the two settings different values.
+    [Setting("database.server.name", "The older name of topic.prefix, which takes precedence.",
+        Group = "Topics", Importance = SettingImportance.Low)]
+    public string? ServerName { get; init; }
 
     [Setting("topic.delimiter", "Separates the parts of a topic name.", Group = "Topics")]
     public string TopicDelimiter { get; init; } = ".";

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Plugins;
 using ActorBroker.Connect.Runtime;
+using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
 using ActorBroker.Model.Services;
@@ -32,6 +33,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
     public ConnectWorker(WorkerHost host, WorkerStore store, WorkerLoggers loggers)
     {
         (Host, Store, Loggers, Logger) = (host, store, loggers, loggers.Get(WorkerLoggers.Category));
+        loggers.Get(WorkerLoggers.Root); // Kafka always lists it.
         catalog = new(() => new PluginCatalog(host.Options.PluginPath, Logger));
         runtime = new(() => new TaskRuntime(host.Options, host.Access, Catalog, host.Meter, host.OffsetFile));
     }
@@ -85,6 +87,11 @@ internal sealed class ConnectWorker : IAsyncDisposable
         return [.. UnitsOf(connector).Union(known.Keys).OrderBy(static unit => unit.Task)
             .Select(unit => (unit, known.GetValueOrDefault(unit) ?? new(UnitStatus.Unassigned, "")))];
     }
+
+    /// <summary>Returns tombstones for the records of removed tasks that contain secrets. Compaction would keep them forever.</summary>
+    public IEnumerable<ConfigRecord> EraseSecrets(StoredConnector connector, int remainingTasks) => connector.TaskRecords
+        .Where(task => task.Key >= remainingTasks && new SecretSettings(Catalog, task.Value).Secrets.Any())
+        .Select(task => new ConfigRecord($"{ConfigRecord.TaskPrefix}{connector.Name}-{task.Key}", null));
 
     public bool NeedsFencing(StoredConnector connector) =>
         Host.Options.ExactlyOnceSources && !connector.IsFenced && FindPlugin(connector)?.Kind == PluginKind.Source;
@@ -163,7 +170,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
             }
 
             position = state.Position;
-            await changed.WaitAsync(stopping).ConfigureAwait(false);
+            await SweepUntilAsync(changed, stopping).ConfigureAwait(false);
         }
     }
 
@@ -180,6 +187,24 @@ internal sealed class ConnectWorker : IAsyncDisposable
     private static IEnumerable<UnitId> UnitsOf(StoredConnector connector) => Enumerable
         .Range(0, connector.Target == TargetState.Stopped ? 0 : connector.Tasks.Count)
         .Select(task => new UnitId(connector.Name, task)).Prepend(new(connector.Name));
+
+    private async Task SweepUntilAsync(Task changed, CancellationToken stopping)
+    {
+        while (true)
+        {
+            await changed.WaitAsync(SampleInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.ThrowIfCancellationRequested();
+            if (changed.IsCompleted)
+            {
+                return;
+            }
+
+            if (Store.IsActive)
+            {
+                Store.Statuses.ReleaseOrphans(Host.LiveWorkers(), unit => Find(unit) is not null);
+            }
+        }
+    }
 
     private async Task RunUnitAsync(string name, CancellationToken stop)
     {

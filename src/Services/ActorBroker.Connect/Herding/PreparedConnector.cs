@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Herding;
 /// <summary>A connector with its placeholders resolved, and with the identity and the limits under which it runs.</summary>
 internal sealed class PreparedConnector
 {
-    private const string AssignmentPrefix = "task.assignment.";
+    public const string AssignmentPrefix = "task.assignment.";
 
     private readonly StoredConnector stored;
 
@@ -28,7 +28,16 @@ internal sealed class PreparedConnector
             Logger = redactor.Wrap(stored.Version < 0 ? worker.Logger : worker.Loggers.Get($"{WorkerLoggers.Category}.{stored.Name}")),
             AllowsAmbientCredentials = isTrusted || host.Options.AmbientCredentials,
             AllowsStandardStreams = host.IsStandalone,
-            PathResolver = path => host.Files.Resolve(path, isTrusted),
+            PathResolver = path =>
+            {
+                var real = host.Files.Resolve(path, isTrusted);
+                if (stored.Version >= 0)
+                {
+                    host.Files.CreateRootOf(real); // Validation creates nothing.
+                }
+
+                return real;
+            },
             Services = host.ServicesOf(stored.Owner),
         };
         Setup = new ConnectorSetup(context, host.AccessOf(stored.Owner)) { Redact = redactor.Redact };

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.Security;
 using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
@@ -118,6 +119,70 @@ public sealed class WorkerSecurityTests(SecuredWorker worker)
         Assert.DoesNotContain("marlin", (await api.PutAsync("bad", Careless, "key.converter=${dir:.:pin}")).Expect(400).Text);
         Assert.DoesNotContain("marlin", string.Concat((await worker.Kafka.RecordsAsync(ConfigTopic)).Select(static one => one.ValueText)));
     }
+
+    [Fact]
+    public async Task Compaction_can_remove_every_secret_of_a_deleted_connector()
+    {
+        (await api.PutAsync("erased", Careless, "pin=barracuda")).Expect(201);
+        await api.UntilTaskAsync("erased", "RUNNING");
+        (await api.SendAsync("PUT", "/connectors/erased/stop")).Expect(204);
+
+        (await api.SendAsync("DELETE", "/connectors/erased")).Expect(204);
+
+        var keys = (await worker.Kafka.RecordsAsync(ConfigTopic)).GroupBy(static record => record.KeyText);
+        Assert.DoesNotContain("barracuda", string.Concat(keys.Select(static records => records.Last().ValueText)));
+    }
+
+    [Fact]
+    public async Task Changes_are_audited_without_their_settings()
+    {
+        var body = $$"""{"name":"audited","config":{{WorkerApi.Settings(Careless, "pin=halibut")}}}""";
+        (await worker.As("ann").SendAsync("POST", "/connectors", body)).Expect(201);
+        (await api.SendAsync("DELETE", "/connectors/audited")).Expect(204);
+
+        var (path, entries) = (worker.PathOf("../audit.log"), "");
+        await Eventually.Holds(() => File.Exists(path));
+        using var log = new StreamReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        await Eventually.Holds(() => (entries += log.ReadToEnd()).Contains("/connectors/audited", StringComparison.Ordinal));
+
+        Assert.Matches("User:ann.*connector audited.*POST", entries);
+        Assert.Matches("User:admin.*connector audited.*DELETE", entries);
+        Assert.DoesNotContain("halibut", entries);
+    }
+
+    [Theory]
+    [InlineData("http://ours.invalid", true)]
+    [InlineData("http://theirs.invalid", false)]
+    public void The_workers_registry_credentials_are_inherited_only_with_its_URL(string url, bool isInherited)
+    {
+        var defaults = new Dictionary<string, string>
+        {
+            ["value.converter"] = "AvroConverter",
+            ["value.converter.schema.registry.url"] = "http://ours.invalid",
+            ["value.converter.basic.auth.user.info"] = "worker:pw",
+            ["value.converter.auto.register.schemas"] = "false",
+        };
+        var reader = new ConnectorSettingsReader(new Dictionary<string, string?>
+        {
+            ["name"] = "n",
+            ["connector.class"] = "CarelessSource",
+            ["value.converter.schema.registry.url"] = url,
+        });
+
+        var pipeline = new PipelineSpec(reader, reader.Bind<FrameworkOptions>(), new([], worker), defaults);
+
+        var settings = pipeline.Converters[ConverterRole.Value].Settings;
+        Assert.Equal((isInherited, "false"), (settings.ContainsKey("basic.auth.user.info"), settings["auto.register.schemas"]));
+    }
+
+    [Theory]
+    [InlineData("db://me@corp:swordfish@h/", "db://me@corp:[hidden]@h/")]
+    [InlineData("db://${file:/users:name}:swordfish@h/", "db://${file:/users:name}:[hidden]@h/")]
+    [InlineData("db://h/?password=sword;fi sh&user=u", "db://h/?password=[hidden]&user=u")]
+    [InlineData("Password='sword; fish';User=u", "Password=[hidden];User=u")]
+    public async Task A_password_inside_a_setting_is_masked_whole(string target, string masked) =>
+        (await api.SendAsync("PUT", "/connector-plugins/CarelessSource/config/validate", WorkerApi.Settings($"target={target}")))
+            .Expect(200, masked);
 
     [Theory]
     [InlineData("../outside.txt", "connect.allowed-paths")]
