@@ -53,7 +53,7 @@ internal sealed class StreamErrorHandler(StreamTaskOptions options, ITaskOutput 
         var topic = options.DeadLetterTopic
             ?? throw new StreamsException($"{error} OnError returned DeadLetter, but DeadLetterTopic is not set.", error.Exception);
         var record = error.Record;
-        return new ProducerRecord(topic, record?.Key, record?.Value, Headers:
+        RecordHeader[] headers =
         [
             .. record?.Headers ?? [],
             Header("exception", error.Exception.GetType().FullName),
@@ -62,6 +62,12 @@ internal sealed class StreamErrorHandler(StreamTaskOptions options, ITaskOutput 
             Header("topic", record?.Partition.Topic),
             Header("partition", (record?.Partition.Partition ?? -1).ToString(CultureInfo.InvariantCulture)),
             Header("offset", (record?.Offset ?? -1).ToString(CultureInfo.InvariantCulture)),
-        ]);
+        ];
+        var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record?.Key), OptionalBytes.From(record?.Value), headers);
+        return size <= output.MaxRecordBytes
+            ? new ProducerRecord(topic, record?.Key, record?.Value, Headers: headers)
+            : throw new StreamsException(
+                $"{error} Its dead letter of {size} bytes exceeds max.request.size. Raise that, or skip the record in OnError.",
+                error.Exception);
     }
 }
