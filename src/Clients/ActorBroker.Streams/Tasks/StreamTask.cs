@@ -98,8 +98,14 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
             return false;
         }
 
+        Drain(next.Barriers);
         Process(next);
-        Punctuate(streamPunctuations, StreamTimeMs);
+        if (streamPunctuations.NextDueMs <= StreamTimeMs)
+        {
+            Drain(asyncProcessors);
+            Punctuate(streamPunctuations, StreamTimeMs);
+        }
+
         return true;
     }
 
@@ -125,7 +131,7 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         // An asynchronous map can both feed a cache and be fed by a cache.
         do
         {
-            Array.ForEach(asyncProcessors, static processor => processor.ForwardResults(0));
+            Drain(asyncProcessors);
             state.FlushCaches();
         }
         while (Array.Exists(asyncProcessors, static processor => processor.HasPendingCalls));
@@ -191,11 +197,20 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         RecordDropped();
     }
 
+    private static void Drain(IAsyncProcessor[] processors)
+    {
+        foreach (var processor in processors)
+        {
+            processor.ForwardResults(0);
+        }
+    }
+
     private TaskInput CreateInput(TopicPartition partition, OffsetAndMetadata start)
     {
         var node = subtopology.Nodes.First(node => node.SourceTopics.Any(topic => topic.Resolve(ApplicationId) == partition.Topic));
         return new TaskInput(partition, node, graph.Inputs[partition.Topic])
         {
+            Barriers = new AsyncBarriers(subtopology, graph).Before(node),
             Position = start.Offset,
             CommittedOffset = start.Offset,
             TimeMs = CommitMetadataCodec.Decode(start.Metadata, CommitMetadata),

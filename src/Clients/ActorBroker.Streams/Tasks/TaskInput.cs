@@ -14,6 +14,9 @@ internal sealed class TaskInput(TopicPartition partition, NodeDefinition node, I
 
     public ISourceInput Source => source;
 
+    /// <summary>Gets the processors whose calls must complete before each record of this input.</summary>
+    public IAsyncProcessor[] Barriers { get; init; } = [];
+
     /// <summary>Gets the buffer, to which the task's owner appends. It is cleared when its last record is removed.</summary>
     public List<ConsumeResult> Records { get; } = [];
 
