@@ -25,7 +25,8 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
         var group = await DescribeStoppedAsync(id, cancellation);
         var existing = (await admin.ListTopicsAsync(cancellation: cancellation)).Select(static topic => topic.Name).ToList();
         var internalTopics = SelectInternalTopics(group, existing, namedTopics);
-        var committed = (await admin.ListGroupOffsetsAsync(id, cancellation: cancellation)).Select(static row => row.Partition).ToList();
+        var current = await admin.ListGroupOffsetsAsync(id, cancellation: cancellation);
+        var committed = current.Select(static row => row.Partition).ToList();
         if (group.State == GroupDescription.Dead && committed.Count + internalTopics.Count == 0)
         {
             throw new CommandException($"application '{id}' does not exist. `streams-groups --list` shows the applications.");
@@ -38,10 +39,17 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
         var plan = await moves.PlanAsync(group, [.. partitions.Where(row => !internalTopics.Contains(row.Topic))], target, cancellation);
         if (execute)
         {
-            // The offsets come first: if an instance has started meanwhile, the coordinator rejects them and the state survives.
-            if (plan.Count > 0)
+            // Every input's metadata holds the task's stream time. If any survived, the replayed records would be dropped as late.
+            var offsets = plan.ToDictionary(static move => move.Partition, static move => move.To);
+            var remaining = existing.Except(internalTopics).ToHashSet();
+            foreach (var row in current.Where(row => row.Offset >= 0 && remaining.Contains(row.Partition.Topic)))
             {
-                var offsets = plan.ToDictionary(static move => move.Partition, static move => move.To);
+                offsets.TryAdd(row.Partition, row.Offset);
+            }
+
+            // The offsets come first: if an instance has started meanwhile, the coordinator rejects them and the state survives.
+            if (offsets.Count > 0)
+            {
                 Check("reset", await moves.ApplyAsync(group, offsets, cancellation));
             }
 

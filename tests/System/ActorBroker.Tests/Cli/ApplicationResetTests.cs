@@ -66,6 +66,19 @@ public sealed class ApplicationResetTests(RunningNode node) : IClassFixture<Runn
         await ExpectTopicsAsync(admin, "old", "old-in");
     }
 
+    [Fact]
+    public async Task An_input_that_is_not_selected_retains_its_offset_but_not_its_stream_time()
+    {
+        await using var admin = await PrepareAsync("join", "join-left", "join-right");
+        await admin.AlterGroupOffsetsAsync(
+            "join", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("join-right", 0)] = new(1, Metadata: "AgAAAAAAAAAF") });
+
+        Assert.Equal(0, (await ResetAsync("join", "--execute", "--topic", "join-left")).ExitCode);
+
+        var offsets = (await admin.ListGroupOffsetsAsync("join")).OrderBy(static row => row.Partition.Topic, StringComparer.Ordinal);
+        Assert.Equal([(0L, ""), (1L, "")], offsets.Select(static row => (row.Offset, row.Metadata ?? "")));
+    }
+
     [Theory]
     [InlineData("--execute", 1, "'absent' does not exist")]
     [InlineData("--internal-topic absent-sum-changelog", 1, "'absent-sum-changelog' does not exist")]
