@@ -82,7 +82,7 @@ public sealed class StreamBuilder
         string name, IEnumerable<string> topics, Consumed<TKey, TValue> consumed, bool isShared)
     {
         ArgumentNullException.ThrowIfNull(topics);
-        TopicReference[] references = [.. topics.Distinct().Select(static topic => new TopicReference(GraphBuilder.CheckName(topic)))];
+        TopologyTopic[] references = [.. topics.Distinct().Select(static topic => new TopologyTopic(GraphBuilder.CheckName(topic)))];
         if (references is [])
         {
             throw new ArgumentException("A stream needs at least one topic.", nameof(topics));

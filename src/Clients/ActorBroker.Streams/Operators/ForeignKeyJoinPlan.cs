@@ -10,8 +10,8 @@ namespace ActorBroker.Streams;
 internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResult>(
     Func<TKey, TValue, Maybe<TForeignKey>> SelectKey,
     JoinRule<TValue, TRow, TResult> Rule,
-    TopicReference SubscriptionTopic,
-    TopicReference ResponseTopic,
+    TopologyTopic SubscriptionTopic,
+    TopologyTopic ResponseTopic,
     string StoreName)
 {
     public required Serde<TKey> Keys { get; init; }

@@ -5,7 +5,7 @@ namespace ActorBroker.Streams;
 
 /// <summary>Serializes records and sends them to a fixed topic, or to the topic that each record selects.</summary>
 internal sealed class SinkProcessor<TKey, TValue>(
-    TopicReference? topic,
+    TopologyTopic? topic,
     Func<StreamRecord<TKey, TValue>, string>? selectTopic,
     Serde<TKey> keys,
     Serde<TValue> values,

@@ -65,7 +65,7 @@ internal static partial class StartupCheck
         }
     }
 
-    private static List<string> ExternalNames(IEnumerable<TopicReference> topics) =>
+    private static List<string> ExternalNames(IEnumerable<TopologyTopic> topics) =>
         [.. topics.Where(static topic => !topic.IsInternal).Select(static topic => topic.Name)];
 
     /// <summary>Returns the names without the application id.</summary>

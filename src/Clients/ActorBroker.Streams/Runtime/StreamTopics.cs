@@ -96,7 +96,7 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
     }
 
     private OffsetSpec ResetOf(SubtopologyDefinition part, TopicPartition input) =>
-        reset == AutoOffsetReset.Earliest || !part.SourceTopics.Contains(new TopicReference(input.Topic)) ? OffsetSpec.Earliest
+        reset == AutoOffsetReset.Earliest || !part.SourceTopics.Contains(new TopologyTopic(input.Topic)) ? OffsetSpec.Earliest
         : reset == AutoOffsetReset.Latest ? OffsetSpec.Latest
         : throw new StreamsException($"{input} has no committed offset, and auto.offset.reset is none.");
 

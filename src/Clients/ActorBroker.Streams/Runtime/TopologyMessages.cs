@@ -46,7 +46,7 @@ internal static class TopologyMessages
             };
         }
 
-        List<string> Names(IEnumerable<TopicReference> topics, bool isInternal) =>
+        List<string> Names(IEnumerable<TopologyTopic> topics, bool isInternal) =>
             [.. topics.Where(topic => topic.IsInternal == isInternal).Select(topic => topic.Resolve(id)).Order(StringComparer.Ordinal)];
 
         Heartbeat.TopicInfo Topic(string name, int? partitions, SortedDictionary<string, string> config) => new()

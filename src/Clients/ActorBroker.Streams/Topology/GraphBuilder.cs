@@ -22,7 +22,7 @@ internal sealed class GraphNode(NodeDefinition definition, GraphNode[] parents)
     public bool KeepsNullKeys { get; private set; }
 
     /// <summary>Gets the topics whose records reach this node within its task.</summary>
-    public TopicReference[] Inputs { get; } = [.. definition.SourceTopics.Union(parents.SelectMany(static parent => parent.Inputs))];
+    public TopologyTopic[] Inputs { get; } = [.. definition.SourceTopics.Union(parents.SelectMany(static parent => parent.Inputs))];
 
     public void KeepNullKeys()
     {
@@ -42,9 +42,9 @@ internal sealed class GraphBuilder
 
     private readonly OrderedDictionary<string, GraphNode> nodes = [];
     private readonly Dictionary<string, StoreDefinition> stores = [];
-    private readonly Dictionary<TopicReference, (GraphNode Node, object? Options)> sources = [];
+    private readonly Dictionary<TopologyTopic, (GraphNode Node, object? Options)> sources = [];
     private readonly List<RepartitionTopicDefinition> repartitionTopics = [];
-    private readonly List<TopicReference[]> copartitioned = [];
+    private readonly List<TopologyTopic[]> copartitioned = [];
     private StreamTopology? topology;
     private int counter;
 
@@ -78,7 +78,7 @@ internal sealed class GraphBuilder
     /// <param name="sharedOptions">Identifies how the topics are read, so that equal readers share a node; null for never.</param>
     public GraphNode AddSource<TKey, TValue>(
         string name,
-        TopicReference[] topics,
+        TopologyTopic[] topics,
         Serde<TKey> keys,
         Serde<TValue> values,
         Func<StreamRecord<TKey, TValue>, long>? extractTimestamp = null,
@@ -104,7 +104,7 @@ internal sealed class GraphBuilder
     public GraphNode AddSink<TKey, TValue>(
         string name,
         GraphNode[] parents,
-        TopicReference? topic,
+        TopologyTopic? topic,
         Serde<TKey> keys,
         Serde<TValue> values,
         Func<TKey, TValue, int, int>? partitioner = null,
@@ -114,10 +114,10 @@ internal sealed class GraphBuilder
         return Add(definition with { IsSink = true, SinkTopic = topic }, parents);
     }
 
-    public TopicReference AddRepartitionTopic(string name, int? partitions = null)
+    public TopologyTopic AddRepartitionTopic(string name, int? partitions = null)
     {
         CheckNotBuilt();
-        var topic = new TopicReference(CheckName(name), IsInternal: true);
+        var topic = new TopologyTopic(CheckName(name), IsInternal: true);
         if (repartitionTopics.Exists(other => other.Topic == topic))
         {
             throw new InvalidOperationException($"Two operators use the repartition topic '{name}'. Give them different names.");

@@ -44,7 +44,7 @@ internal abstract record StoreDefinition(string Name, StateStoreKind Kind)
 
     public IReadOnlyDictionary<string, string>? ChangelogOverrides { get; init; }
 
-    public TopicReference Changelog => new($"{Name}-changelog", IsInternal: true);
+    public TopologyTopic Changelog => new($"{Name}-changelog", IsInternal: true);
 
     public SortedDictionary<string, string> ChangelogConfig()
     {

@@ -1,13 +1,13 @@
 namespace ActorBroker.Streams;
 
 /// <summary>A topic of a topology. The application id is the prefix of an internal topic's full name.</summary>
-internal readonly record struct TopicReference(string Name, bool IsInternal = false)
+internal readonly record struct TopologyTopic(string Name, bool IsInternal = false)
 {
     public string Resolve(string applicationId) => IsInternal ? $"{applicationId}-{Name}" : Name;
 }
 
 /// <param name="Partitions">The partition count; null if the broker derives it.</param>
-internal sealed record RepartitionTopicDefinition(TopicReference Topic, int? Partitions)
+internal sealed record RepartitionTopicDefinition(TopologyTopic Topic, int? Partitions)
 {
     public static SortedDictionary<string, string> Config() => new(StringComparer.Ordinal)
     {
@@ -27,7 +27,7 @@ internal sealed record NodeDefinition(string Name, Func<StreamProcessor> Create)
 
     public IReadOnlyList<string> Stores { get; init; } = [];
 
-    public IReadOnlyList<TopicReference> SourceTopics { get; init; } = [];
+    public IReadOnlyList<TopologyTopic> SourceTopics { get; init; } = [];
 
     /// <summary>Gets whether a negative timestamp drops the record instead of failing the task.</summary>
     public bool HasTimestampExtractor { get; init; }
@@ -35,7 +35,7 @@ internal sealed record NodeDefinition(string Name, Func<StreamProcessor> Create)
     public bool IsSink { get; init; }
 
     /// <summary>Gets a sink's topic; null if each record selects its topic.</summary>
-    public TopicReference? SinkTopic { get; init; }
+    public TopologyTopic? SinkTopic { get; init; }
 }
 
 /// <summary>The nodes that are connected by edges or stores. A task runs one partition of a subtopology.</summary>
@@ -46,9 +46,9 @@ internal sealed record SubtopologyDefinition(
     int Id,
     IReadOnlyList<NodeDefinition> Nodes,
     IReadOnlyList<StoreDefinition> Stores,
-    IReadOnlyList<IReadOnlyList<TopicReference>> CopartitionGroups)
+    IReadOnlyList<IReadOnlyList<TopologyTopic>> CopartitionGroups)
 {
-    public IEnumerable<TopicReference> SourceTopics => Nodes.SelectMany(static node => node.SourceTopics);
+    public IEnumerable<TopologyTopic> SourceTopics => Nodes.SelectMany(static node => node.SourceTopics);
 
-    public IEnumerable<TopicReference> SinkTopics => Nodes.Select(static node => node.SinkTopic).OfType<TopicReference>().Distinct();
+    public IEnumerable<TopologyTopic> SinkTopics => Nodes.Select(static node => node.SinkTopic).OfType<TopologyTopic>().Distinct();
 }

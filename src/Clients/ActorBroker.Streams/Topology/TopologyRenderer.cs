@@ -51,7 +51,7 @@ internal static class TopologyRenderer
 
         return string.Join('\n', [.. lines, .. edges, ""]);
 
-        string Topic(TopicReference topic) => $"{Id(topic.IsInternal ? "internal" : "topic", topic.Name)}([\"{topic.Name}\"])";
+        string Topic(TopologyTopic topic) => $"{Id(topic.IsInternal ? "internal" : "topic", topic.Name)}([\"{topic.Name}\"])";
 
         // Names are only labels, since a name such as "end" is not a valid Mermaid id.
         string Id(string kind, string name)
