@@ -21,7 +21,7 @@ internal abstract class TaskStore(StoreDefinition definition, ITaskStorage stora
     /// <summary>Selects the serdes for the changelog topic.</summary>
     public abstract void Bind(string applicationId);
 
-    public void Activate(IStateHost task)
+    public virtual void Activate(IStateHost task)
     {
         (host, changelog) = (task, Definition.Logging ? task.ChangelogOf(Definition.Name) : null);
         Bind(task.ApplicationId);
@@ -29,6 +29,10 @@ internal abstract class TaskStore(StoreDefinition definition, ITaskStorage stora
 
     /// <summary>Applies a changelog record. Returns false if its key does not have this store's layout.</summary>
     public abstract bool TryRestore(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs);
+
+    /// <summary>Applies a changelog record, for a store that needs its headers.</summary>
+    public virtual bool TryRestore(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
+        TryRestore(key, value, timestampMs);
 
     /// <summary>Returns the rows that may match a query. It reads nothing until the caller enumerates them.</summary>
     public abstract IEnumerable<TableRow> CandidatesOf(RowQuery query);
@@ -56,8 +60,9 @@ internal abstract class TaskStore(StoreDefinition definition, ITaskStorage stora
 
     protected void Save(string name, long value) => storage.SetNumber($"{name}:{Definition.Name}", value);
 
-    protected void Log(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs) =>
-        changelog?.Write(key, value, Definition.IsBuffer ? -1 : timestampMs, value.HasValue ? Definition.ChangelogHeaders : null);
+    protected void Log(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs, RecordHeader[]? headers = null) =>
+        changelog?.Write(
+            key, value, Definition.IsBuffer ? -1 : timestampMs, headers ?? (value.HasValue ? Definition.ChangelogHeaders : null));
 }
 
 /// <summary>A store with its serdes. A row's value is a timestamp followed by the serialized value.</summary>

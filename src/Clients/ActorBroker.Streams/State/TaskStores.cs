@@ -96,7 +96,7 @@ internal sealed class TaskStores : ITaskState
         var (definition, writer, _) = stores[store];
         foreach (var record in records)
         {
-            if (record.Key is { } key && !writer.TryRestore(key.Span, OptionalBytes.From(record.Value), record.TimestampMs))
+            if (record.Key is { } key && !writer.TryRestore(key.Span, OptionalBytes.From(record.Value), record.TimestampMs, record.Headers))
             {
                 throw new StreamsException(
                     $"The record at offset {record.Offset} of {record.Partition} was not written by a {definition.Kind} store. "

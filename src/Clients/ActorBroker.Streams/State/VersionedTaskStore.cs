@@ -11,15 +11,31 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
     /// <summary>How many more versions a commit may prune than it writes. It bounds a commit after a jump in time.</summary>
     private const int ExtraPrunedVersions = 4096;
 
+    /// <summary>How many keys from before the task's start one pass repeats. It bounds the transactions after a restore.</summary>
+    private const int ExtraRepeatedKeys = 4096;
+
+    private const long RepeatIntervalMs = 1000;
+    private const string RepeatHeader = "latest";
+
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly BufferedTable timeIndex;
+
+    /// <summary>The keys whose last changelog record, which compaction retains, may not be their latest version.</summary>
+    private readonly BufferedTable lateKeys;
+
+    private IDisposable? repeatTimer;
+    private int lateWrites;
     private long clockMs;
     private long prunedMs;
 
     public VersionedTaskStore(StoreDefinition<TKey, TValue> definition, ITaskStorage storage)
-        : base(definition, storage) => timeIndex = new BufferedTable(storage, $"{definition.Name}/time");
+        : base(definition, storage)
+    {
+        timeIndex = new BufferedTable(storage, $"{definition.Name}/time");
+        lateKeys = new BufferedTable(storage, $"{definition.Name}/late");
+    }
 
-    public override long UncommittedBytes => base.UncommittedBytes + timeIndex.Writes.Bytes;
+    public override long UncommittedBytes => base.UncommittedBytes + timeIndex.Writes.Bytes + lateKeys.Writes.Bytes;
 
     private long EarliestMs => clockMs - Definition.RetentionMs;
 
@@ -36,12 +52,27 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
 
     public override bool TryRestore(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs)
     {
-        if (timestampMs >= EarliestMs)
+        Apply(key, EncodeBytes(value, timestampMs), timestampMs);
+        return true;
+    }
+
+    public override bool TryRestore(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs, IReadOnlyList<RecordHeader> headers)
+    {
+        if (!headers.Any(static header => header.Key == RepeatHeader))
         {
-            Add(key, EncodeBytes(value, timestampMs), timestampMs);
+            return TryRestore(key, value, timestampMs);
         }
 
+        // A repeated version can be older than the history retention.
+        Add(key, EncodeBytes(value, timestampMs), timestampMs);
+        lateKeys.Writes.Set(key, default);
         return true;
+    }
+
+    public override void Activate(IStateHost task)
+    {
+        base.Activate(task);
+        ScheduleRepeats();
     }
 
     public override IEnumerable<TableRow> CandidatesOf(RowQuery query)
@@ -89,6 +120,7 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
     {
         base.Commit();
         timeIndex.Commit();
+        lateKeys.Commit();
         Save("clock", clockMs);
     }
 
@@ -96,6 +128,8 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
     {
         base.Reset();
         timeIndex.Rollback();
+        lateKeys.Rollback();
+        (repeatTimer, lateWrites) = (null, 0);
         (clockMs, prunedMs) = (Load("clock") ?? -1, long.MinValue);
     }
 
@@ -117,13 +151,56 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
 
         // Java also logs a rejected write, so restoration must reject it again.
         Log(key, PayloadOf(row), timestampMs);
-        if (timestampMs < EarliestMs)
+        var result = Apply(key, row, timestampMs);
+        if (result != VersionedPutResult.Latest)
         {
-            return VersionedPutResult.Rejected;
+            lateWrites++;
+            ScheduleRepeats();
         }
 
-        Add(key, row, timestampMs);
-        return IsSuperseded(key, timestampMs) ? VersionedPutResult.Superseded : VersionedPutResult.Latest;
+        return result;
+    }
+
+    private VersionedPutResult Apply(ReadOnlySpan<byte> key, OptionalBytes row, long timestampMs)
+    {
+        var result = VersionedPutResult.Rejected;
+        if (timestampMs >= EarliestMs)
+        {
+            Add(key, row, timestampMs);
+            result = IsSuperseded(key, timestampMs) ? VersionedPutResult.Superseded : VersionedPutResult.Latest;
+        }
+
+        if (result != VersionedPutResult.Latest && Definition.Logging)
+        {
+            lateKeys.Writes.Set(key, ReadOnlySpan<byte>.Empty);
+        }
+
+        return result;
+    }
+
+    private void ScheduleRepeats() =>
+        repeatTimer ??= Host.Schedule(Definition.Name, RepeatIntervalMs, PunctuationType.WallClock, _ => RepeatLatestVersions());
+
+    /// <summary>Logs the latest version of each key that had a late write, so that compaction retains that version.</summary>
+    private void RepeatLatestVersions()
+    {
+        var isIdle = true;
+        foreach (var (key, _) in lateKeys.Scan(StoreKeyRange.All).Take(lateWrites + ExtraRepeatedKeys))
+        {
+            // A key without versions gets a tombstone that is as late as any rejected write.
+            var latest = Latest(key, long.MinValue, long.MaxValue);
+            var timeMs = latest is { } row ? ReadTime(row.Key.AsSpan(^TimeSize)) : EarliestMs - 1;
+            Log(key, latest?.Value is { Length: > 0 } value ? PayloadOf(value) : default, timeMs, [new(RepeatHeader, null)]);
+            lateKeys.Writes.Set(key, default);
+            isIdle = false;
+        }
+
+        lateWrites = 0;
+        if (isIdle)
+        {
+            repeatTimer?.Dispose();
+            repeatTimer = null;
+        }
     }
 
     private void Add(ReadOnlySpan<byte> key, OptionalBytes row, long timestampMs)

@@ -62,6 +62,8 @@ internal interface IStateHost
 
     void RecordDropped();
 
+    IDisposable Schedule(string nodeName, long intervalMs, PunctuationType type, Action<long> punctuate);
+
     /// <summary>Returns the writer for a logged store's changelog partition. It is valid until the state is deactivated.</summary>
     IRecordWriter ChangelogOf(string store);
 }

@@ -11,6 +11,7 @@ internal sealed class StoreHarness : IStateHost, IRecordWriter, IDisposable
     private readonly StoreEngine engine;
     private readonly long cacheBytes;
     private int committedRecords;
+    private Punctuation? timer;
 
     public StoreHarness(StoreDefinition definition, bool onDisk = false, long cacheBytes = 0)
     {
@@ -91,6 +92,12 @@ internal sealed class StoreHarness : IStateHost, IRecordWriter, IDisposable
 
     public void RecordDropped() => Dropped++;
 
+    public IDisposable Schedule(string nodeName, long intervalMs, PunctuationType type, Action<long> punctuate) =>
+        timer = new Punctuation(nodeName, intervalMs, punctuate);
+
+    /// <summary>Runs the callback that the store scheduled last.</summary>
+    public void Punctuate() => timer?.Callback(0);
+
     public IRecordWriter ChangelogOf(string store) => this;
 
     public void Write(OptionalBytes key, OptionalBytes value, long timestampMs, ReadOnlySpan<RecordHeader> headers = default) =>
@@ -101,6 +108,7 @@ internal sealed class StoreHarness : IStateHost, IRecordWriter, IDisposable
     public void Dispose()
     {
         State.Dispose();
+        timer?.Dispose();
         root.Delete(recursive: true);
     }
 }
