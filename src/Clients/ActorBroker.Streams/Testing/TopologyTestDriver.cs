@@ -70,8 +70,8 @@ public sealed class TopologyTestDriver : IDisposable
     public IReadOnlyList<StreamRecord<TKey, TValue>> Read<TKey, TValue>(
         string topic, Serde<TKey>? keySerde = null, Serde<TValue>? valueSerde = null)
     {
-        var keys = (keySerde ?? topology.Serdes.Get<TKey>()).ForTopic(topic, isKey: true);
-        var values = (valueSerde ?? topology.Serdes.Get<TValue>()).ForTopic(topic, isKey: false);
+        var keys = SerdeOf(keySerde, topic, isKey: true);
+        var values = SerdeOf(valueSerde, topic, isKey: false);
         return topics.TakeUnread(topic).ConvertAll(record =>
             new StreamRecord<TKey, TValue>(
                 Decode(record.Key, keys), Decode(record.Value, values), record.TimestampMs, [.. record.Headers]));
@@ -136,7 +136,20 @@ public sealed class TopologyTestDriver : IDisposable
 
     private ReadOnlyMemory<byte>? Encode<T>(T? value, Serde<T>? serde, string topic, bool isKey) => value is null
         ? default(ReadOnlyMemory<byte>?)
-        : (serde ?? topology.Serdes.Get<T>()).ForTopic(topic, isKey).Serialize(value);
+        : SerdeOf(serde, topic, isKey).Serialize(value);
+
+    /// <summary>Returns the given serde, or else that of the topic's source or sink, or else that of the type.</summary>
+    private Serde<T> SerdeOf<T>(Serde<T>? serde, string topic, bool isKey)
+    {
+        serde ??= topology.Subtopologies.Concat(topology.GlobalSubtopologies)
+            .SelectMany(static part => part.Nodes)
+            .Where(node => node.SinkTopic?.Resolve(options.ApplicationId) == topic
+                || node.SourceTopics.Any(source => source.Resolve(options.ApplicationId) == topic))
+            .Select(node => isKey ? node.Serdes.Keys : node.Serdes.Values)
+            .OfType<Serde<T>>()
+            .FirstOrDefault();
+        return (serde ?? topology.Serdes.Get<T>()).ForTopic(topic, isKey);
+    }
 
     private long NowMs() => Now.ToUnixTimeMilliseconds();
 

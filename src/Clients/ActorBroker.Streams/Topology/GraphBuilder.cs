@@ -96,7 +96,8 @@ internal sealed class GraphBuilder
         }
 
         var definition = new NodeDefinition(name, () => new SourceProcessor<TKey, TValue>(keys, values, extractTimestamp));
-        var node = Add(definition with { SourceTopics = topics, HasTimestampExtractor = extractTimestamp is not null }, []);
+        var node = Add(
+            definition with { SourceTopics = topics, Serdes = (keys, values), HasTimestampExtractor = extractTimestamp is not null }, []);
         Array.ForEach(topics, topic => sources.Add(topic, (node, sharedOptions)));
         return node;
     }
@@ -111,7 +112,7 @@ internal sealed class GraphBuilder
         Func<StreamRecord<TKey, TValue>, string>? selectTopic = null)
     {
         var definition = new NodeDefinition(name, () => new SinkProcessor<TKey, TValue>(topic, selectTopic, keys, values, partitioner));
-        return Add(definition with { IsSink = true, SinkTopic = topic }, parents);
+        return Add(definition with { IsSink = true, SinkTopic = topic, Serdes = (keys, values) }, parents);
     }
 
     public TopologyTopic AddRepartitionTopic(string name, int? partitions = null)

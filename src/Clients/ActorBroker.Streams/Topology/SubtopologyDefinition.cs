@@ -32,6 +32,9 @@ internal sealed record NodeDefinition(string Name, Func<StreamProcessor> Create)
     /// <summary>Gets whether a negative timestamp drops the record instead of failing the task.</summary>
     public bool HasTimestampExtractor { get; init; }
 
+    /// <summary>Gets the serdes of a source or sink, for the test driver.</summary>
+    public (object? Keys, object? Values) Serdes { get; init; }
+
     public bool IsSink { get; init; }
 
     /// <summary>Gets a sink's topic; null if each record selects its topic.</summary>
