@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace ActorBroker.Streams;
@@ -10,6 +12,13 @@ public sealed class SerdeRegistry
 {
     private readonly ConcurrentDictionary<Type, object> serdes = new();
     private readonly ConcurrentDictionary<Type, bool> used = new();
+
+    /// <summary>The registered serdes of value types, which also apply to their nullable forms.</summary>
+    private readonly ConcurrentDictionary<Type, Serde<object>> boxed = new();
+
+    /// <summary>The built-in serdes of nullable types, which avoid boxing.</summary>
+    private readonly Dictionary<Type, object> nullableDefaults = [];
+
     private JsonSerializerOptions json = DefaultJson();
 
     internal SerdeRegistry()
@@ -34,6 +43,11 @@ public sealed class SerdeRegistry
         }
 
         serdes[typeof(T)] = serde;
+        if (typeof(T).IsValueType)
+        {
+            boxed[typeof(T)] = new CastingSerde<object, T>(serde);
+        }
+
         return this;
     }
 
@@ -64,6 +78,20 @@ public sealed class SerdeRegistry
             return (Serde<T>)serde;
         }
 
+        if (Nullable.GetUnderlyingType(typeof(T)) is { } underlying)
+        {
+            used[underlying] = true;
+            if (boxed.TryGetValue(underlying, out var registered))
+            {
+                return (Serde<T>)(serdes[typeof(T)] = new CastingSerde<T, object>(registered));
+            }
+
+            if (nullableDefaults.TryGetValue(underlying, out serde))
+            {
+                return (Serde<T>)(serdes[typeof(T)] = serde);
+            }
+        }
+
         return json.TryGetTypeInfo(typeof(T), out var typeInfo)
             ? new JsonTextSerde<T>((JsonTypeInfo<T>)typeInfo)
             : throw new InvalidOperationException(
@@ -75,12 +103,33 @@ public sealed class SerdeRegistry
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Native AOT disables the feature switch that guards reflection.")]
     private static JsonSerializerOptions DefaultJson()
     {
-        var resolver = JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver() : JsonTypeInfoResolver.Combine();
+        var resolver = JsonSerializer.IsReflectionEnabledByDefault
+            ? new DefaultJsonTypeInfoResolver { Modifiers = { RestoreReadOnlyMembers } }
+            : JsonTypeInfoResolver.Combine();
         var options = new JsonSerializerOptions(JsonSerializerDefaults.Web) { IncludeFields = true, TypeInfoResolver = resolver };
         options.MakeReadOnly();
         return options;
     }
 
+    /// <summary>System.Text.Json writes read-only members but does not read them, which would reset an aggregate.</summary>
+    [RequiresUnreferencedCode("Finds backing fields by name.")]
+    private static void RestoreReadOnlyMembers(JsonTypeInfo type)
+    {
+        foreach (var member in type.Properties.Where(static member => member is { Get: not null, Set: null, AssociatedParameter: null }))
+        {
+            member.Set = member.AttributeProvider switch
+            {
+                MemberInfo source when source.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
+                    == JsonIgnoreCondition.WhenReading => null,
+                FieldInfo readOnly => readOnly.SetValue,
+                PropertyInfo { CanWrite: true } property => property.SetValue,
+                PropertyInfo property when property.DeclaringType!.GetField(
+                    $"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } backing => backing.SetValue,
+                _ => null,
+            };
+        }
+    }
+
     private void AddWithNullable<T>(Serde<T> serde)
-        where T : struct => Add(serde).Add(StreamSerdes.Nullable(serde));
+        where T : struct => (serdes[typeof(T)], nullableDefaults[typeof(T)]) = (serde, StreamSerdes.Nullable(serde));
 }
