@@ -10,7 +10,7 @@ public sealed partial class UnusedMemberTests
 
     private static readonly HashSet<string> UsedAllTheSame =
     [
-        "ActorType", "AllocateShard", "CleanUp", "DowningActorProps", // Akka.NET calls them
+        "ActorType", "AllocateShard", "DowningActorProps", // Akka.NET calls them
         "ControlLength", "NameLength", // of the kernel's structures
         "EnforcesMaxTasks", "ReloadAction", // Connect validates and describes these settings by reflection
         "BindAsync", "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", "UnbindAsync", // Kestrel does
