@@ -17,7 +17,7 @@ from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "Harness"))
-from free_port import free_port  # noqa: E402
+from free_port import free_port
 
 TIMEOUT_SECONDS = 180
 TRANSIENT = (OSError, http.client.HTTPException, subprocess.SubprocessError)
@@ -172,7 +172,7 @@ class S3(Process):
             for socket in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
                 socket.unlink(missing_ok=True)
 
-    def keys(self) -> Iterator[str]:
+    def list_objects(self) -> Iterator[str]:
         query = {"list-type": "2", "prefix": "topics/"}
         while True:
             page = ElementTree.fromstring(self.call("GET", f"/{self.BUCKET}", query))
