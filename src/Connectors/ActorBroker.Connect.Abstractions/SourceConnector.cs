@@ -51,7 +51,7 @@ public abstract class SourceTaskContext : ConnectorTaskContext
     /// <summary>Whether records and offsets are written in transactions.</summary>
     public bool IsExactlyOnce { get; internal init; }
 
-    /// <summary>Returns a partition's stored offset, or null. Integers are <see cref="long"/>, other numbers <see cref="double"/>.</summary>
+    /// <summary>Returns a partition's stored offset, or null. Integers are <see cref="long"/>, fractions <see cref="double"/>.</summary>
     public abstract ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(
         IReadOnlyDictionary<string, object?> partition, CancellationToken cancellationToken);
 }

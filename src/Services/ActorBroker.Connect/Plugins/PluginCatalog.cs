@@ -49,11 +49,12 @@ internal sealed partial class PluginCatalog
         if (named.Count == 0)
         {
             var failures = failed.Count == 0 ? "" : $" The worker's log says why it could not load {string.Join(", ", failed)}.";
-            throw new PluginSettingsException(setting, $"No plug-in named {name} is installed.{failures} Available: {NamesOf(candidates)}.");
+            throw new PluginSettingsException(setting, $"No plug-in is named {name}.{failures} Available: {NamesOf(candidates)}.");
         }
 
         return named.Find(entry => PluginVersions.Matches(entry.Version, version)) ?? throw new PluginSettingsException(
-            setting, $"Version {version} of {name} is not installed. Available: {string.Join(", ", named.Select(entry => entry.Version))}.");
+            setting,
+            $"Version {version} of {name} is not installed. Available: {string.Join(", ", named.Select(entry => entry.Version))}.");
     }
 
     private static string NamesOf(List<PluginEntry> entries) =>

@@ -94,7 +94,8 @@ public sealed class OpenSearchTests(OpenSearchFixture fixture) : IClassFixture<O
     {
         await using var sink = Sink("write.method=upsert", "behavior.on.null.values=delete");
         await sink.WriteAsync(
-            Record("a", 1), Record("a", null), Record("never", null), Record("b", 1), Record("b", 0) with { Value = Parsed("""{"m":2}""") });
+            Record("a", 1), Record("a", null), Record("never", null), Record("b", 1),
+            Record("b", 0) with { Value = Parsed("""{"m":2}""") });
         Assert.Equal("b={n:1,m:2}", await DocumentsAsync());
     }
 
