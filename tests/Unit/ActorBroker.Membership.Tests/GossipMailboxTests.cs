@@ -49,7 +49,7 @@ public sealed class GossipMailboxTests
     private static async Task<IMessageQueue> QueueAsync(ActorSystem system, string path)
     {
         var actor = (ActorRefWithCell)await system.ActorSelection(path).ResolveOne(TimeSpan.FromMinutes(1));
-        return ((ActorCell)actor.Underlying).Mailbox.MessageQueue;
+        return ((ActorCell)actor.Underlying).Mailbox!.MessageQueue;
     }
 
     private static Type TypeOf(string name) => typeof(AkkaCluster).Assembly.GetType($"Akka.Cluster.{name}", throwOnError: true)!;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Model.Services;
 
 namespace ActorBroker.Node.Workers;
@@ -7,6 +8,7 @@ namespace ActorBroker.Node.Workers;
 /// Runs the units of one kind that the service lists and that sharding has placed on this node. It outlives both
 /// sides: the service can restart, and the node can rejoin with a new actor system.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The service disposes the runner through its participation.")]
 internal sealed class ShardedWork
 {
     private readonly Lock gate = new();

@@ -176,8 +176,8 @@ internal sealed class ConnectWorker : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await (sampler?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await (group?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (sampler?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(false);
+        await (group?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(false);
         if (runtime.IsValueCreated)
         {
             await Runtime.DisposeAsync().ConfigureAwait(false);

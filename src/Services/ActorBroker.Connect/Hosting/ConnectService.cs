@@ -38,8 +38,8 @@ internal sealed class ConnectService : ConnectApiService
     public override async ValueTask DisposeAsync()
     {
         await placing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (Worker?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await (store?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (Worker?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(false);
+        await (store?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
     }
 
