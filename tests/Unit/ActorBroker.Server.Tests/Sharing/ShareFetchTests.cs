@@ -17,14 +17,18 @@ public sealed class ShareFetchTests : IAsyncLifetime
     private const sbyte Reject = 3;
     private const sbyte Renew = 4;
 
-    private readonly ClusterNode node = new(options => options with { ShareGroups = new ShareOptions { RecordLockDurationMs = 2_000, MinRecordLockDurationMs = 1_000, MaxSessions = 3 } });
+    private ClusterNode node = null!;
     private WireClient wire = null!;
     private ShareClient client = null!;
     private TopicId topic;
     private TopicId states;
 
-    public async Task InitializeAsync()
+    public Task InitializeAsync() => StartAsync(lockMs: 60_000);
+
+    private async Task StartAsync(int lockMs)
     {
+        var sharing = new ShareOptions { RecordLockDurationMs = lockMs, MinRecordLockDurationMs = 1_000, MaxSessions = 3 };
+        node = new(options => options with { ShareGroups = sharing });
         topic = await node.CreateTopic(Topic, ClusterNode.Self);
         states = await node.CreateTopic(TopicName.ShareGroupState, ClusterNode.Self);
         wire = await node.Connect();
@@ -70,7 +74,7 @@ public sealed class ShareFetchTests : IAsyncLifetime
 
         var renewed = await client.Fetch(isRenewing: true, acknowledgements: (6, 7, [Renew]));
         Assert.Equal((ErrorCode.None, ErrorCode.None, 0), (renewed.Responses[0].Partitions[0].ErrorCode, renewed.Responses[0].Partitions[0].AcknowledgeErrorCode, renewed.Responses[0].Partitions[0].Records!.Size));
-        Assert.Equal(2_000, renewed.AcquisitionLockTimeoutMs);
+        Assert.Equal(60_000, renewed.AcquisitionLockTimeoutMs);
 
         await client.Close();
         Assert.Equal([(3, 4, 3), (6, 19, 2)], await client.Acquire());
@@ -126,6 +130,8 @@ public sealed class ShareFetchTests : IAsyncLifetime
     [Fact]
     public async Task Others_get_the_records_of_a_member_that_is_late_or_gone()
     {
+        await DisposeAsync();
+        await StartAsync(lockMs: 2_000);
         await Produce(2);
         using var other = await ShareClient.Connect(node, topic, "other");
         Assert.Empty(await other.Acquire(maxRecords: 0));
