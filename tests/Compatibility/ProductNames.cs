@@ -34,7 +34,9 @@ internal static class ProductNames
     }
 
     /// <summary>Metrics exist only in a running node. MetricsTests keeps the reference table equal to what a node exports.</summary>
-    public static IEnumerable<string> Metrics() => File.ReadLines(Path.Combine(Checkout.Root, "docs", "reference", "metrics.md"))
+    public static IEnumerable<string> Metrics() => MetricsOf("metrics.md").Concat(MetricsOf("connect-metrics.md"));
+
+    private static IEnumerable<string> MetricsOf(string page) => File.ReadLines(Path.Combine(Checkout.Root, "docs", "reference", page))
         .SkipWhile(static line => !line.StartsWith("| metric | kind |", StringComparison.OrdinalIgnoreCase))
         .Where(static line => line.StartsWith("| `", StringComparison.Ordinal)).Select(static line => line.Split('`')[1]);
 

@@ -75,6 +75,9 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
     public void Dashboards_and_rules_ask_for_metrics_that_there_are()
     {
         var known = monitored.Metrics.SelectMany(static metric => metric.Kind == MetricKind.Summary ? new[] { $"{metric.Name}_count", $"{metric.Name}_sum" } : [metric.Name]).Append("actorbroker_metrics_incomplete_total").ToHashSet();
+        // This node runs no connector. ConnectMetricsTests compares that page with a scrape of one that does.
+        var connect = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "connect-metrics.md"));
+        known.UnionWith(Metric().Matches(connect).Select(static name => name.Value));
         var files = new[] { "grafana", "prometheus" }.SelectMany(static folder => Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", folder), "*", SearchOption.AllDirectories)).ToList();
 
         var asked = files.SelectMany(static file => Expression().Matches(File.ReadAllText(file))).SelectMany(static expression => Metric().Matches(expression.Groups[1].Value)).Select(static name => name.Value).ToHashSet();
