@@ -217,7 +217,7 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
         }
     }
 
-    /// <summary>A full disk, a lock or a denied access is no reason to delete state. The C API reports errors only as text.</summary>
+    /// <summary>Disk space, lock and permission errors must not delete the state. The C API reports errors only as text.</summary>
     private StreamsException Translate(RocksDbException error)
     {
         if (error.Message.StartsWith("IO error", StringComparison.Ordinal)

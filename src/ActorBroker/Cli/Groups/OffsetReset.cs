@@ -11,7 +11,8 @@ namespace ActorBroker.Cli.Groups;
 /// <summary>The options of <c>groups --reset-offsets</c>.</summary>
 internal sealed class OffsetResetOptions
 {
-    public readonly Option<string[]> Topic = CommonOptions.Texts("--topic", "topic[:p,p]", "With a reset or --delete-offsets: a topic, or some of its partitions.");
+    public readonly Option<string[]> Topic = CommonOptions.Texts(
+        "--topic", "topic[:p,p]", "With a reset or --delete-offsets: a topic, or some of its partitions.");
     public readonly Option<bool> AllTopics = CommonOptions.Flag(
         "--all-topics", "With --reset-offsets: all topics for which the group has committed offsets.");
     public readonly Option<bool> DryRun = CommonOptions.Flag(
