@@ -50,7 +50,19 @@ public sealed class RoomReferencesTests
             "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
             "Http", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
-        ["Services"] = ["Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
+        ["Sql.Language"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Sql.Engine"] =
+        [
+            "Sql.Language", "Connect.Abstractions", "Connect.Data", "Connect.Serdes",
+            "Streams", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
+        ],
+        ["Sql"] =
+        [
+            "Sql.Language", "Sql.Engine", "Http", "Connect", "Connect.Abstractions", "Connect.Data", "Connect.Serdes",
+            "Streams", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
+        ],
+        ["Services"] = ["Sql",
+            "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
         ["Console"] = ["Http", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Client", "Model", "Protocol"],
         ["Configuration"] = ["Hocon", "Model"],
@@ -61,7 +73,8 @@ public sealed class RoomReferencesTests
         ["Testing"] = ["Model", "Network", "Protocol", "Metadata", "Membership", "Engine", "Storage", "Server", "Configuration", "Node", "Client", "Services", "Akka"],
         ["Testing.Xunit"] = ["Testing"],
         ["Testing.Xunit3"] = ["Testing"],
-        [""] = ["Connect", "Connectors.Postgres", "Connectors.Jdbc", "Connectors.Queues", "Connectors.Storage",
+        [""] = ["Sql", "Sql.Engine", "Sql.Language", "Streams",
+            "Connect", "Connectors.Postgres", "Connectors.Jdbc", "Connectors.Queues", "Connectors.Storage",
             "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
             "Client.Serdes", "Schemas", "Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
     };
