@@ -8,7 +8,7 @@ namespace ActorBroker.Streams;
 /// </summary>
 internal sealed class LocalTaskRegistry(StreamTopology topology, StreamsOptions options) : IDisposable
 {
-    private readonly ProcessDirectory? directory = options.Stores == StoreEngine.InMemory ? null : ProcessDirectory.Lock(options);
+    private readonly ProcessDirectory? directory = options.Stores is MemoryStoreEngine ? null : ProcessDirectory.Lock(options);
     private readonly Guid transientId = Guid.NewGuid();
     private readonly ConcurrentDictionary<StreamTaskId, LocalTask> tasks = [];
     private readonly ConcurrentDictionary<StreamTaskId, long> releasedAtMs = [];

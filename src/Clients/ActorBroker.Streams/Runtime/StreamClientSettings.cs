@@ -42,6 +42,7 @@ internal sealed class StreamClientSettings
         Common = new ConsumerOptions(values)
         {
             Security = options.Security ?? SecurityProperties.Bind(values),
+            Connect = options.Connect,
             LoggerFactory = options.LoggerFactory,
         };
         Common.Validate();
@@ -65,6 +66,7 @@ internal sealed class StreamClientSettings
     public KafkaConsumer CreateConsumer(AutoOffsetReset reset, bool readCommitted, Action onFetched) => new(new ConsumerOptions(values)
     {
         Security = Common.Security,
+        Connect = options.Connect,
         LoggerFactory = options.LoggerFactory,
         AutoOffsetReset = reset,
         ReadCommitted = readCommitted,
@@ -79,6 +81,7 @@ internal sealed class StreamClientSettings
     public ProducerOptions ForProducer(string? transactionalId, Action<TopicPartition, long, Exception?>? onBatchCompleted) => new(values)
     {
         Security = Common.Security,
+        Connect = options.Connect,
         LoggerFactory = options.LoggerFactory,
         TransactionalId = transactionalId,
         OnBatchCompleted = onBatchCompleted,

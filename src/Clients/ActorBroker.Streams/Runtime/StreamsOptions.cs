@@ -67,6 +67,9 @@ public sealed class StreamsOptions : StreamTaskOptions
     /// <summary>Gets or sets how long a stop waits for the last commit. The default is 30 s.</summary>
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <inheritdoc cref="ClientOptions.Connect"/>
+    internal Func<string, int, CancellationToken, ValueTask<Stream>>? Connect { get; set; }
+
     internal bool IsExactlyOnce => Guarantee == ProcessingGuarantee.ExactlyOnce;
 
     internal long CommitIntervalMs => (long?)CommitInterval?.TotalMilliseconds ?? (IsExactlyOnce ? 100 : 1000);

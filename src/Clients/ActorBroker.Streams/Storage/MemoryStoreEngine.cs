@@ -2,14 +2,19 @@ using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
 
-internal sealed class MemoryStoreEngine : StoreEngine
+/// <param name="resized">
+/// Receives the change in a task's size, in bytes, after each commit and when the task's data is released. It may throw
+/// for a positive change, which stops the instance.
+/// </param>
+internal sealed class MemoryStoreEngine(Action<long>? resized = null) : StoreEngine
 {
-    internal override ITaskStorage Open(string directory) => new MemoryTaskStorage();
+    internal override ITaskStorage Open(string directory) => new MemoryTaskStorage(resized);
 
-    private sealed class MemoryTaskStorage : ITaskStorage
+    private sealed class MemoryTaskStorage(Action<long>? resized) : ITaskStorage
     {
         private readonly Dictionary<string, long> numbers = [];
         private readonly OrderedDictionary<string, ByteMap> tables = [];
+        private long reportedBytes;
 
         public bool IsPersistent => false;
 
@@ -55,9 +60,24 @@ internal sealed class MemoryStoreEngine : StoreEngine
         public void Commit()
         {
             // The writes are already applied, and none of them survives a crash.
+            ReportSize();
         }
 
-        public void Dispose() => tables.Clear();
+        public void Dispose()
+        {
+            tables.Clear();
+            ReportSize();
+        }
+
+        private void ReportSize()
+        {
+            if (resized is not null)
+            {
+                var change = tables.Values.Sum(static table => table.Bytes) - reportedBytes;
+                reportedBytes += change;
+                resized(change);
+            }
+        }
 
         private ByteMap MapOf(int table)
         {
