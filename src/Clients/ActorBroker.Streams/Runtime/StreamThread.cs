@@ -101,6 +101,13 @@ internal sealed class StreamThread : IDisposable
 
         tasks.Open(assignment, output);
         runningAssignment = tasks.RunningCount == assignment.Active.Count ? assignment : null;
+        if (instance.Options.IsPaused?.Invoke() == true)
+        {
+            Commit();
+            signal.Wait(MaxStepMs);
+            return;
+        }
+
         var hasMoved = tasks.Process(Math.Min(nextCommitMs, Environment.TickCount64 + MaxStepMs));
         var untilCommitMs = tasks.NeedsCommit ? nextCommitMs - Environment.TickCount64 : MaxStepMs;
         if (untilCommitMs <= 0 || tasks.NeedsEarlyCommit)

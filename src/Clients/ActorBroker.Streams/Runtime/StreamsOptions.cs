@@ -70,6 +70,9 @@ public sealed class StreamsOptions : StreamTaskOptions
     /// <inheritdoc cref="ClientOptions.Connect"/>
     internal Func<string, int, CancellationToken, ValueTask<Stream>>? Connect { get; set; }
 
+    /// <summary>Gets or sets a condition that suspends processing. The instance retains its tasks and serves queries.</summary>
+    internal Func<bool>? IsPaused { get; set; }
+
     internal bool IsExactlyOnce => Guarantee == ProcessingGuarantee.ExactlyOnce;
 
     internal long CommitIntervalMs => (long?)CommitInterval?.TotalMilliseconds ?? (IsExactlyOnce ? 100 : 1000);
