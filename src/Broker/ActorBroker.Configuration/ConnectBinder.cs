@@ -53,7 +53,7 @@ internal static class ConnectBinder
         };
     }
 
-    private static string? Text(SettingsReader read, string key, string expected, Func<string?, bool> isValid)
+    public static string? Text(SettingsReader read, string key, string expected, Func<string?, bool> isValid)
     {
         var text = read.OptionalText(key);
         if (!isValid(text))

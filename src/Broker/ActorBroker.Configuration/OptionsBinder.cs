@@ -39,6 +39,7 @@ internal static class OptionsBinder
             Rest = RestBinder.Bind(read),
             Registry = RegistryBinder.Bind(read),
             Connect = ConnectBinder.Bind(read),
+            Sql = SqlOptionsBinder.Bind(read),
             Http = HttpBinder.Bind(read),
             ClientMetrics = ClientMetricsBinder.Bind(read),
             Topics = Topics(read),

@@ -86,7 +86,10 @@ internal sealed class NodeAccess : IAsyncDisposable
         where T : struct, Enum => Enum.TryParse(text.Replace("_", "", StringComparison.Ordinal), ignoreCase: true, out value) && Enum.IsDefined(value) && !char.IsAsciiDigit(text[0]);
 
     private static StandardAuthorizer AuthorizerOf(BrokerOptions options, Broker broker) =>
-        new(options.Authorizer, () => broker.Cluster.Image.Acls) { ProtectedTopic = options.Connect.ConfigTopic };
+        new(options.Authorizer, () => broker.Cluster.Image.Acls)
+        {
+            ProtectedTopics = [options.Connect.ConfigTopic, options.Sql.CommandTopic],
+        };
 
     private static AuditTrail StartAudit(AuditOptions options, NodeParts node, NodeEnvironment environment)
     {

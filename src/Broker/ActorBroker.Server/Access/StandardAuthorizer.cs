@@ -12,10 +12,10 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     private volatile KnownDecisions known = new(AclTable.Empty);
 
     /// <summary>
-    /// Gets Connect's config topic. Its readers see passwords and its writers choose the principals of connectors, so
-    /// wildcard and prefixed ACLs apply to it only for principals that may change ACLs anyway.
+    /// Gets Connect's config topic and SQL's command topic. Their writers choose the principals of connectors and queries,
+    /// so wildcard and prefixed ACLs apply to them only for principals that may change ACLs anyway.
     /// </summary>
-    internal string? ProtectedTopic { get; init; }
+    internal string[] ProtectedTopics { get; init; } = [];
 
     public bool Allows(Principal principal, IPAddress host, AclOperation operation, Resource resource)
     {
@@ -57,7 +57,8 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             return new AccessExplanation(true, AccessReason.SuperUser);
         }
 
-        if (resource.Type == ResourceType.Topic && resource.Name == ProtectedTopic && !IsGrantedByName(name, operation)
+        if (resource.Type == ResourceType.Topic && ProtectedTopics.Contains(resource.Name)
+            && !IsGrantedByName(name, operation, resource.Name)
             && !Explain(table, principal, host, AclOperation.Alter, Resource.Cluster).IsAllowed)
         {
             return new AccessExplanation(false, AccessReason.ProtectedTopic);
@@ -68,8 +69,8 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             : new AccessExplanation(options.AllowEveryoneIfNoAclFound, AccessReason.NoAclOnResource);
     }
 
-    private bool IsGrantedByName(string principal, AclOperation operation) => Current().Of(principal).Any(acl =>
-        acl is { Permission: AclPermission.Allow, ResourceType: ResourceType.Topic } && acl.ResourceName == ProtectedTopic
+    private bool IsGrantedByName(string principal, AclOperation operation, string topic) => Current().Of(principal).Any(acl =>
+        acl is { Permission: AclPermission.Allow, ResourceType: ResourceType.Topic } && acl.ResourceName == topic
         && (acl.Operation == operation || acl.Operation == AclOperation.All || operation == AclOperation.Describe));
 
     private KnownDecisions Current()

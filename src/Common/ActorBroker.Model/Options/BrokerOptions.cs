@@ -39,6 +39,8 @@ public sealed record BrokerOptions
 
     internal ConnectOptions Connect { get; init; } = new();
 
+    internal SqlOptions Sql { get; init; } = new();
+
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
 
     public TopicOptions Topics { get; init; } = new();

@@ -20,6 +20,8 @@ internal sealed class TopicFollower(ServiceContext context, string topic, StateP
 
     public Guid TopicId => found.TopicId;
 
+    public string ClientId { get; init; } = WorkerTopics.ClientId;
+
     /// <param name="publish">Receives the first partition's position whenever all fetched records have been applied.</param>
     /// <exception cref="IOException">The topic was deleted.</exception>
     public async Task RunAsync(Action<ConsumeResult> apply, Action<long> publish, CancellationToken stopping)
@@ -28,7 +30,7 @@ internal sealed class TopicFollower(ServiceContext context, string topic, StateP
         {
             BootstrapServers = context.Self.BootstrapServers,
             Connect = context.Self.Connect,
-            ClientId = WorkerTopics.ClientId,
+            ClientId = ClientId,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             AllowAutoCreateTopics = false,
             EnableAutoCommit = false,
