@@ -22,12 +22,13 @@ internal sealed class ConnectAvroReader
 
     public ConnectSchema? Schema { get; }
 
-    public static object? Decode(AvroType type, ConnectSchema? schema, ArraySegment<byte> payload)
+    /// <param name="wanted">The top-level fields that the caller reads. The others may be left null.</param>
+    public static object? Decode(AvroType type, ConnectSchema? schema, ArraySegment<byte> payload, bool[]? wanted = null)
     {
         using var stream = new MemoryStream(payload.Array ?? [], payload.Offset, payload.Count, writable: false);
         try
         {
-            return new Cursor(payload, stream).Read(type, schema, 0);
+            return new Cursor(payload, stream, type.Kind == AvroKind.Record ? wanted : null).Read(type, schema, 0);
         }
         catch (Exception error) when (error is AvroException or IOException or OverflowException or FormatException)
         {
@@ -37,7 +38,7 @@ internal sealed class ConnectAvroReader
 
     public ConnectData Read(ReadOnlyMemory<byte> payload) => new(Schema, Decode(root, Schema, payload.AsSegment()));
 
-    private sealed class Cursor(ArraySegment<byte> payload, MemoryStream stream)
+    private sealed class Cursor(ArraySegment<byte> payload, MemoryStream stream, bool[]? wanted)
     {
         private readonly BinaryDecoder input = new(stream);
 
@@ -104,10 +105,27 @@ internal sealed class ConnectAvroReader
             var values = new object?[type.Fields.Count];
             for (var i = 0; i < values.Length; i++)
             {
-                values[i] = Read(type.Fields.GetAt(i).Value.Type, schema?.Fields[i].Schema, depth);
+                var field = type.Fields.GetAt(i).Value.Type;
+                values[i] = depth == 1 && wanted?[i] == false && TrySkip(field) ? null : Read(field, schema?.Fields[i].Schema, depth);
             }
 
             return schema is null ? Array.Find(values, static value => value is not null) : new ConnectStruct(schema, values);
+        }
+
+        /// <summary>Skips a string or bytes, which are the costly scalars.</summary>
+        private bool TrySkip(AvroType type)
+        {
+            if ((type.OptionalBranch() ?? type).Kind is not (AvroKind.String or AvroKind.Bytes))
+            {
+                return false;
+            }
+
+            if (type.Kind != AvroKind.Union || type.Children[ReadIndex(type.Children.Length)].Kind != AvroKind.Null)
+            {
+                Take(input.ReadLong());
+            }
+
+            return true;
         }
 
         private List<object?> ReadArray(AvroType type, ConnectSchema? schema, int depth)

@@ -12,7 +12,10 @@ internal sealed class ConnectAvroWriter(ConnectSchema? root, AvroMappingOptions 
     public AvroSchema Schema { get; } = ConnectToAvroSchema.Convert(root, options);
 
     /// <summary>Appends a value without framing. After a failure, the stream may hold part of it.</summary>
-    public void Write(Stream output, object? value) => Write(new BinaryEncoder(output), Schema.Root, root, value, null);
+    public void Write(Stream output, object? value) => Write(output, Schema, value);
+
+    /// <summary>Appends a value in the Avro schema from which the Connect schema was derived.</summary>
+    public void Write(Stream output, AvroSchema source, object? value) => Write(new BinaryEncoder(output), source.Root, root, value, null);
 
     private static ConnectDataException Invalid(string? field, string reason) =>
         new($"{(field is null ? "A value" : $"Field '{field}'")} {reason}.");
@@ -63,6 +66,11 @@ internal sealed class ConnectAvroWriter(ConnectSchema? root, AvroMappingOptions 
                 break;
             case ConnectInstant instant:
                 output.WriteLong(ConnectValues.Encode(schema!, instant));
+                break;
+            case ConnectDecimal number when type.Kind == AvroKind.Fixed:
+                var digits = ConnectValues.Encode(schema!, number);
+                var padding = Enumerable.Repeat(digits[0] > 0x7F ? byte.MaxValue : byte.MinValue, Math.Max(0, type.Size - digits.Length));
+                WriteValue(output, type, schema, padding.Concat(digits).ToArray(), field);
                 break;
             case ConnectDecimal number:
                 output.WriteBytes(ConnectValues.Encode(schema!, number));
@@ -142,7 +150,7 @@ internal sealed class ConnectAvroWriter(ConnectSchema? root, AvroMappingOptions 
             return;
         }
 
-        index += type.Children[0].Kind == AvroKind.Null ? 1 : 0;
+        index += Array.FindIndex(type.Children, 0, index + 1, static branch => branch.Kind == AvroKind.Null) >= 0 ? 1 : 0;
         output.WriteUnionIndex(index);
         Write(output, type.Children[index], schema, value, field);
     }

@@ -17,6 +17,9 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
 
     private delegate object? ValueReader(ProtobufWireValue value, WorkBudget limit);
 
+    /// <summary>Gets the top-level fields to decode, by their position in the Connect schema. The others are null.</summary>
+    public bool[]? WantedFields { get; init; }
+
     public ProtobufMapping MapRoot(ProtobufType type, int? version) =>
         options.UnwrapsRoot && IsWrapper(type) ? MapWrapper(type, null) : MapMessage(type, schema => schema with { Version = version });
 
@@ -56,7 +59,7 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
         ProtobufMapping? mapping = null;
         enclosing[type] = new(target.CreateReference(NameOf(type.FullName)), message => mapping!.Read(message));
         var byOneof = type.Fields.Values.ToLookup(static field => ProtobufField.OneofIndexOf(field.Descriptor));
-        List<(string, ProtobufMapping)> members =
+        List<(string Name, ProtobufMapping Mapping)> members =
         [
             .. byOneof.Where(static oneof => oneof.Key is not null).SelectMany(oneof => MapOneof(type, oneof.Key!.Value, [.. oneof])),
             .. byOneof[null].Select(field => (field.Name, MapField(type, field))),
@@ -64,7 +67,9 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
         enclosing.Remove(type);
         mapping = Struct(members, schema => annotate(schema with { Name = NameOf(type.FullName) }));
         target.Schema = mapping.Schema;
-        return mapping;
+        return enclosing.Count > 0 || WantedFields is not { } wanted
+            ? mapping
+            : Struct([.. members.Select((member, i) => (member.Name, NullUnless(_ => wanted[i], member.Mapping)))], _ => mapping.Schema);
     }
 
     private object? ReadNested(ProtobufMapping mapping, ProtobufWireMessage message)
