@@ -1,0 +1,45 @@
+using ActorBroker.Connect.Serdes;
+using ActorBroker.Sql.Language.Types;
+
+namespace ActorBroker.Sql.Engine.Formats;
+
+/// <summary>The key or the value of a topic's records.</summary>
+internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format, IReadOnlyList<SqlField> Columns)
+{
+    /// <summary>Gets whether the types were guessed from samples. A fraction in an integer column is then an error.</summary>
+    public bool IsSampled { get; init; }
+
+    public string Subject => $"{Topic}-{(IsKey ? "key" : "value")}";
+
+    /// <summary>Gets the name of an inferred column that holds the whole key or value.</summary>
+    public string BareName => IsKey ? "ROWKEY" : "ROWVAL";
+
+    /// <summary>Gets whether the bytes are the value of the only column, without an object around it.</summary>
+    public bool IsBare => Columns.Count == 1 && (Format.Kind == SqlFormatKind.Kafka || Format.Unwraps(IsKey));
+
+    /// <param name="slots">Each column's index in the row, or -1 to leave it undecoded. The default is its position.</param>
+    public SqlRowReader CreateReader(IConverterRegistry? registry, int[]? slots = null)
+    {
+        slots ??= [.. Enumerable.Range(0, Columns.Count)];
+        return (Columns.Count == 0 ? SqlFormatKind.None : Format.Kind) switch
+        {
+            SqlFormatKind.None or SqlFormatKind.Kafka => new KafkaRowReader(this, slots),
+            SqlFormatKind.Json => new JsonRowReader(this, slots),
+            SqlFormatKind.Delimited => new DelimitedRowReader(this, slots),
+            _ => new SchemaRowReader(this, slots, registry),
+        };
+    }
+
+    /// <param name="slots">Each column's index in the row. The default is its position.</param>
+    public SqlRowWriter CreateWriter(IConverterRegistry? registry, int[]? slots = null)
+    {
+        slots ??= [.. Enumerable.Range(0, Columns.Count)];
+        return Format.Kind switch
+        {
+            SqlFormatKind.None or SqlFormatKind.Kafka => new KafkaRowWriter(this, slots),
+            SqlFormatKind.Json => new JsonRowWriter(this, slots),
+            SqlFormatKind.Delimited => new DelimitedRowWriter(this, slots),
+            _ => new SchemaRowWriter(this, slots, registry),
+        };
+    }
+}

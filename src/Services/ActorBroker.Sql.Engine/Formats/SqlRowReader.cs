@@ -1,0 +1,27 @@
+using ActorBroker.Sql.Language.Types;
+
+namespace ActorBroker.Sql.Engine.Formats;
+
+/// <summary>Decodes a key or a value into some columns of a row. Thread-safe.</summary>
+internal abstract class SqlRowReader(int[] slots)
+{
+    private readonly int[] wanted = Array.FindAll(slots, static slot => slot >= 0);
+
+    protected int[] Slots { get; } = slots;
+
+    /// <summary>Sets every wanted column. Returns false if the bytes stand for a null key or value, as JSON's null does.</summary>
+    /// <exception cref="FormatException">The record cannot be decoded. The message does not quote the record.</exception>
+    /// <exception cref="Connect.RetriableConnectException">The schema registry is unavailable.</exception>
+    public abstract bool Read(ReadOnlySpan<byte> bytes, object?[] row);
+
+    /// <summary>Sets every wanted column to NULL.</summary>
+    public void Clear(object?[] row)
+    {
+        foreach (var slot in wanted)
+        {
+            row[slot] = null;
+        }
+    }
+
+    protected static FormatException InColumn(SqlField column, Exception error) => new($"{column.Name}: {error.Message}", error);
+}
