@@ -1,5 +1,6 @@
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Node;
+using Akka.Cluster;
 
 namespace ActorBroker.Tests.Hosting;
 
@@ -23,6 +24,8 @@ public sealed class FullVoterTests
         await Task.WhenAll(nodes.Select(static node => node.InitializeAsync()));
         try
         {
+            // A broker can be ready while it is still joining, and a controller hands over only to members that are up.
+            await Eventually.Holds(() => nodes.All(node => UpMembers(node) == nodes.Length));
             var full = (await Describe(nodes[0]))!.Leader.Value;
             var other = nodes[(full + 1) % nodes.Length];
             disks[full].Fill(keepsTaking: true);
@@ -40,6 +43,12 @@ public sealed class FullVoterTests
         {
             await Task.WhenAll(nodes.Select(static node => node.DisposeAsync()));
         }
+    }
+
+    private static int UpMembers(RunningNode node)
+    {
+        var state = Akka.Cluster.Cluster.Get(node.Parts.Start.System).State;
+        return state.Members.Except(state.Unreachable).Count(static member => member.Status == MemberStatus.Up);
     }
 
     private static async Task<QuorumDescription?> Describe(RunningNode node) =>
