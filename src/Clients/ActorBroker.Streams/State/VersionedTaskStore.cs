@@ -11,8 +11,8 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
     /// <summary>How many more versions a commit may prune than it writes. It bounds a commit after a jump in time.</summary>
     private const int ExtraPrunedVersions = 4096;
 
-    /// <summary>How many keys from before the task's start one pass repeats. It bounds the transactions after a restore.</summary>
-    private const int ExtraRepeatedKeys = 4096;
+    /// <summary>How many restored keys one pass repeats. It bounds the transactions after a restore.</summary>
+    private const int RepeatedKeysPerPass = 4096;
 
     private const long RepeatIntervalMs = 1000;
     private const string RepeatHeader = "latest";
@@ -20,11 +20,10 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly BufferedTable timeIndex;
 
-    /// <summary>The keys whose last changelog record, which compaction retains, may not be their latest version.</summary>
+    /// <summary>The restored keys whose last changelog record, which compaction retains, may not be their latest version.</summary>
     private readonly BufferedTable lateKeys;
 
     private IDisposable? repeatTimer;
-    private int lateWrites;
     private long clockMs;
     private long prunedMs;
 
@@ -52,7 +51,11 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
 
     public override bool TryRestore(ReadOnlySpan<byte> key, OptionalBytes value, long timestampMs)
     {
-        Apply(key, EncodeBytes(value, timestampMs), timestampMs);
+        if (Apply(key, EncodeBytes(value, timestampMs), timestampMs) != VersionedPutResult.Latest && Definition.Logging)
+        {
+            lateKeys.Writes.Set(key, ReadOnlySpan<byte>.Empty);
+        }
+
         return true;
     }
 
@@ -72,7 +75,7 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
     public override void Activate(IStateHost task)
     {
         base.Activate(task);
-        ScheduleRepeats();
+        repeatTimer ??= Host.Schedule(Definition.Name, RepeatIntervalMs, PunctuationType.WallClock, _ => RepeatRestoredKeys());
     }
 
     public override IEnumerable<TableRow> CandidatesOf(RowQuery query)
@@ -129,7 +132,7 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
         base.Reset();
         timeIndex.Rollback();
         lateKeys.Rollback();
-        (repeatTimer, lateWrites) = (null, 0);
+        repeatTimer = null;
         (clockMs, prunedMs) = (Load("clock") ?? -1, long.MinValue);
     }
 
@@ -152,10 +155,9 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
         // Java also logs a rejected write, so restoration must reject it again.
         Log(key, PayloadOf(row), timestampMs);
         var result = Apply(key, row, timestampMs);
-        if (result != VersionedPutResult.Latest)
+        if (result != VersionedPutResult.Latest && Definition.Logging)
         {
-            lateWrites++;
-            ScheduleRepeats();
+            RepeatLatestVersion(key);
         }
 
         return result;
@@ -163,39 +165,35 @@ internal sealed class VersionedTaskStore<TKey, TValue> : TaskStore<TKey, TValue>
 
     private VersionedPutResult Apply(ReadOnlySpan<byte> key, OptionalBytes row, long timestampMs)
     {
-        var result = VersionedPutResult.Rejected;
-        if (timestampMs >= EarliestMs)
+        if (timestampMs < EarliestMs)
         {
-            Add(key, row, timestampMs);
-            result = IsSuperseded(key, timestampMs) ? VersionedPutResult.Superseded : VersionedPutResult.Latest;
+            return VersionedPutResult.Rejected;
         }
 
-        if (result != VersionedPutResult.Latest && Definition.Logging)
-        {
-            lateKeys.Writes.Set(key, ReadOnlySpan<byte>.Empty);
-        }
-
-        return result;
+        Add(key, row, timestampMs);
+        return IsSuperseded(key, timestampMs) ? VersionedPutResult.Superseded : VersionedPutResult.Latest;
     }
 
-    private void ScheduleRepeats() =>
-        repeatTimer ??= Host.Schedule(Definition.Name, RepeatIntervalMs, PunctuationType.WallClock, _ => RepeatLatestVersions());
+    /// <summary>Logs a key's latest version after a late write, so that compaction retains that version.</summary>
+    private void RepeatLatestVersion(ReadOnlySpan<byte> key)
+    {
+        // A key without versions gets a tombstone that is as late as any rejected write.
+        var latest = Latest(key, long.MinValue, long.MaxValue);
+        var timeMs = latest is { } row ? ReadTime(row.Key.AsSpan(^TimeSize)) : EarliestMs - 1;
+        Log(key, latest?.Value is { Length: > 0 } value ? PayloadOf(value) : default, timeMs, [new(RepeatHeader, null)]);
+    }
 
-    /// <summary>Logs the latest version of each key that had a late write, so that compaction retains that version.</summary>
-    private void RepeatLatestVersions()
+    /// <summary>Repairs a changelog that Kafka Streams wrote, or that a crash cut short after a late write.</summary>
+    private void RepeatRestoredKeys()
     {
         var isIdle = true;
-        foreach (var (key, _) in lateKeys.Scan(StoreKeyRange.All).Take(lateWrites + ExtraRepeatedKeys))
+        foreach (var (key, _) in lateKeys.Scan(StoreKeyRange.All).Take(RepeatedKeysPerPass))
         {
-            // A key without versions gets a tombstone that is as late as any rejected write.
-            var latest = Latest(key, long.MinValue, long.MaxValue);
-            var timeMs = latest is { } row ? ReadTime(row.Key.AsSpan(^TimeSize)) : EarliestMs - 1;
-            Log(key, latest?.Value is { Length: > 0 } value ? PayloadOf(value) : default, timeMs, [new(RepeatHeader, null)]);
+            RepeatLatestVersion(key);
             lateKeys.Writes.Set(key, default);
             isIdle = false;
         }
 
-        lateWrites = 0;
         if (isIdle)
         {
             repeatTimer?.Dispose();

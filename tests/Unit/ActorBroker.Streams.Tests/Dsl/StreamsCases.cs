@@ -98,7 +98,9 @@ public sealed class StreamsCases
                 driver.Read<string, string>($"{id}.out").Select(record => Line(step, record.Key, record.Value, record.TimestampMs)));
             foreach (var (topic, lines) in topics)
             {
-                lines.AddRange(driver.ReadRaw($"{id}-{topic}").Select(record => RawLine(step, record)));
+                // Java does not repeat a latest version, and so loses it to compaction. VersionedCompactionTests covers the repeats.
+                var records = driver.ReadRaw($"{id}-{topic}").Where(record => record.Headers is not [{ Key: "latest" }]);
+                lines.AddRange(records.Select(record => RawLine(step, record)));
             }
         }
 

@@ -18,9 +18,6 @@ public sealed class VersionedCompactionTests
         store.Put("b", "rejected", 300);
         store.Put("e", "rejected", 300);
         task.Commit();
-        task.Reopen();
-        task.Punctuate();
-        task.Commit();
 
         using var successor = new StoreHarness(task.Definition, onDisk);
         var compacted = task.Changelog.GroupBy(record => record.Key!.Value.Span[0], (_, records) => records.Last());
@@ -29,6 +26,23 @@ public sealed class VersionedCompactionTests
         Assert.Equal(
             ["latest", "latest", "none", "latest", "none"],
             "abcde".Select(key => store.TryGet($"{key}", out var value, out _) ? value : "none"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_changelog_that_ends_with_a_late_write_is_repaired(bool onDisk)
+    {
+        using var task = new StoreHarness(StoreHarness.Define(StateStoreKind.Versioned), onDisk);
+        task.As<IVersionedStore<string, string>>().Put("a", "latest", 200);
+        task.As<IVersionedStore<string, string>>().Put("a", "superseded", 100);
+        task.Commit();
+
+        using var successor = new StoreHarness(task.Definition, onDisk);
+        successor.State.Restore("s", task.Changelog.Take(2).ToArray());
+        successor.Punctuate();
+        successor.Commit();
+        Assert.Equal("latest"u8.ToArray(), Assert.Single(successor.Changelog).Value!.Value.ToArray());
     }
 
     [Fact]
