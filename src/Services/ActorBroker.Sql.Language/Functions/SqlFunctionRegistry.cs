@@ -1,0 +1,38 @@
+namespace ActorBroker.Sql.Language.Functions;
+
+/// <summary>The built-in functions, by case-insensitive name.</summary>
+internal sealed class SqlFunctionRegistry
+{
+    private readonly Dictionary<string, SqlFunction> functions = new(StringComparer.OrdinalIgnoreCase);
+
+    public static SqlFunctionRegistry Default { get; } = CreateDefault();
+
+    public IReadOnlyList<SqlFunction> All => [.. functions.Values.OrderBy(function => function.Name, StringComparer.Ordinal)];
+
+    public SqlFunction? Find(string name) => functions.GetValueOrDefault(name);
+
+    public bool IsAggregate(string name) => Find(name)?.Kind == SqlFunctionKind.Aggregate;
+
+    public bool IsTableFunction(string name) => Find(name)?.Kind == SqlFunctionKind.Table;
+
+    public SqlFunction Scalar(string name, string category, string description) =>
+        Register(new(name, SqlFunctionKind.Scalar, category, description));
+
+    public SqlFunction Aggregate(string name, string description) =>
+        Register(new(name, SqlFunctionKind.Aggregate, "Aggregates", description));
+
+    /// <summary>Registers a table function. Its body returns an array with one value of the return type for each row.</summary>
+    public SqlFunction Table(string name, string description) => Register(new(name, SqlFunctionKind.Table, "Table functions", description));
+
+    private static SqlFunctionRegistry CreateDefault()
+    {
+        var registry = new SqlFunctionRegistry();
+        return registry;
+    }
+
+    private SqlFunction Register(SqlFunction function)
+    {
+        functions.Add(function.Name, function);
+        return function;
+    }
+}
