@@ -42,6 +42,11 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
     /// <exception cref="HttpProblem">The node is unreachable, or the request was already forwarded (503).</exception>
     public abstract Task ForwardAsync(int nodeId, byte[]? body = null);
 
+    /// <summary>Applies the console's read-only mode and masks, for a route whose effect depends on its body.</summary>
+    /// <param name="action">The subject of the error message, such as "This statement".</param>
+    /// <exception cref="HttpProblem">The request came through the console's port, which does not allow the action (403).</exception>
+    public abstract void ApplyConsoleRestrictions(string action, bool changes, bool returnsRecords);
+
     /// <summary>Returns a decoded route value.</summary>
     public string Route(string name) => Uri.UnescapeDataString((string)http.Request.RouteValues[name]!);
 

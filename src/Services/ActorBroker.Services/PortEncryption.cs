@@ -1,3 +1,4 @@
+using System.Net.Security;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Options;
 using ActorBroker.Network.Tls;
@@ -8,6 +9,10 @@ namespace ActorBroker.Services;
 /// <summary>Encrypts HTTP ports with the node's certificate, and reloads it when it changes.</summary>
 internal sealed class PortEncryption(TlsOptions options, ILogger logger) : IDisposable
 {
+    /// <summary>HTTP/1.1 comes first, because only its responses to oversized or slow headers name the limit.</summary>
+    private static readonly SslApplicationProtocol[] Protocols =
+        [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2, new("http/1.0")];
+
     private readonly PrincipalMapping principals = PrincipalMapping.Parse(options.PrincipalMappingRules);
 
     private readonly ReloadingCredentials credentials =
@@ -16,7 +21,7 @@ internal sealed class PortEncryption(TlsOptions options, ILogger logger) : IDisp
     /// <returns>The decrypted stream, and the principal of the client certificate if there is one.</returns>
     public async Task<(Stream Stream, string? Principal)> AcceptAsync(Stream plain)
     {
-        var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current).ConfigureAwait(false);
+        var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current, Protocols).ConfigureAwait(false);
         return (stream, name is not null && principals.Apply(name) is { Length: > 0 } user ? $"User:{user}" : null);
     }
 

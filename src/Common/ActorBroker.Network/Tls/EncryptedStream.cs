@@ -10,14 +10,22 @@ public static class EncryptedStream
     /// <param name="plain">Goes with the stream that is returned, or with the failure.</param>
     /// <returns>What the client says, and the distinguished name in its certificate, as RFC 2253 writes it; null for a client without one.</returns>
     /// <exception cref="TlsHandshakeException">The client is refused, or takes too long; the message says why.</exception>
-    public static async Task<(Stream Stream, string? Name)> AcceptAsync(Stream plain, ServerCredentials credentials)
+    public static Task<(Stream Stream, string? Name)> AcceptAsync(Stream plain, ServerCredentials credentials) =>
+        AcceptAsync(plain, credentials, null);
+
+    /// <inheritdoc cref="AcceptAsync(Stream, ServerCredentials)"/>
+    /// <param name="protocols">The ALPN protocols in order of preference; null to negotiate none.</param>
+    public static async Task<(Stream Stream, string? Name)> AcceptAsync(
+        Stream plain, ServerCredentials credentials, IEnumerable<SslApplicationProtocol>? protocols)
     {
         var check = new ClientCheck(credentials);
         var stream = new SslStream(plain, leaveInnerStreamOpen: false);
         try
         {
             using var patience = new CancellationTokenSource(credentials.HandshakeTimeout);
-            await stream.AuthenticateAsServerAsync(credentials.OptionsFor(check), patience.Token).ConfigureAwait(false);
+            var options = credentials.OptionsFor(check);
+            options.ApplicationProtocols = protocols?.ToList();
+            await stream.AuthenticateAsServerAsync(options, patience.Token).ConfigureAwait(false);
             return (stream, stream.RemoteCertificate is X509Certificate2 certificate ? DistinguishedName.Format(certificate.SubjectName) : null);
         }
         catch (Exception error)

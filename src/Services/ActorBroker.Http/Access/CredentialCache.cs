@@ -66,7 +66,7 @@ internal sealed class CredentialCache(IServiceNode node)
         }
 
         var credential = await entry.Result.ConfigureAwait(false);
-        peer.LastLogin = credential is null ? null : (header, credential, entry.StartedMs + AcceptedMs);
+        peer.LastLogin = credential is null ? null : new(header, credential, entry.StartedMs + AcceptedMs);
         return credential;
     }
 

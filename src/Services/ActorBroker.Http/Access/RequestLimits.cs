@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using ActorBroker.Http.Connections;
 using ActorBroker.Model.Options;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Http.Access;
 
@@ -12,16 +13,32 @@ internal sealed class RequestLimits(HttpOptions options)
     private readonly Dictionary<IPAddress, int> requests = [];
     private long windowEndMs;
     private long bufferedBytes;
+    private int streams;
 
     public long BufferedBytes => Volatile.Read(ref bufferedBytes);
 
+    /// <summary>Counts the start or end of an HTTP/2 request. Many share a connection, so they need a separate limit.</summary>
+    public void CountStream(string protocol, int change)
+    {
+        if (HttpProtocol.IsHttp2(protocol))
+        {
+            Interlocked.Add(ref streams, change);
+        }
+    }
+
     /// <exception cref="HttpProblem">There are too many connections or requests (429).</exception>
-    public void Admit(HttpPeer peer)
+    public void Admit(HttpPeer peer, string protocol)
     {
         if (peer.IsOverLimit)
         {
             throw new HttpProblem(
                 429, "TOO_MANY_CONNECTIONS", $"The node already has {options.MaxConnections} HTTP connections (http.max-connections).");
+        }
+
+        if (Volatile.Read(ref streams) > options.MaxConnections && HttpProtocol.IsHttp2(protocol))
+        {
+            throw new HttpProblem(
+                429, "TOO_MANY_REQUESTS", $"The node already has {options.MaxConnections} open HTTP/2 requests (http.max-connections).");
         }
 
         if (options.MaxRequestRate > 0 && Count(peer.Address) > options.MaxRequestRate)

@@ -53,6 +53,9 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
         await pipeline.Forwarder.ForwardAsync(this, mount.Prefix, nodeId, body).ConfigureAwait(false);
     }
 
+    public override void ApplyConsoleRestrictions(string action, bool changes, bool returnsRecords) =>
+        pipeline.ApplyConsoleRestrictions(peer, mount.Name, action, changes, returnsRecords);
+
     public override void ReserveBody(long totalBytes)
     {
         if (totalBytes > reservedBytes)

@@ -4,7 +4,6 @@ using ActorBroker.Http.Connections;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -90,24 +89,24 @@ internal sealed class HttpHost : IServiceDirectory, IAsyncDisposable
         var settings = new KestrelServerOptions { AddServerHeader = false, ApplicationServices = new NoServices() };
         var limits = settings.Limits;
         limits.MaxRequestBodySize = options.MaxBodyBytes;
-        limits.MaxRequestLineSize = limits.MaxRequestHeadersTotalSize = options.MaxHeaderBytes;
+        limits.MaxRequestLineSize = limits.MaxRequestHeadersTotalSize = limits.Http2.MaxRequestHeaderFieldSize = options.MaxHeaderBytes;
         limits.MaxRequestHeaderCount = options.MaxHeaderBytes / 32;
         limits.RequestHeadersTimeout = TimeSpan.FromMilliseconds(options.HeaderTimeoutMs);
         limits.KeepAliveTimeout = TimeSpan.FromMilliseconds(options.IdleTimeoutMs);
         limits.MinRequestBodyDataRate = limits.MinResponseDataRate =
             options.MinDataRate > 0 ? new MinDataRate(options.MinDataRate, DataRateGracePeriod) : null;
-        settings.Listen(sockets.EndPoint, listen =>
+        var versions = new HttpVersionSelector(options);
+        foreach (var version in (HttpProtocols[])[HttpProtocols.Http1, HttpProtocols.Http2])
         {
-            listen.Protocols = HttpProtocols.Http1;
-            IConnectionBuilder middleware = listen;
-            middleware.Use(next => connection => EncryptedConnections.ServeAsync(connection, next, logger));
-            middleware.Use(next => connection =>
+            settings.Listen(sockets.EndPoint, listen =>
             {
-                var output = new RejectionWriter(connection.Transport.Output, connection.Features.GetRequiredFeature<HttpPeer>(), options);
-                connection.Transport = new PipePair(connection.Transport.Input, output);
-                return next(connection);
+                listen.Protocols = version;
+                IConnectionBuilder middleware = listen;
+                middleware.Use(next => connection => EncryptedConnections.ServeAsync(connection, next, logger));
+                middleware.Use(next => versions.Register(version, next));
             });
-        });
+        }
+
         return settings;
     }
 

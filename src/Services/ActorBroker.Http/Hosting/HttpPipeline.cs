@@ -44,13 +44,17 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
 
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
 
-    public void DisposeContext(HttpContext context, Exception? exception) =>
+    public void DisposeContext(HttpContext context, Exception? exception)
+    {
         context.Features.GetRequiredFeature<HttpPeer>().IsInRequest = false;
+        Limits.CountStream(context.Request.Protocol, -1);
+    }
 
     public async Task ProcessRequestAsync(HttpContext context)
     {
         var peer = context.Features.GetRequiredFeature<HttpPeer>();
         peer.IsInRequest = true;
+        Limits.CountStream(context.Request.Protocol, 1);
         var service = SelectService(context, peer);
         var instance = service?.Load();
         WriteHeaders(context, peer, service);
@@ -84,6 +88,23 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         if (service is not null)
         {
             Interlocked.Increment(ref service.Responses[context.Response.StatusCode / 100]);
+        }
+    }
+
+    /// <summary>Keeps other services on the console's port from bypassing the console's restrictions.</summary>
+    public void ApplyConsoleRestrictions(HttpPeer peer, string service, string action, bool changes, bool returnsRecords)
+    {
+        var (error, setting) = node.Options.Console switch
+        {
+            { ReadOnly: true } when changes => ("READ_ONLY", "console.read-only"),
+            { Masking.Count: > 0 } when changes || returnsRecords => ("MASKED", "console.masking"),
+            _ => (null, null),
+        };
+        if (error is not null && peer.Port is { Service: null })
+        {
+            throw new HttpProblem(
+                403, error, $"{action} is disabled on the console's port because {setting} is set.",
+                $"Set {service}.listener to give the service its own port.");
         }
     }
 
@@ -198,7 +219,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
                 await request.AuthenticateAsync().ConfigureAwait(false);
             }
 
-            ApplyConsoleRestrictions(peer, route, service.Mount.Name);
+            ApplyConsoleRestrictions(peer, service.Mount.Name, "This route", route.Changes, route.ReturnsRecords);
             ApplyBodyLimits(request, route);
         }
 
@@ -219,30 +240,13 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
             return; // The forwarding node has checked the request.
         }
 
-        Limits.Admit(peer);
+        Limits.Admit(peer, request.Protocol);
         HostCheck.CheckOrigin(request, allowsLinks: isConsole);
 
         // A browser sends no password or cookie to a rebound name, so a load balancer's name needs no configuration.
         if (isConsole || !Authenticator.UsesSasl || peer.CertificatePrincipal is not null)
         {
             hosts.CheckHost(request, port.Address.Address);
-        }
-    }
-
-    /// <summary>Keeps other services on the console's port from bypassing the console's restrictions.</summary>
-    private void ApplyConsoleRestrictions(HttpPeer peer, ServiceRoute route, string service)
-    {
-        var (error, setting) = node.Options.Console switch
-        {
-            { ReadOnly: true } when route.Changes => ("READ_ONLY", "console.read-only"),
-            { Masking.Count: > 0 } when route.Changes || route.ReturnsRecords => ("MASKED", "console.masking"),
-            _ => (null, null),
-        };
-        if (error is not null && peer.Port is { Service: null })
-        {
-            throw new HttpProblem(
-                403, error, $"This route is disabled on the console's port because {setting} is set.",
-                $"Set {service}.listener to give the service its own port.");
         }
     }
 
