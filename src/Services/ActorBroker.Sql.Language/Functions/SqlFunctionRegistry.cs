@@ -27,6 +27,13 @@ internal sealed class SqlFunctionRegistry
     private static SqlFunctionRegistry CreateDefault()
     {
         var registry = new SqlFunctionRegistry();
+        SqlNumberFunctions.Register(registry);
+        SqlCollectionFunctions.Register(registry);
+        SqlLambdaFunctions.Register(registry);
+        SqlNullFunctions.Register(registry);
+        SqlTableFunctions.Register(registry);
+        SqlNumberAggregates.Register(registry);
+        SqlCollectionAggregates.Register(registry);
         return registry;
     }
 
