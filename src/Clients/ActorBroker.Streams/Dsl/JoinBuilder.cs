@@ -29,7 +29,7 @@ internal sealed class JoinBuilder<TKey, TLeft, TRight, TResult>(JoinRule<TLeft, 
         var rightWindow = graph.NextName("KSTREAM-WINDOWED", name, "-other-windowed");
         var (leftName, rightName) = (SideName(graph, "this", rule.KeepsRight), SideName(graph, "other", rule.KeepsLeft));
         var (leftStore, rightStore) = (AddWindowStore(left, leftName, windows), AddWindowStore(right, rightName, windows));
-        var unmatched = rule.KeepsLeft ? AddUnmatchedStore(graph, leftName) : null;
+        var unmatched = rule.KeepsLeft && !windows.EmitsEagerly ? AddUnmatchedStore(graph, leftName) : null;
         string[] shared = unmatched is null ? [] : [unmatched.Name];
         var plan = new StreamJoinPlan<TKey>(graph.NextName("KSTREAM-MERGE", name, "-merge"), windows, left.Keys, unmatched);
         var leftJoin = graph.Add(

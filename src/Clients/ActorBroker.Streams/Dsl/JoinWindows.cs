@@ -11,6 +11,9 @@ public sealed class JoinWindows
 
     internal long GraceMs { get; }
 
+    /// <summary>Gets a value indicating whether an unmatched record is emitted at once, even if a match follows.</summary>
+    internal bool EmitsEagerly { get; private init; }
+
     internal long SizeMs => beforeMs + afterMs;
 
     /// <summary>Gets the retention. Stores exclude its bound, which a one-sided window without grace must still read.</summary>
@@ -21,6 +24,8 @@ public sealed class JoinWindows
 
     /// <summary>Matches right records from <paramref name="before"/> a left record until <paramref name="after"/> it.</summary>
     public static JoinWindows Between(TimeSpan before, TimeSpan after, TimeSpan grace = default) => new(before, after, grace);
+
+    internal static JoinWindows Eager(TimeSpan before, TimeSpan after, TimeSpan grace) => new(before, after, grace) { EmitsEagerly = true };
 
     /// <summary>Returns how much later a match can be, for a record of the left (1) or right (0) side.</summary>
     internal long AheadMs(byte side) => side == 1 ? afterMs : beforeMs;

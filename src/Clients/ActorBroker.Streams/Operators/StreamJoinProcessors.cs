@@ -61,7 +61,7 @@ internal sealed class StreamJoinProcessor<TKey, TValue, TOther, TResult>(
             return;
         }
 
-        if (!record.HasKey || record.TimestampMs < clock.NowMs - plan.Windows.AheadMs(side))
+        if (!record.HasKey || plan.Windows.EmitsEagerly || record.TimestampMs < clock.NowMs - plan.Windows.AheadMs(side))
         {
             Forward(record.WithValue(rule.Join(record.MaybeValue, default)));
         }
