@@ -60,7 +60,11 @@ internal sealed record SqlSource(
     /// <summary>Gets the layout of a row: the columns, the pseudo columns and any window bounds.</summary>
     [JsonIgnore]
     public IReadOnlyList<SqlField> RowFields =>
-        [.. Columns.Select(static column => new SqlField(column.Name, column.Type)), .. PseudoColumns, .. Window is null ? [] : WindowBounds];
+    [
+        .. Columns.Select(static column => new SqlField(column.Name, column.Type)),
+        .. PseudoColumns,
+        .. Window is null ? [] : WindowBounds,
+    ];
 
     /// <summary>Gets the index of the TIMESTAMP column, or -1.</summary>
     [JsonIgnore]

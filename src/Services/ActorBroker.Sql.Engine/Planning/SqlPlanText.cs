@@ -1,5 +1,4 @@
 using ActorBroker.Sql.Engine.Catalog;
-using ActorBroker.Sql.Engine.Topologies;
 using ActorBroker.Sql.Language.Syntax;
 
 namespace ActorBroker.Sql.Engine.Planning;
@@ -47,7 +46,7 @@ internal static class SqlPlanText
         yield return ("RESULT", Schema(plan.Columns));
         yield return ("SINK", plan.Sink is null ? null : Describe(plan.Sink));
 
-        string? Text(string? stored) => stored is null ? null : Show(SqlPlanCompiler.Parse(stored), plan.Joins.Count > 0);
+        string? Text(string? stored) => stored is null ? null : Show(SqlParser.ParseExpression(stored), plan.Joins.Count > 0);
 
         string? Named(IReadOnlyList<string> texts, IEnumerable<SqlPlanField> fields) =>
             texts is [] ? null : Join(texts.Zip(fields, (text, field) => $"{Text(text)} AS {field.Name}"));

@@ -21,7 +21,7 @@ internal sealed class SqlAggregateOperator
     public SqlAggregateOperator(SqlQueryPlan plan, SqlPlanCompiler compiler, SqlTopologyOptions options)
     {
         (step, readsTable, onError) = (plan.Aggregation!, plan.Inputs[0].Source.IsTable, options.OnError);
-        argumentSlots = [.. step.Arguments.Select(plan.Row.ToList().IndexOf)];
+        argumentSlots = [.. step.Arguments.Select(field => plan.Row.ToList().IndexOf(field))];
         calls = [.. step.Calls.Select(new SqlPlanCompiler(step.Arguments, options).Aggregate)];
         keysOf = compiler.Values(step.Keys);
         having = step.Having is null ? null : new SqlPlanCompiler(step.Row, options).Value(step.Having);

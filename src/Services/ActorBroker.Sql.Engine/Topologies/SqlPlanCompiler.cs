@@ -9,13 +9,6 @@ namespace ActorBroker.Sql.Engine.Topologies;
 /// <summary>Compiles the expressions of a plan for one row layout. An expression that fails is reported and yields NULL.</summary>
 internal sealed class SqlPlanCompiler(IReadOnlyList<SqlPlanField> fields, SqlTopologyOptions options)
 {
-    // A stored plan must still load after an operator has lowered the limits on statements.
-    private static readonly SqlLimits StoredText = new()
-    {
-        StatementSize = SqlLimits.Default.StatementSize with { Value = int.MaxValue },
-        Nesting = SqlLimits.Default.Nesting with { Value = 1000 },
-    };
-
     private readonly SqlExpressionCompiler compiler = Over(fields, options.Limits);
     private readonly Action<SqlValueException>? onError = options.OnError;
 
@@ -30,11 +23,9 @@ internal sealed class SqlPlanCompiler(IReadOnlyList<SqlPlanField> fields, SqlTop
         return new(node => node is SqlColumnReference column ? slots.GetValueOrDefault((column.Qualifier, column.Name)) : null, limits);
     }
 
-    public static SqlExpression Parse(string text) => SqlParser.ParseExpression(text, StoredText);
-
     public Func<object?[], object?> Value(string text)
     {
-        var syntax = Parse(text);
+        var syntax = SqlParser.ParseExpression(text);
         var expression = compiler.Compile(syntax);
         return syntax is SqlColumnReference && expression.Columns is [var slot]
             ? row => row[slot]
@@ -58,11 +49,11 @@ internal sealed class SqlPlanCompiler(IReadOnlyList<SqlPlanField> fields, SqlTop
 
     public Func<object?[], IReadOnlyList<object?>> TableFunction(string text)
     {
-        var call = compiler.CompileTableFunction((SqlCall)Parse(text));
+        var call = compiler.CompileTableFunction((SqlCall)SqlParser.ParseExpression(text));
         return row => (object?[]?)call.Evaluate(row, onError) ?? [];
     }
 
-    public SqlCompiledAggregate Aggregate(string text) => compiler.CompileAggregate((SqlCall)Parse(text));
+    public SqlCompiledAggregate Aggregate(string text) => compiler.CompileAggregate((SqlCall)SqlParser.ParseExpression(text));
 
-    public IEnumerable<int> ReadsOf(string text) => compiler.Compile(Parse(text)).Columns;
+    public IEnumerable<int> ReadsOf(string text) => compiler.Compile(SqlParser.ParseExpression(text)).Columns;
 }
