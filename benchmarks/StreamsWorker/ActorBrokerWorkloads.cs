@@ -34,9 +34,8 @@ internal static class ActorBrokerWorkloads
         }
     }
 
-    private static StreamsApplication Create(WorkloadRun run, string library)
+    private static void AddTextWorkload(StreamBuilder builder, WorkloadRun run)
     {
-        var builder = new StreamBuilder();
         var input = builder.Stream<string, string>(run.Input);
         var output = run.Workload switch
         {
@@ -49,6 +48,16 @@ internal static class ActorBrokerWorkloads
             _ => throw new ArgumentException($"Unknown workload: {run.Workload}"),
         };
         output.To(run.Output);
+    }
+
+    private static StreamsApplication Create(WorkloadRun run, string library)
+    {
+        var builder = new StreamBuilder();
+        if (!JsonWorkloads.TryAdd(builder, run))
+        {
+            AddTextWorkload(builder, run);
+        }
+
         return new StreamsApplication(builder.Build(), new StreamsOptions
         {
             ApplicationId = run.Id,
