@@ -1,0 +1,56 @@
+using ActorBroker.Connect.Hosting;
+using ActorBroker.Connect.Serdes;
+using ActorBroker.Http;
+using ActorBroker.Model.Options;
+using ActorBroker.Sql.Commands;
+using ActorBroker.Sql.Language.Diagnostics;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Sql.Queries;
+
+/// <summary>What the queries of one node share.</summary>
+internal sealed class SqlQueryEnvironment : IDisposable
+{
+    public SqlQueryEnvironment(ServiceContext context)
+    {
+        (Context, Limits) = (context, LimitsOf(context.Options.Sql, SqlLimits.Default));
+        Logger = context.Loggers.CreateLogger(SqlServiceTrace.Category);
+        Log = new(context, Logger);
+        Groups = new(context, Logger);
+        ProcessingLog = new(context, Logger);
+    }
+
+    public ServiceContext Context { get; }
+
+    public SqlOptions Options => Context.Options.Sql;
+
+    public SqlLimits Limits { get; }
+
+    public ILogger Logger { get; }
+
+    public SqlCommandLog Log { get; }
+
+    public SqlQueryGroups Groups { get; }
+
+    public SqlProcessingLogWriter ProcessingLog { get; }
+
+    /// <summary>Gets the other live brokers and workers.</summary>
+    public IEnumerable<int> Peers => Context.LiveBrokers.Union(Context.Node.LiveWorkers).Where(node => node != Context.NodeId);
+
+    public string ApplicationIdOf(string queryId) => $"_confluent-ksql-{Options.ServiceId}query_{queryId}";
+
+    public IConverterRegistry? RegistryOf(Caller caller) =>
+        Context.Options.Registry.Enabled ? new NodeConverterRegistry(Context, caller) : null;
+
+    public void Dispose() => Groups.Dispose();
+
+    public static SqlLimits LimitsOf(SqlOptions options, SqlLimits defaults) => defaults with
+    {
+        StatementSize = defaults.StatementSize with { Value = options.MaxStatementBytes },
+        Nesting = defaults.Nesting with { Value = options.MaxNestingDepth },
+        RegexTime = defaults.RegexTime with { Value = options.RegexTimeoutMs },
+        ValueSize = defaults.ValueSize with { Value = options.MaxValueBytes },
+        QueryMemory = defaults.QueryMemory with { Value = options.MaxQueryMemoryBytes },
+        ResultRows = defaults.ResultRows with { Value = options.MaxResultRows },
+    };
+}
