@@ -190,7 +190,9 @@ internal sealed class ByteMap
     private void Grow()
     {
         Array.Resize(ref slots, 2 * slots.Length);
-        buckets = new int[slots.Length];
+
+        // In a large map, each step along a chain is a cache miss.
+        buckets = new int[2 * slots.Length];
         for (var slot = 0; slot < SlotCount; slot++)
         {
             Link(slot);
