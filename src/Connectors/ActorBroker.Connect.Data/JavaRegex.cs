@@ -16,17 +16,13 @@ internal sealed class JavaRegex
     public JavaRegex(string pattern)
     {
         var translated = RegexDialect.FromJava(pattern);
-        try
-        {
-            anywhere = new Regex(translated, RegexOptions.CultureInvariant, Timeout);
-            whole = new Regex($@"\A(?:{translated})\z", RegexOptions.CultureInvariant, Timeout);
-        }
-        catch (RegexParseException error)
-        {
-            // .NET's message quotes the translated pattern, which the user has never seen.
-            throw new ArgumentException($"Syntax error: {error.Error}.");
-        }
+        anywhere = Create(translated, Timeout);
+        whole = Create($@"\A(?:{translated})\z", Timeout);
     }
+
+    /// <summary>Returns the equivalent .NET expression, for callers that need the matches or another timeout.</summary>
+    /// <exception cref="ArgumentException">The pattern is invalid.</exception>
+    public static Regex Translate(string pattern, TimeSpan timeout) => Create(RegexDialect.FromJava(pattern), timeout);
 
     /// <exception cref="PluginSettingsException">The pattern is invalid.</exception>
     public static JavaRegex FromSetting(string setting, string pattern)
@@ -51,7 +47,8 @@ internal sealed class JavaRegex
     /// <summary>Replaces every match, with the syntax of <see cref="ReplaceFirst"/>.</summary>
     public string ReplaceAll(string text, string replacement) => anywhere.Replace(text, match => Expand(replacement, match));
 
-    private static string Expand(string replacement, Match match)
+    /// <summary>Returns the replacement for one match, with the syntax of <see cref="ReplaceFirst"/>.</summary>
+    public static string Expand(string replacement, Match match)
     {
         var result = new StringBuilder();
         for (var rest = replacement.AsSpan(); !rest.IsEmpty;)
@@ -68,6 +65,19 @@ internal sealed class JavaRegex
         }
 
         return result.ToString();
+    }
+
+    private static Regex Create(string translated, TimeSpan timeout)
+    {
+        try
+        {
+            return new Regex(translated, RegexOptions.CultureInvariant, timeout);
+        }
+        catch (RegexParseException error)
+        {
+            // .NET's message quotes the translated pattern, which the user has never seen.
+            throw new ArgumentException($"Syntax error: {error.Error}.");
+        }
     }
 
     private static (string Value, int Length) ReadGroup(ReadOnlySpan<char> reference, Match match)

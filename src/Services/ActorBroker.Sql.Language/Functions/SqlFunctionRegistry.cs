@@ -34,6 +34,13 @@ internal sealed class SqlFunctionRegistry
         SqlTableFunctions.Register(registry);
         SqlNumberAggregates.Register(registry);
         SqlCollectionAggregates.Register(registry);
+        SqlSequenceFunctions.Register(registry);
+        SqlStringFunctions.Register(registry);
+        SqlRegexFunctions.Register(registry);
+        SqlJsonFunctions.Register(registry);
+        SqlBytesFunctions.Register(registry);
+        SqlTimeFunctions.Register(registry);
+        SqlUrlFunctions.Register(registry);
         return registry;
     }
 

@@ -11,9 +11,9 @@ internal sealed class SqlParseContext(SqlSpan range, SqlLimit nesting) : ParseCo
     /// <summary>The depth that the later, recursive passes handle on any thread's stack, whatever the setting allows.</summary>
     public const int MaxSupportedDepth = 500;
 
-    private readonly SqlToken?[] _tokens = new SqlToken?[range.Length + 1];
-    private readonly List<string> _expected = [];
-    private int _failedAt = range.Start;
+    private readonly SqlToken?[] tokens = new SqlToken?[range.Length + 1];
+    private readonly List<string> expected = [];
+    private int failedAt = range.Start;
 
     /// <summary>Gets the end of the last consumed token, as an index into the script.</summary>
     public int Position => range.Start + Scanner.Cursor.Offset;
@@ -45,18 +45,18 @@ internal sealed class SqlParseContext(SqlSpan range, SqlLimit nesting) : ParseCo
 
     public void Expect(string? description)
     {
-        if (description is null || Position < _failedAt || Position == MutedAt)
+        if (description is null || Position < failedAt || Position == MutedAt)
         {
             return;
         }
 
-        if (Position > _failedAt)
+        if (Position > failedAt)
         {
-            _expected.Clear();
-            _failedAt = Position;
+            expected.Clear();
+            failedAt = Position;
         }
 
-        _expected.Add(description);
+        expected.Add(description);
     }
 
     public void CheckDepth(int depth, string subject, SqlSpan span)
@@ -69,11 +69,11 @@ internal sealed class SqlParseContext(SqlSpan range, SqlLimit nesting) : ParseCo
     }
 
     public SqlException Failure() => SqlSyntaxErrors.Unexpected(
-        TokenAt(_failedAt), [.. _expected.Distinct()], LastBareAlias?.Span.End == _failedAt ? LastBareAlias : null);
+        TokenAt(failedAt), [.. expected.Distinct()], LastBareAlias?.Span.End == failedAt ? LastBareAlias : null);
 
     private SqlToken TokenAt(int position)
     {
-        ref SqlToken? token = ref _tokens[position - range.Start];
+        ref SqlToken? token = ref tokens[position - range.Start];
         while (token is null or { Kind: SqlTokenKind.Comment })
         {
             token = SqlLexer.Read(range, token?.Span.End ?? position);
