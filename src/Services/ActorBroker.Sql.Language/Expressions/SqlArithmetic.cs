@@ -29,8 +29,8 @@ internal static class SqlArithmetic
         if (type?.Kind == SqlTypeKind.Decimal)
         {
             var result = DecimalResult(node.Operator, left.Type, right.Type);
-            return left.Combine(
-                right, node, result, (x, y) => Apply(node.Operator, SqlCasts.ToDecimal(x), SqlCasts.ToDecimal(y), result.Scale).Fit(result));
+            return left.Combine(right, node, result, (x, y) =>
+                Apply(node.Operator, SqlCasts.ToDecimal(x), SqlCasts.ToDecimal(y), result.Scale).Fit(result));
         }
 
         var operation = type?.Kind switch

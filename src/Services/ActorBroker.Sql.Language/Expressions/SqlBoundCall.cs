@@ -79,7 +79,8 @@ internal sealed class SqlBoundCall
             _ when function.Kind == kind => null,
             SqlFunctionKind.Aggregate =>
                 $"The aggregate function {call.Name} is not allowed here. Use it in SELECT or HAVING, outside other aggregate functions.",
-            SqlFunctionKind.Table => $"The table function {call.Name} is not allowed here. Use it in SELECT, outside other table functions.",
+            SqlFunctionKind.Table =>
+                $"The table function {call.Name} is not allowed here. Use it in SELECT, outside other table functions.",
             _ => $"The scalar function {call.Name} is not allowed here.",
         };
         return error is null ? function! : throw new SqlException(error, call.Span);

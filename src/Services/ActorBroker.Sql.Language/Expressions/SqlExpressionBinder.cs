@@ -11,12 +11,13 @@ internal sealed class SqlExpressionBinder(SqlExpressionCompiler options, Func<Sq
 {
     private readonly SortedSet<int> columns = [];
     private readonly Stack<Dictionary<string, SqlSlot>> scopes = [];
+    private readonly SqlEvaluationBudget budget = new(options.Limits.QueryMemory);
 
     public SqlExpressionCompiler Options => options;
 
     public bool IsVolatile { get; set; }
 
-    public SqlCompiledExpression Finish(SqlOperand operand) => new(operand, [.. columns], IsVolatile);
+    public SqlCompiledExpression Finish(SqlOperand operand) => new(budget.Start(operand), [.. columns], IsVolatile);
 
     public SqlOperand Bind(SqlExpression expression)
     {
@@ -132,5 +133,5 @@ internal sealed class SqlExpressionBinder(SqlExpressionCompiler options, Func<Sq
             : expression.Children().Any(UsesLambdaParameter));
 
     private SqlOperand Meter(SqlOperand operand) =>
-        scopes.Count == 0 || operand.IsFolded ? operand : SqlLambdaFrames.Meter(operand, options.Limits.QueryMemory);
+        operand.IsFolded ? operand : scopes.Count == 0 ? budget.Count(operand) : SqlLambdaFrames.Meter(operand, options.Limits.QueryMemory);
 }

@@ -134,7 +134,8 @@ internal static class SqlCollectionAggregates
             return Trim([.. entries, new SqlStruct(entryType, [sequence, value])]);
         }
 
-        object?[] Trim(object?[] entries) => call.Bounded(entries.Length <= count ? entries : latest ? entries[^count..] : entries[..count]);
+        object?[] Trim(object?[] entries) =>
+            call.Bounded(entries.Length <= count ? entries : latest ? entries[^count..] : entries[..count]);
 
         static long Sequence(object? entry) => (long?)Field(entry, 0) ?? 0;
     }

@@ -85,7 +85,11 @@ internal static class SqlNumberFunctions
         AddWithPlaces(
             registry.Scalar("TRUNC", Category, "Rounds toward zero, to a number of decimal places, 0 by default."),
             Math.Truncate,
-            (x, places) => x.Rescale(places, MidpointRounding.ToZero));
+            Truncate)
+            .Add("INT x, INT places", "INT", a => (int)Truncate(SqlCasts.ToDecimal(a[0]!), Places(a)).Rescale(0).Unscaled)
+            .Add("BIGINT x, INT places", "BIGINT", a => (long)Truncate(SqlCasts.ToDecimal(a[0]!), Places(a)).Rescale(0).Unscaled);
+
+        static SqlDecimal Truncate(SqlDecimal x, int places) => x.Rescale(places, MidpointRounding.ToZero);
     }
 
     private static void AddDirected(SqlFunction function, MidpointRounding direction) => function
@@ -94,7 +98,8 @@ internal static class SqlNumberFunctions
         .Add("DOUBLE x", "DOUBLE", a => Math.Round((double)a[0]!, direction))
         .Bind("DECIMAL x", "DECIMAL", call => RoundDecimal(call, call.Types[0].Scale, (x, _) => x.Rescale(0, direction)));
 
-    private static void AddWithPlaces(SqlFunction function, Func<double, double> whole, Func<SqlDecimal, int, SqlDecimal> round) => function
+    private static SqlFunction AddWithPlaces(
+        SqlFunction function, Func<double, double> whole, Func<SqlDecimal, int, SqlDecimal> round) => function
         .Add("BIGINT x", "BIGINT", a => a[0])
         .Add("DOUBLE x", "BIGINT", a => long.CreateSaturating(whole((double)a[0]!)))
         .Bind("DECIMAL x", "DECIMAL", call => RoundDecimal(call, 0, round))

@@ -71,6 +71,7 @@ internal static class SqlValues
         }
     }
 
-    private static IEnumerable<string> FieldTexts(SqlStruct value) =>
-        value.Type.Fields.Zip(value.Values).Where(pair => pair.Second is not null).Select(pair => $"{pair.First.Name}={ToText(pair.Second)}");
+    private static IEnumerable<string> FieldTexts(SqlStruct value) => value.Type.Fields.Zip(value.Values)
+        .Where(pair => pair.Second is not null)
+        .Select(pair => $"{pair.First.Name}={ToText(pair.Second)}");
 }
