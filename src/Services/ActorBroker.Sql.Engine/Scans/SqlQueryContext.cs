@@ -1,0 +1,37 @@
+using ActorBroker.Client;
+using ActorBroker.Connect.Serdes;
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Expressions;
+using ActorBroker.Sql.Language.Syntax;
+
+namespace ActorBroker.Sql.Engine.Scans;
+
+/// <summary>Reads a materialised table's rows. It may return more rows than the lookup selects.</summary>
+internal delegate IAsyncEnumerable<object?[]> SqlTableReader(
+    SqlPersistentQuery query, SqlTableLookup lookup, CancellationToken cancellation);
+
+/// <summary>What a transient query needs. All access to the cluster uses the identity of <paramref name="Client"/>.</summary>
+internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog, SqlLimits Limits)
+{
+    public IConverterRegistry? Registry { get; init; }
+
+    /// <summary>Gets whether push queries start at the earliest offsets.</summary>
+    public bool FromBeginning { get; init; }
+
+    /// <summary>Gets the time without input after which a push query's stream time follows the wall clock.</summary>
+    public TimeSpan? IdleTimeout { get; init; }
+
+    /// <summary>Gets the receiver of skipped records (<see cref="FormatException"/>) and failed expressions.</summary>
+    public Action<Exception, ConsumeResult?>? OnError { get; init; }
+
+    public SqlTableReader? Tables { get; init; }
+
+    public ISqlTopics Topics { get; init; } = new SqlKafkaTopics(Client, Limits);
+
+    /// <summary>Gets a compiler for expressions that read no column.</summary>
+    public SqlExpressionCompiler Constants => CreateCompiler(static _ => null);
+
+    public SqlExpressionCompiler CreateCompiler(Func<SqlExpression, SqlSlot?> resolve, bool ignoreFieldCase = false) =>
+        new(resolve, Limits) { FindType = name => Catalog.Types.GetValueOrDefault(name), IgnoreFieldCase = ignoreFieldCase };
+}

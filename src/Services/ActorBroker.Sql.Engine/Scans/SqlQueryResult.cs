@@ -1,0 +1,88 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Types;
+
+namespace ActorBroker.Sql.Engine.Scans;
+
+internal enum SqlQueryKind
+{
+    Pull,
+    Push,
+    Print,
+    Insert,
+}
+
+internal readonly record struct SqlResultRow(object?[] Values, bool IsTombstone = false);
+
+/// <summary>A validated transient query. It runs while its rows are read, so a slow reader slows it down.</summary>
+/// <param name="chunks">The rows. Each chunk is computed lazily from input that has already arrived.</param>
+internal sealed class SqlQueryResult(
+    SqlQueryKind kind,
+    IReadOnlyList<SqlSourceColumn> columns,
+    SqlQueryProgress progress,
+    IAsyncEnumerable<IEnumerable<SqlResultRow>> chunks) : IAsyncDisposable
+{
+    private const int BatchBytes = 256 << 10;
+    private const int TimeSliceMs = 20;
+
+    private readonly CancellationTokenSource closed = new();
+    private long count;
+
+    public SqlQueryKind Kind => kind;
+
+    public IReadOnlyList<SqlSourceColumn> Columns => columns;
+
+    public SqlQueryProgress Progress => progress;
+
+    /// <summary>Gets the plan, if the query runs as a topology.</summary>
+    public SqlQueryPlan? Plan { get; init; }
+
+    /// <summary>Gets the query's LIMIT.</summary>
+    public long? Limit { get; init; }
+
+    /// <summary>Gets the number of rows beyond which the query fails.</summary>
+    public SqlLimit? MaxRows { get; init; }
+
+    public bool LimitReached => count >= Limit;
+
+    /// <summary>Runs the query and returns its rows in non-empty batches. Call it once.</summary>
+    public async IAsyncEnumerable<IReadOnlyList<SqlResultRow>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, closed.Token);
+        await using var reader = chunks.GetAsyncEnumerator(linked.Token);
+        for (var sliceStartMs = Environment.TickCount64; !LimitReached && await reader.MoveNextAsync();)
+        {
+            using var rows = reader.Current.GetEnumerator();
+            while (TakeBatch(rows, linked.Token) is [_, ..] batch)
+            {
+                yield return batch;
+            }
+
+            // A scan whose input is always ready would otherwise keep a thread that the broker needs too.
+            if (Environment.TickCount64 - sliceStartMs >= TimeSliceMs)
+            {
+                await Task.Yield();
+                sliceStartMs = Environment.TickCount64;
+            }
+        }
+    }
+
+    /// <summary>Cancels any read in progress. The read's enumerator owns the connections.</summary>
+    public ValueTask DisposeAsync() => new(closed.CancelAsync());
+
+    private List<SqlResultRow> TakeBatch(IEnumerator<SqlResultRow> rows, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        List<SqlResultRow> batch = [];
+        for (long bytes = 0; bytes < BatchBytes && !LimitReached && rows.MoveNext();)
+        {
+            count++;
+            MaxRows?.Check(count, "The result");
+            batch.Add(rows.Current);
+            bytes += SqlValues.EstimateSize(rows.Current.Values, BatchBytes);
+        }
+
+        return batch;
+    }
+}

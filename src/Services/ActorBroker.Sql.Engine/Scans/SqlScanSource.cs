@@ -1,0 +1,91 @@
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Formats;
+using ActorBroker.Sql.Engine.Topologies;
+using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Expressions;
+using ActorBroker.Sql.Language.Syntax;
+using ActorBroker.Sql.Language.Types;
+
+namespace ActorBroker.Sql.Engine.Scans;
+
+/// <summary>The columns of the topic, stream or table that a transient query reads.</summary>
+internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRecordPart Value)
+{
+    /// <summary>The pseudo columns that expose a record without decoding it.</summary>
+    public static readonly IReadOnlyList<SqlField> RawColumns =
+    [
+        new("ROWKEY_BYTES", SqlType.Bytes),
+        new("ROWVAL_BYTES", SqlType.Bytes),
+        new("ROWHEADERS", SqlHeaderColumns.AllHeaders),
+        new("ROWKEY", SqlType.String),
+        new("ROWVAL", SqlType.String),
+    ];
+
+    public SqlScanSource(SqlSource source)
+        : this(source, source.KeyPart, source.ValuePart)
+    {
+    }
+
+    /// <summary>Gets the number of values from which the columns were inferred, or null if they were declared.</summary>
+    public int? Samples { get; init; }
+
+    /// <summary>Gets the highest schema id among the sampled values.</summary>
+    public int? SchemaId { get; init; }
+
+    public bool IsTopic => Samples is not null;
+
+    /// <summary>Gets the layout of a row.</summary>
+    public IReadOnlyList<SqlField> Fields { get; } = [.. Source.RowFields, .. RawColumns];
+
+    public int TimeSlot => Source.Columns.Count;
+
+    public int RawSlot => Fields.Count - RawColumns.Count;
+
+    /// <summary>Gets the names that <c>*</c> selects.</summary>
+    public IEnumerable<string> AllNames =>
+    [
+        .. Source.Columns.Where(static column => column.Role == SqlColumnRole.Key).Select(static column => column.Name),
+        .. SqlSource.WindowBounds.Where(_ => Source.Window is not null).Select(static bound => bound.Name),
+        .. Source.Columns.Where(static column => column.Role != SqlColumnRole.Key).Select(static column => column.Name),
+    ];
+
+    private IEnumerable<string> Names => Fields.Take(IsTopic ? Fields.Count : RawSlot).Select(static column => column.Name);
+
+    /// <summary>Returns a column's slot, or -1. Inferred names are in upper case, but also match as the data spells them.</summary>
+    public int IndexOf(string name)
+    {
+        List<string> names = [.. Names];
+        return names.IndexOf(name) is var slot && slot < 0 && IsTopic ? names.IndexOf(name.ToUpperInvariant()) : slot;
+    }
+
+    public SqlColumnRole? RoleOf(string name) => Source.Columns.ElementAtOrDefault(IndexOf(name))?.Role;
+
+    public SqlSlot? Resolve(SqlExpression node)
+    {
+        if (node is not SqlColumnReference column)
+        {
+            return null;
+        }
+
+        if (Source.IsTable && column.Name is "ROWPARTITION" or "ROWOFFSET")
+        {
+            throw new SqlException($"A table does not store {column.Name}. Query its topic: FROM `{Source.Topic}`.", node.Span);
+        }
+
+        return IndexOf(column.Name) is >= 0 and var slot
+            ? new(slot, Fields[slot].Type)
+            : throw new SqlException($"{(IsTopic ? Source.Topic : Source.Name)} has no column {column.Name}.{Advise(column)}", node.Span);
+    }
+
+    private string Advise(SqlColumnReference column) => SqlSuggestions.DidYouMean(column.Name, Names) switch
+    {
+        [_, ..] suggestion => suggestion,
+        _ when Samples == 0 && !Value.Format.UsesRegistry => " The topic has no values from which to infer columns.",
+        _ when Value.IsSampled => $" A sample of {Samples:N0} records has {ListNames()}. "
+            + "To read a rarer property, use EXTRACTJSONFIELD(ROWVAL, '$.name').",
+        _ when SchemaId > 0 && !Value.Format.UsesRegistry => $" Its values seem to need schema {SchemaId} from a schema registry.",
+        _ => $" Its columns are {ListNames()}.",
+    };
+
+    private string ListNames() => string.Join(", ", AllNames.Take(20)) + (AllNames.Count() > 20 ? " and more" : "");
+}
