@@ -1,0 +1,252 @@
+using System.Collections.Immutable;
+using ActorBroker.Client;
+using ActorBroker.Connect.Data;
+using ActorBroker.Connect.Serdes;
+using ActorBroker.Http;
+using ActorBroker.Model.Options;
+using ActorBroker.Sql.Commands;
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Scans;
+using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Syntax;
+using ActorBroker.Sql.Pull;
+using ActorBroker.Sql.Queries;
+using ActorBroker.Streams;
+using QueryProperties = System.Collections.Generic.IReadOnlyDictionary<string, string>;
+
+namespace ActorBroker.Sql.Runtime;
+
+/// <summary>The operations behind the REST API. Each acts with its caller's permissions. This class is thread-safe.</summary>
+internal sealed class SqlServer : IDisposable
+{
+    private const int CommandTopicTimeout = 50301;
+
+    private readonly SqlQueryEnvironment environment;
+    private readonly SqlQueryHost host;
+    private readonly SqlTransientQueries transients;
+    private readonly SqlQueryMonitor monitor;
+    private readonly SqlTableRouter tables;
+    private readonly ImmutableDictionary<string, string> defaults;
+
+    public SqlServer(ServiceContext context, CancellationToken stopping)
+    {
+        Stopping = stopping;
+        environment = new(context);
+        host = new(environment);
+        transients = new(Options);
+        monitor = new(environment, host, transients);
+        tables = new(environment, host);
+        defaults = SqlProperties.DefaultsOf(Options);
+        SqlServiceMetrics.Declare(environment, host, transients);
+    }
+
+    public ServiceContext Context => environment.Context;
+
+    public SqlOptions Options => environment.Options;
+
+    public SqlLimits Limits => environment.Limits;
+
+    public CancellationToken Stopping { get; }
+
+    /// <summary>Gets this node's copy of the catalogue.</summary>
+    public SqlCatalog Catalog => Log.State.Catalog;
+
+    /// <summary>Gets the reason why statements cannot be executed, if any.</summary>
+    public string? Problem => Log.Problem;
+
+    /// <summary>Gets the number of persistent queries that are failing on this node.</summary>
+    public int FailingQueries => host.Instances.Count(static instance => instance.State == SqlQueryStatus.Failed);
+
+    private SqlCommandLog Log => environment.Log;
+
+    /// <summary>Returns the routes that other nodes call.</summary>
+    public static ServiceRoute[] PeerRoutes(Func<SqlServer> server) =>
+    [
+        SqlPeers.JsonRoute(SqlServiceTopics.AppendPath, (SqlAppendRequest append) => server().Log.Topics.AppendLocallyAsync(append)),
+        SqlPeers.JsonRoute(SqlQueryHost.SettlePath, (long offset) => server().host.SettleAsync(offset)),
+        SqlPeers.JsonRoute(SqlQueryMonitor.StatusPath, (int _) => Task.FromResult(server().monitor.ListLocal())),
+        SqlPeers.JsonRoute(SqlTransientQueries.ClosePath, (string id) => Task.FromResult(server().transients.Close(id))),
+        SqlPeers.Route(SqlTableRouter.Path, request => server().tables.Route.Handle(request)),
+    ];
+
+    public static bool CanDescribe(Caller caller, string topic) => caller.Allows(AclOperation.Describe, AclResourceType.Topic, topic);
+
+    /// <summary>Starts the background jobs, each of which runs until the token is cancelled or it fails.</summary>
+    public Task[] StartJobs(CancellationToken stopping) =>
+    [
+        Log.RunAsync(stopping), host.RunAsync(stopping), new SqlQueryCleaner(environment).RunAsync(stopping),
+        environment.ProcessingLog.RunAsync(stopping),
+    ];
+
+    public IConverterRegistry? RegistryOf(Caller caller) => environment.RegistryOf(caller);
+
+    public QueryProperties EffectiveProperties(QueryProperties overrides) =>
+        SqlProperties.Merge(defaults.SetItems(Log.State.SystemProperties), overrides);
+
+    /// <summary>Waits for the first replay of the command topic.</summary>
+    public Task LoadAsync(CancellationToken cancellation) => Log.IsLoaded ? Task.CompletedTask : CatchUpAsync(null, cancellation);
+
+    /// <summary>Waits until the catalogue includes a command, or all commands.</summary>
+    public Task CatchUpAsync(long? sequenceNumber, CancellationToken cancellation) => WithDeadlineAsync(
+        async deadline =>
+        {
+            await (sequenceNumber is { } offset ? Log.ReachAsync(offset, deadline) : Log.CatchUpAsync(deadline));
+            return true;
+        },
+        null,
+        cancellation);
+
+    public async Task<SqlCommandResult> ExecuteAsync(
+        Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation)
+    {
+        if (statement is QueryControlStatement { Action: QueryControlAction.Terminate, QueryId.Value: var id }
+            && await CloseQueryAsync(caller, id, cancellation))
+        {
+            return new($"terminate/{id}/execute", "Query terminated.", -1, id);
+        }
+
+        return await WithDeadlineAsync(
+            deadline => ExecutorOf(caller).ExecuteAsync(statement, text, EffectiveProperties(properties), deadline),
+            "The statement may still take effect; check before you retry.",
+            cancellation);
+    }
+
+    /// <summary>Plans a statement without executing it.</summary>
+    public Task<SqlCommand> PlanAsync(
+        Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation) =>
+        ExecutorOf(caller).PlanAsync(Log.State, statement, text, EffectiveProperties(properties), cancellation);
+
+    /// <summary>Returns the most recent commands that the caller may see, oldest first.</summary>
+    public IReadOnlyList<SqlCommandResult> ListCommands(Caller caller) =>
+        [.. from command in Log.State.History where SqlPermissions.CanSee(caller, command.Principal) select command.Result];
+
+    /// <summary>Terminates all queries, drops the whole catalogue, and deletes the sink topics that match a pattern.</summary>
+    public async Task TerminateClusterAsync(Caller caller, IReadOnlyList<string> deleteTopicPatterns, CancellationToken cancellation)
+    {
+        SqlPermissions.DemandAdministrator(caller);
+        await CatchUpAsync(null, cancellation);
+        var catalog = Catalog;
+        var deleted = MatchSinks(catalog, deleteTopicPatterns);
+        deleted.ForEach(sink => caller.Demand(AclOperation.Delete, AclResourceType.Topic, sink.Topic));
+        string[] statements =
+        [
+            "TERMINATE ALL;",
+            .. catalog.Sources.Values.Select(static source => $"DROP {source.Kind} IF EXISTS {SqlFormatter.Name(source.Name)};"),
+            .. catalog.Types.Keys.Select(static type => $"DROP TYPE IF EXISTS {SqlFormatter.Name(type)};"),
+        ];
+        foreach (var text in statements)
+        {
+            await ExecuteAsync(caller, SqlParser.ParseStatement(text), text, defaults, cancellation);
+        }
+
+        await Task.WhenAll(deleted.Select(sink => ExecutorOf(caller).DeleteTopicAsync(sink, cancellation)));
+    }
+
+    public Task<IReadOnlyList<SqlQueryStatus>> ListQueriesAsync(Caller caller, CancellationToken cancellation) =>
+        monitor.ListAsync(caller, cancellation);
+
+    public bool IsTransient(SqlStatement statement) => SqlQueries.IsTransient(statement, Catalog);
+
+    public SqlQueryContext ContextOf(Caller caller, QueryProperties properties) => new(
+        new ClientOptions { BootstrapServers = caller.BootstrapServers, Connect = caller.Connect, ClientId = SqlPeers.ClientId },
+        Catalog,
+        Limits)
+    {
+        Registry = RegistryOf(caller),
+        FromBeginning = SqlProperties.StartsAtBeginning(EffectiveProperties(properties)),
+    };
+
+    public async Task<SqlOpenQuery> OpenQueryAsync(
+        Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation)
+    {
+        var id = $"{SqlTransientQueries.IdPrefix}{Context.NodeId}_{Random.Shared.NextInt64()}";
+        var context = ContextOf(caller, properties) with
+        {
+            IdleTimeout = SqlProperties.ToStreamsOptions(EffectiveProperties(properties)).IdleTimeout,
+            Tables = (owner, lookup, token) =>
+            {
+                // No broker sees a read from a table's store.
+                caller.Demand(AclOperation.Read, AclResourceType.Topic, (owner.Plan.Sink ?? owner.Plan.Sources.First()).Topic);
+                return tables.ReadAsync(owner, lookup, token);
+            },
+            OnError = (error, record) => environment.ProcessingLog.Write(
+                id, error is FormatException ? StreamErrorKind.Deserialization : StreamErrorKind.Processing, error, record),
+        };
+
+        // A denial can set the response's status only before the query opens.
+        var select = statement as SelectStatement ?? (statement as InsertSelectStatement)?.Query;
+        var source = select is null ? null : context.Catalog.Sources.GetValueOrDefault(select.From.Name.Value);
+        if (source is not null)
+        {
+            caller.Demand(AclOperation.Read, AclResourceType.Topic, source.Topic);
+        }
+
+        var status = new SqlQueryStatus { Id = id, Text = text, Principal = caller.Principal, Properties = properties };
+        var query = transients.Admit(KindOf(statement, source), status, cancellation, Stopping);
+        try
+        {
+            query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
+            return query;
+        }
+        catch
+        {
+            await query.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Cancels a transient query on any node. Returns false if there is none with the id.</summary>
+    public async Task<bool> CloseQueryAsync(Caller caller, string id, CancellationToken cancellation)
+    {
+        if (!id.StartsWith(SqlTransientQueries.IdPrefix, StringComparison.Ordinal)
+            || (await monitor.CollectAsync(cancellation)).Find(query => !query.IsPersistent && query.Id == id) is not { } found)
+        {
+            return false;
+        }
+
+        SqlPermissions.DemandAuthor(caller, found.Principal, id);
+        return transients.Close(id)
+            || await SqlPeers.TryCallAsync<bool>(Context, found.Nodes.Keys.Single(), SqlTransientQueries.ClosePath, id, cancellation);
+    }
+
+    public void Dispose() => environment.Dispose();
+
+    private static SqlTransientKind KindOf(SqlStatement statement, SqlSource? source) => statement switch
+    {
+        PrintStatement or SelectStatement { Emit: not SqlEmit.None } => SqlTransientKind.Push,
+        SelectStatement { GroupBy.Count: 0, OrderBy.Count: 0, Distinct: false } when source is { IsTable: true } => SqlTransientKind.Pull,
+        _ => SqlTransientKind.Scan,
+    };
+
+    private static List<SqlSource> MatchSinks(SqlCatalog catalog, IEnumerable<string> patterns)
+    {
+        try
+        {
+            var expressions = patterns.Select(static pattern => new JavaRegex(pattern)).ToList();
+            return [.. catalog.Sources.Keys.Select(name => catalog.CreatorOf(name)?.Plan.Sink).OfType<SqlSource>()
+                .Where(sink => expressions.Exists(expression => expression.IsMatch(sink.Topic)))];
+        }
+        catch (Exception error) when (error is ArgumentException or TimeoutException)
+        {
+            throw new SqlException($"A pattern in deleteTopicList is not valid: {error.Message}");
+        }
+    }
+
+    private SqlCommandExecutor ExecutorOf(Caller caller) => new(environment, host, caller);
+
+    private async Task<T> WithDeadlineAsync<T>(Func<CancellationToken, Task<T>> run, string? hint, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Stopping);
+        deadline.CancelAfter(Options.RequestTimeoutMs);
+        try
+        {
+            return await run(deadline.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested && !Stopping.IsCancellationRequested)
+        {
+            var reason = Problem ?? $"this node has read {Log.State.Position} commands, and is still waiting for the cluster";
+            var message = $"Timed out after {Options.RequestTimeoutMs} ms (sql.request-timeout): {reason}.";
+            throw new HttpProblem(503, "REQUEST_TIMED_OUT", message, hint) { Code = CommandTopicTimeout };
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using ActorBroker.Http;
+using ActorBroker.Model.Options;
+using ActorBroker.Sql.Queries;
+
+namespace ActorBroker.Sql.Runtime;
+
+/// <summary>The classes of transient queries. Each has its own limit, so that long queries cannot crowd out key lookups.</summary>
+internal enum SqlTransientKind
+{
+    Push,
+    Scan,
+    Pull,
+}
+
+/// <summary>The queries that this node runs for connected clients. This class is thread-safe.</summary>
+internal sealed class SqlTransientQueries(SqlOptions options)
+{
+    public const string ClosePath = "/internal/close";
+    public const string IdPrefix = "TRANSIENT_";
+
+    private const int TooManyPushQueries = 40003;
+
+    private readonly HashSet<SqlOpenQuery> open = [];
+
+    /// <summary>Gets the status of the push queries and scans.</summary>
+    public IEnumerable<SqlQueryStatus> Statuses =>
+        Find(static query => query.Kind != SqlTransientKind.Pull).Select(static query => query.Status);
+
+    public int Count(SqlTransientKind kind) => Find(query => query.Kind == kind).Count;
+
+    /// <exception cref="HttpProblem">The node is at its limit.</exception>
+    public SqlOpenQuery Admit(SqlTransientKind kind, SqlQueryStatus status, params ReadOnlySpan<CancellationToken> cancellations)
+    {
+        var (limit, setting) = kind switch
+        {
+            SqlTransientKind.Push => (options.MaxPushQueries, "sql.max-push-queries"),
+            SqlTransientKind.Scan => (options.MaxScans, "sql.max-scans"),
+            _ => (options.MaxPullQueries, "sql.max-pull-queries"),
+        };
+        lock (open)
+        {
+            if (Count(kind) >= limit)
+            {
+                var message = $"This node is at its limit of {limit} for such queries. Retry later, or raise {setting}.";
+                throw kind == SqlTransientKind.Push
+                    ? new HttpProblem(400, "TOO_MANY_QUERIES", message) { Code = TooManyPushQueries }
+                    : new HttpProblem(429, "TOO_MANY_QUERIES", message);
+            }
+
+            var query = new SqlOpenQuery(kind, status, CancellationTokenSource.CreateLinkedTokenSource(cancellations), Release);
+            open.Add(query);
+            return query;
+        }
+    }
+
+    /// <summary>Cancels a query. Returns false if it has already ended.</summary>
+    public bool Close(string id)
+    {
+        lock (open)
+        {
+            var query = open.FirstOrDefault(query => query.Id == id);
+            query?.Close();
+            return query is not null;
+        }
+    }
+
+    private List<SqlOpenQuery> Find(Func<SqlOpenQuery, bool> matches)
+    {
+        lock (open)
+        {
+            return [.. open.Where(matches)];
+        }
+    }
+
+    private void Release(SqlOpenQuery query)
+    {
+        lock (open)
+        {
+            open.Remove(query);
+        }
+    }
+}
