@@ -2,6 +2,7 @@ using System.Buffers;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Serdes;
 using ActorBroker.Schemas;
+using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Formats;
@@ -20,6 +21,10 @@ internal sealed class SchemaRowWriter(SqlRecordPart part, int[] slots, IConverte
             {
                 (write ??= Bind())(row, output);
             }
+        }
+        catch (Exception error) when (write is null && error is ConnectDataException or FormatException)
+        {
+            throw new SqlException($"Failed to get a schema for {Part.Subject}: {error.Message}", default, error);
         }
         catch (ConnectDataException error)
         {

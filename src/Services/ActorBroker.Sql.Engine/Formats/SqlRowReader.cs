@@ -11,6 +11,7 @@ internal abstract class SqlRowReader(int[] slots)
 
     /// <summary>Sets every wanted column. Returns false if the bytes stand for a null key or value, as JSON's null does.</summary>
     /// <exception cref="FormatException">The record cannot be decoded. The message does not quote the record.</exception>
+    /// <exception cref="Language.Diagnostics.SqlException">The registry denies access to the schema.</exception>
     /// <exception cref="Connect.RetriableConnectException">The schema registry is unavailable.</exception>
     public abstract bool Read(ReadOnlySpan<byte> bytes, object?[] row);
 

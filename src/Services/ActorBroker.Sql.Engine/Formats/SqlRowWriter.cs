@@ -15,7 +15,8 @@ internal abstract class SqlRowWriter(SqlRecordPart part, int[] slots)
     public bool IsNull(object?[] row) => Slots.Length == 0 || (IsBare && row[Slots[0]] is null);
 
     /// <summary>Appends the bytes, or returns false if they are null.</summary>
-    /// <exception cref="FormatException">A value does not fit the schema, or the registry rejects the schema.</exception>
+    /// <exception cref="FormatException">A value does not fit the schema.</exception>
+    /// <exception cref="Language.Diagnostics.SqlException">The registry rejects the schema.</exception>
     /// <exception cref="Connect.RetriableConnectException">The schema registry is unavailable.</exception>
     public bool Write(object?[] row, IBufferWriter<byte> output)
     {

@@ -107,6 +107,11 @@ internal static class SqlSchemas
             var source = registry ?? throw new RetriableConnectException(NoRegistry);
             return Task.Run(() => call(source, timeout.Token)).GetAwaiter().GetResult();
         }
+        catch (ConnectDataException error) when (!IsNotFound(error))
+        {
+            // A missing permission affects every record, so skipping them would lose data.
+            throw new SqlException(error.Message, default, error);
+        }
         catch (OperationCanceledException error)
         {
             throw new RetriableConnectException($"The schema registry did not respond within {RequestTimeout.TotalSeconds} s.", error);

@@ -9,7 +9,7 @@ internal sealed class FormatTestRegistry : IConverterRegistry
 {
     public List<(string Subject, ConverterSchema Schema)> Schemas { get; } = [];
 
-    public bool IsDown { get; set; }
+    public Exception? Failure { get; set; }
 
     public ConverterSchema Add(string subject, ParsedSchema schema)
     {
@@ -33,7 +33,7 @@ internal sealed class FormatTestRegistry : IConverterRegistry
 
     private ConverterSchema? Latest(string subject) => Schemas.FindLast(one => one.Subject == subject).Schema;
 
-    private Task<ConverterSchema> Respond(ConverterSchema? schema) => IsDown
-        ? throw new RetriableConnectException("The registry is down.")
+    private Task<ConverterSchema> Respond(ConverterSchema? schema) => Failure is not null
+        ? throw Failure
         : Task.FromResult(schema ?? throw new ConnectDataException("Not found."));
 }

@@ -67,6 +67,7 @@ public sealed class SchemaFormatTests
         Assert.Equal("[2]", Read(before, Write(after, """[2,"x"]""", registry), registry));
         var error = await Assert.ThrowsAsync<SqlException>(() => SqlSchemas.RegisterAsync(Part(format, Point), registry, default, default));
         Assert.Contains("t-value: The schema is incompatible", error.Message);
+        Assert.Throws<SqlException>(() => Write(Part(format, Point), "[{}]", registry));
     }
 
     [Theory]
@@ -121,13 +122,15 @@ public sealed class SchemaFormatTests
     }
 
     [Fact]
-    public void An_unavailable_registry_is_not_a_bad_record()
+    public void A_registry_failure_is_not_a_bad_record()
     {
         var part = Part("AVRO", SqlType.Int);
         var (bytes, reader, row) = (Write(part, "[1]", registry), part.CreateReader(registry), new object?[1]);
-        registry.IsDown = true;
+        registry.Failure = new RetriableConnectException("The registry is down.");
         Assert.Throws<RetriableConnectException>(() => reader.Read(bytes, row));
-        registry.IsDown = false;
+        registry.Failure = new ConnectDataException("Access is denied.", new UnauthorizedAccessException());
+        Assert.Throws<SqlException>(() => reader.Read(bytes, row));
+        registry.Failure = null;
         reader.Read(bytes, row);
         Assert.Equal([1], row);
     }
