@@ -1,0 +1,78 @@
+using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Syntax;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Sql.Api;
+
+/// <summary>The routes that stream the result of one query.</summary>
+internal static class SqlQueryRoutes
+{
+    public static Task QueryAsync(SqlApiSession session)
+    {
+        var http = session.Request.Http;
+        var isArray = !SqlApiJson.Accepts(http, SqlApiJson.DelimitedType);
+        var reportsProgress = false;
+        if (http.Request.Query["progress"] is [var text, ..] && !bool.TryParse(text, out reportsProgress))
+        {
+            throw SqlApiErrors.BadRequest("The parameter progress must be true or false.");
+        }
+
+        return RespondAsync(session, new SqlObjectRowsWriter(http.Response.Body, isArray) { ReportsProgress = reportsProgress }, isArray);
+    }
+
+    public static Task QueryStreamAsync(SqlApiSession session)
+    {
+        var http = session.Request.Http;
+        var isArray = SqlApiJson.Accepts(http, SqlApiJson.PlainType) && !SqlApiJson.Accepts(http, SqlApiJson.DelimitedType);
+        return SqlApiJson.Accepts(http, SqlApiJson.VersionedType)
+            ? QueryAsync(session)
+            : RespondAsync(session, new SqlArrayRowsWriter(http.Response.Body, isArray), isArray);
+    }
+
+    /// <summary>Runs the body's query, which may follow SET and DEFINE statements.</summary>
+    public static async Task RunAsync(SqlApiSession session, SqlRequestBody body, SqlResultWriter writer)
+    {
+        if (session.Load(body) is not [.. var preamble, var statement] || !preamble.TrueForAll(session.TryApply))
+        {
+            throw SqlApiErrors.BadRequest("This route runs exactly one query. Only SET and DEFINE statements may precede it.");
+        }
+
+        var server = session.Server;
+        try
+        {
+            session.Admit(statement);
+
+            // Whether an INSERT ends or becomes a persistent query depends on the latest catalog.
+            if (body.CommandSequenceNumber is not null || statement is InsertSelectStatement)
+            {
+                await server.CatchUpAsync(body.CommandSequenceNumber, session.Cancellation);
+            }
+
+            // A GET carries no CSRF token, so it must not write.
+            if (!server.IsTransient(statement)
+                || (statement is InsertSelectStatement && HttpMethods.IsGet(session.Request.Http.Request.Method)))
+            {
+                throw new SqlException("This statement is not a query. Send it to /ksql.", statement.Span);
+            }
+
+            await using var query =
+                await server.OpenQueryAsync(session.Caller, statement, statement.Text, session.Properties, session.Cancellation);
+            await new SqlResultPump(query, writer, session).RunAsync();
+        }
+        catch (Exception error) when (SqlApiErrors.Translate(error) is { } problem)
+        {
+            throw new SqlStatementProblem(problem, statement.Text, []);
+        }
+    }
+
+    private static async Task RespondAsync(SqlApiSession session, SqlResultWriter writer, bool isArray)
+    {
+        using (writer)
+        {
+            var http = session.Request.Http;
+            http.Response.ContentType = isArray ? SqlApiJson.ContentTypeFor(http) : SqlApiJson.DelimitedType;
+            http.Response.Headers["X-Accel-Buffering"] = "no";
+            await RunAsync(session, await session.Request.ReadJsonAsync(SqlRequestJson.Default.SqlRequestBody), writer);
+        }
+    }
+}

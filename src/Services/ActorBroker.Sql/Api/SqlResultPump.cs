@@ -1,0 +1,115 @@
+using ActorBroker.Sql.Engine.Scans;
+using ActorBroker.Sql.Runtime;
+
+namespace ActorBroker.Sql.Api;
+
+/// <summary>Copies an open query's rows to the client, no faster than the client reads them.</summary>
+/// <remarks>A short pull query is sent in one write, so its failure can still set the response's status.</remarks>
+internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, SqlApiSession session)
+{
+    private const int ProgressIntervalMs = 500;
+    private const int KeepAliveIntervalMs = 10_000;
+
+    private readonly SqlQueryResult result = query.Result;
+    private long heartbeatDueMs = Environment.TickCount64 + ProgressIntervalMs;
+
+    private bool IsEndless => result.Kind is SqlQueryKind.Push or SqlQueryKind.Print;
+
+    private bool HasStarted => session.Request.Http.Response.HasStarted;
+
+    public async Task RunAsync()
+    {
+        writer.Columns = result.Columns;
+        writer.WriteHeader(query.Id);
+        if (IsEndless || writer.ReportsProgress)
+        {
+            await writer.FlushAsync(session.Cancellation);
+        }
+
+        try
+        {
+            var message = await CopyAsync();
+            if (writer.ReportsProgress)
+            {
+                WriteHeartbeat();
+            }
+
+            writer.WriteEnd(message);
+        }
+        catch (Exception error) when (HasStarted && SqlApiErrors.Translate(error) is { } problem)
+        {
+            writer.WriteError(problem);
+        }
+
+        await writer.FlushAsync(session.Cancellation);
+    }
+
+    /// <returns>The final message.</returns>
+    private async Task<string> CopyAsync()
+    {
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(query.Closed);
+        await using var batches = result.ReadAsync(reading.Token).GetAsyncEnumerator(reading.Token);
+        var next = batches.MoveNextAsync().AsTask();
+        try
+        {
+            for (; await WithHeartbeatsAsync(next); next = batches.MoveNextAsync().AsTask())
+            {
+                await WriteAsync(batches.Current);
+            }
+
+            return result.LimitReached ? "Limit Reached" : "Query Completed";
+        }
+        catch (OperationCanceledException) when (query.Closed.IsCancellationRequested && !session.Cancellation.IsCancellationRequested)
+        {
+            return IsEndless ? "Query Terminated" : throw SqlApiErrors.Terminated();
+        }
+        finally
+        {
+            // An enumerator cannot be disposed while it is advancing.
+            await reading.CancelAsync();
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async ValueTask WriteAsync(IReadOnlyList<SqlResultRow> rows)
+    {
+        foreach (var row in rows)
+        {
+            writer.WriteRow(row.Values, row.IsTombstone);
+            if (writer.IsFull)
+            {
+                await writer.FlushAsync(session.Cancellation);
+            }
+        }
+
+        if (HasStarted)
+        {
+            await writer.FlushAsync(session.Cancellation);
+        }
+    }
+
+    private async ValueTask<bool> WithHeartbeatsAsync(Task<bool> next)
+    {
+        do
+        {
+            var wait = TimeSpan.FromMilliseconds(Math.Max(0, heartbeatDueMs - Environment.TickCount64));
+            await ((Task)next).WaitAsync(wait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Environment.TickCount64 >= heartbeatDueMs)
+            {
+                WriteHeartbeat();
+                await writer.FlushAsync(session.Cancellation);
+            }
+        }
+        while (!next.IsCompleted);
+
+        return await next;
+    }
+
+    private void WriteHeartbeat()
+    {
+        var now = result.Progress;
+        writer.WriteHeartbeat(
+            new { records = now.Records, bytes = now.Bytes, total = now.Total, skipped = now.Skipped, firstError = now.FirstError });
+        heartbeatDueMs = Environment.TickCount64 + (writer.ReportsProgress ? ProgressIntervalMs : KeepAliveIntervalMs);
+    }
+}
