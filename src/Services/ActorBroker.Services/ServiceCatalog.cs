@@ -2,6 +2,7 @@ using ActorBroker.Connect.Hosting;
 using ActorBroker.Model.Options;
 using ActorBroker.Rest;
 using ActorBroker.SchemaRegistry;
+using ActorBroker.Sql.Hosting;
 using ActorBroker.WebConsole.Hosting;
 
 namespace ActorBroker.Services;
@@ -19,6 +20,11 @@ internal static class ServiceCatalog
         {
             Listener = options.Connect.Listener,
             ActivationTopic = options.Connect.ConfigTopic,
+        },
+        new("sql", "/sql", options.Sql.Enabled, static _ => new SqlService())
+        {
+            Listener = options.Sql.Listener,
+            ActivationTopic = options.Sql.CommandTopic,
         },
     ];
 }

@@ -1,0 +1,45 @@
+using ActorBroker.Http;
+using ActorBroker.Sql.Api;
+using ActorBroker.Sql.Runtime;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Sql.Hosting;
+
+/// <summary>SQL inside a node. See docs/internals/sql.md.</summary>
+internal sealed class SqlService : INodeService
+{
+    private SqlServer? server;
+    private Task[] jobs = [];
+
+    public IEnumerable<ServiceRoute> Routes =>
+        [.. new SqlApi(() => server!).Routes.Select(AfterReplay), .. SqlServer.PeerRoutes(() => server!)];
+
+    public string? Problem => server?.Problem
+        ?? (server?.FailingQueries is > 0 and var count ? $"failing persistent queries: {count}; run SHOW QUERIES for their errors" : null);
+
+    public Task StartAsync(ServiceContext context, CancellationToken stopping)
+    {
+        server = new SqlServer(context, stopping);
+        return Task.CompletedTask;
+    }
+
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAny(jobs = server!.StartJobs(stopping)).Unwrap();
+
+    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) => SqlApi.WriteErrorAsync(http, problem);
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(jobs).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        server?.Dispose();
+    }
+
+    /// <summary>Holds a route's requests until the catalogue is loaded. Until then, a stream would be mistaken for a topic.</summary>
+    private ServiceRoute AfterReplay(ServiceRoute route) => route.Pattern is "" or "/info" or "/healthcheck" ? route : route with
+    {
+        Handle = async request =>
+        {
+            await server!.LoadAsync(request.Cancellation);
+            await route.Handle(request);
+        },
+    };
+}
