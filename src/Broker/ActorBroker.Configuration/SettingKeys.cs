@@ -274,6 +274,7 @@ internal static class SettingKeys
         Int("sql.max-workers-per-query", 1, 1000),
         Size("sql.max-query-memory", 1024, long.MaxValue),
         Size("sql.state-budget", 1024, long.MaxValue),
+        Size("sql.transient-budget", 1024, long.MaxValue),
         Int("sql.max-result-rows", 1, int.MaxValue),
         Size("sql.max-value-size", 1024, 256 << 20),
         Size("sql.max-statement-size", 1024, 4 << 20),

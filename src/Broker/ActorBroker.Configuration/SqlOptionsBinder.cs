@@ -30,6 +30,7 @@ internal static class SqlOptionsBinder
             MaxWorkersPerQuery = read.Int("sql.max-workers-per-query"),
             MaxQueryMemoryBytes = read.Number("sql.max-query-memory"),
             StateBudgetBytes = read.Number("sql.state-budget"),
+            TransientBudgetBytes = read.Number("sql.transient-budget"),
             MaxResultRows = read.Int("sql.max-result-rows"),
             MaxValueBytes = read.Int("sql.max-value-size"),
             MaxStatementBytes = read.Int("sql.max-statement-size"),

@@ -35,6 +35,8 @@ internal sealed record SqlOptions
 
     public long StateBudgetBytes { get; init; } = 1 << 30;
 
+    public long TransientBudgetBytes { get; init; } = 512 << 20;
+
     public int MaxResultRows { get; init; } = 1_000_000;
 
     public int MaxValueBytes { get; init; } = 8 << 20;

@@ -23,7 +23,7 @@ internal sealed class SqlPushTasks(SqlQueryContext context, SqlQueryProgress pro
     private readonly Dictionary<string, int> partitionCounts = [];
     private readonly Queue<ConsumeResult> repartitioned = [];
     private readonly Queue<SqlResultRow> rows = [];
-    private readonly SqlQueryMemory memory = new(context.Limits);
+    private readonly SqlQueryMemory memory = new(context.Limits, context.OnResize);
     private long uncommittedBytes;
     private long nextOffset;
 

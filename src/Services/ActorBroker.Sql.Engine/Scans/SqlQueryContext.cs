@@ -25,6 +25,9 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
     /// <summary>Gets the receiver of skipped records (<see cref="FormatException"/>) and failed expressions.</summary>
     public Action<Exception, ConsumeResult?>? OnError { get; init; }
 
+    /// <summary>Gets the receiver of changes in the query's memory, in bytes. It may throw for a positive change.</summary>
+    public Action<long>? OnResize { get; init; }
+
     public SqlTableReader? Tables { get; init; }
 
     public ISqlTopics Topics { get; init; } = new SqlKafkaTopics(Client, Limits);

@@ -5,7 +5,7 @@ using ActorBroker.Sql.Language.Types;
 namespace ActorBroker.Sql.Engine.Scans;
 
 /// <summary>Accounts for the rows and state that one transient query holds.</summary>
-internal sealed class SqlQueryMemory(SqlLimits limits)
+internal sealed class SqlQueryMemory(SqlLimits limits, Action<long>? resized = null)
 {
     /// <summary>The cost of an entry in a hash table or heap, including unused capacity.</summary>
     public const int EntryBytes = 64;
@@ -20,6 +20,7 @@ internal sealed class SqlQueryMemory(SqlLimits limits)
     public void Resize(long changeBytes)
     {
         usedBytes += changeBytes;
+        resized?.Invoke(changeBytes);
         if (changeBytes > 0)
         {
             limit.Check(usedBytes, "The query's memory");

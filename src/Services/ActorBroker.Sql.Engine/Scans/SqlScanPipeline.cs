@@ -23,7 +23,7 @@ internal sealed class SqlScanPipeline
     public SqlScanPipeline(SqlSelectList list, SqlScan scan, int[] carried)
     {
         var (query, source) = (list.Query, scan.Source);
-        (Scope, memory, onError) = (new(source, scan.Context), new(scan.Context.Limits), scan.Progress.Report);
+        (Scope, memory, onError) = (new(source, scan.Context), new(scan.Context.Limits, scan.Context.OnResize), scan.Progress.Report);
         groups = SqlSelectList.IsGrouped(query) ? new(query, Scope, memory) : null;
         var compiler = groups is null ? Scope.Compiler : Scope.CreateCompiler(groups.Resolve);
         List<SqlCompiledExpression> compiled = [.. list.Items.Select(item => compiler.Compile(item.Expression))];

@@ -18,7 +18,9 @@ internal sealed class SqlOpenQuery(
     /// <summary>Gets a token that is cancelled when the request ends, the query is terminated, or the service stops.</summary>
     public CancellationToken Closed { get; } = closing.Token;
 
-    public SqlQueryStatus Status => status with { FailedRecords = result?.Progress.Skipped ?? 0 };
+    public SqlQueryStatus Status => status with { FailedRecords = result?.Progress.Skipped ?? 0, StateBytes = MemoryBytes };
+
+    public long MemoryBytes { get; set; }
 
     public void Attach(SqlQueryResult opened) => result = opened;
 

@@ -185,6 +185,7 @@ internal sealed class SqlServer : IDisposable
         var query = transients.Admit(KindOf(statement, source), status, cancellation, Stopping);
         try
         {
+            context = context with { OnResize = bytes => transients.Resize(query, bytes) };
             query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
             return query;
         }

@@ -1,5 +1,6 @@
 using ActorBroker.Http;
 using ActorBroker.Model.Options;
+using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Queries;
 
 namespace ActorBroker.Sql.Runtime;
@@ -21,6 +22,8 @@ internal sealed class SqlTransientQueries(SqlOptions options)
     private const int TooManyPushQueries = 40003;
 
     private readonly HashSet<SqlOpenQuery> open = [];
+    private readonly SqlLimit budget = new("sql.transient-budget", options.TransientBudgetBytes, "bytes");
+    private long usedBytes;
 
     /// <summary>Gets the status of the push queries and scans.</summary>
     public IEnumerable<SqlQueryStatus> Statuses =>
@@ -53,6 +56,20 @@ internal sealed class SqlTransientQueries(SqlOptions options)
         }
     }
 
+    /// <exception cref="SqlLimitException">The budget is exhausted, and the query grows beyond an equal share of it.</exception>
+    public void Resize(SqlOpenQuery query, long changeBytes)
+    {
+        lock (open)
+        {
+            query.MemoryBytes += changeBytes;
+            usedBytes += open.Contains(query) ? changeBytes : 0;
+            if (changeBytes > 0 && query.MemoryBytes * open.Count > budget.Value)
+            {
+                budget.Check(usedBytes, "The memory of all push, pull and ad-hoc queries on this node");
+            }
+        }
+    }
+
     /// <summary>Cancels a query. Returns false if it has already ended.</summary>
     public bool Close(string id)
     {
@@ -76,7 +93,7 @@ internal sealed class SqlTransientQueries(SqlOptions options)
     {
         lock (open)
         {
-            open.Remove(query);
+            usedBytes -= open.Remove(query) ? query.MemoryBytes : 0;
         }
     }
 }
