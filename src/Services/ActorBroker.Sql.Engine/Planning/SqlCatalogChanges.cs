@@ -1,13 +1,12 @@
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
-using ActorBroker.Sql.Language.Expressions;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Planning;
 
 /// <summary>Plans the statements that depend only on the catalogue.</summary>
-internal sealed class SqlCatalogChanges(SqlCatalog catalog)
+internal sealed class SqlCatalogChanges(SqlCatalog catalog, SqlLimits limits)
 {
     public static string IdOf(SqlSourceKind kind, SqlName name, string action) => $"{kind.ToString().ToLowerInvariant()}/{name}/{action}";
 
@@ -49,6 +48,7 @@ internal sealed class SqlCatalogChanges(SqlCatalog catalog)
         var source = Get(alter.Kind, alter.Name);
         CheckRedefinable(source, alter.Name.Span);
         var columns = source.Columns.ToList();
+        var types = new SqlTypeExpander(catalog, limits);
         foreach (var column in alter.AddedColumns)
         {
             if (column.Constraint != ColumnConstraint.None)
@@ -56,7 +56,7 @@ internal sealed class SqlCatalogChanges(SqlCatalog catalog)
                 throw new SqlException("ALTER can add only value columns.", column.Span);
             }
 
-            SqlColumnRules.Add(columns, column, source.IsTable, catalog);
+            SqlColumnRules.Add(columns, column, source.IsTable, types);
         }
 
         source = source with { Columns = columns };
@@ -68,7 +68,7 @@ internal sealed class SqlCatalogChanges(SqlCatalog catalog)
         };
     }
 
-    public SqlCommand CreateType(CreateTypeStatement create, SqlLimits limits)
+    public SqlCommand CreateType(CreateTypeStatement create)
     {
         var (id, name) = ($"type/{create.Name}/create", create.Name.Value);
         if (catalog.Types.ContainsKey(name) || SqlType.FindPrimitive(name) is not null)
@@ -78,16 +78,7 @@ internal sealed class SqlCatalogChanges(SqlCatalog catalog)
                 : throw new SqlException($"Type {name} already exists. Use another name.", create.Name.Span);
         }
 
-        // Types that are built from one another could otherwise double in size with each statement.
-        long size = 0;
-        return new(id, $"Type {name} was created.") { TypeName = name, Type = SqlTypeResolver.Resolve(create.Type, Find) };
-
-        SqlType? Find(string used)
-        {
-            var type = catalog.Types.GetValueOrDefault(used);
-            limits.StatementSize.Check(size += type?.ToString().Length ?? 0, "The expanded type", create.Type.Span);
-            return type;
-        }
+        return new(id, $"Type {name} was created.") { TypeName = name, Type = new SqlTypeExpander(catalog, limits).Resolve(create.Type) };
     }
 
     public SqlCommand DropType(DropTypeStatement drop)

@@ -1,7 +1,6 @@
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Topologies;
 using ActorBroker.Sql.Language.Diagnostics;
-using ActorBroker.Sql.Language.Expressions;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
 
@@ -18,9 +17,9 @@ internal static class SqlColumnRules
         }
     }
 
-    public static void Add(List<SqlSourceColumn> columns, ColumnDeclaration declared, bool isTable, SqlCatalog catalog)
+    public static void Add(List<SqlSourceColumn> columns, ColumnDeclaration declared, bool isTable, SqlTypeExpander types)
     {
-        var type = SqlTypeResolver.Resolve(declared.Type, catalog.Types.GetValueOrDefault);
+        var type = types.Resolve(declared.Type);
         var problem = declared.Constraint switch
         {
             ColumnConstraint.Key when isTable => "A table has PRIMARY KEY columns. Replace KEY with PRIMARY KEY.",

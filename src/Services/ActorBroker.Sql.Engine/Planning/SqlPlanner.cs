@@ -14,7 +14,7 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
     // A query id is part of the names of internal topics.
     private const int MaxIdLength = 100;
 
-    private readonly SqlCatalogChanges changes = new(catalog);
+    private readonly SqlCatalogChanges changes = new(catalog, limits);
 
     public IConverterRegistry? Registry { get; init; }
 
@@ -35,7 +35,7 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
             InsertSelectStatement insert => await InsertAsync(insert, text, cancellation).ConfigureAwait(false),
             DropSourceStatement drop => changes.Drop(drop),
             AlterSourceStatement alter => changes.Alter(alter),
-            CreateTypeStatement create => changes.CreateType(create, limits),
+            CreateTypeStatement create => changes.CreateType(create),
             DropTypeStatement drop => changes.DropType(drop),
             QueryControlStatement control => changes.Control(control),
             _ => throw new SqlException("This statement does not change the catalogue, so it has no plan.", statement.Span),
@@ -90,9 +90,10 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
         var valueFormat = DefaultValueFormat is null ? null : SqlFormat.Parse(DefaultValueFormat, with.Span);
         var declared = Define(create, text, with, SqlTopicRules.NameOf(with, null), (null, valueFormat));
         var columns = new List<SqlSourceColumn>();
+        var types = new SqlTypeExpander(catalog, limits);
         foreach (var column in create.Columns)
         {
-            SqlColumnRules.Add(columns, column, declared.IsTable, catalog);
+            SqlColumnRules.Add(columns, column, declared.IsTable, types);
         }
 
         declared = declared with { Columns = [.. columns], Window = with.Window(), IsReadOnly = create.IsSource };

@@ -26,13 +26,13 @@ internal sealed class SqlQueryScope
     /// <summary>The qualifier of fields that the query computes.</summary>
     public const string Computed = "$";
 
-    private readonly SqlCatalog catalog;
+    private readonly SqlTypeExpander types;
     private readonly HashSet<int> reads = [];
     private SqlExpressionCompiler? compiler;
 
     public SqlQueryScope(SelectStatement query, SqlCatalog catalog, SqlLimits limits)
     {
-        (this.catalog, Limits) = (catalog, limits);
+        (types, Limits) = (new(catalog, limits), limits);
         foreach (var clause in query.Joins.Select(static join => join.Source).Prepend(query.From))
         {
             var source = catalog.GetSource(clause.Name.Value, clause.Name.Span);
@@ -122,8 +122,7 @@ internal sealed class SqlQueryScope
         _ => null,
     });
 
-    private SqlTypeSyntax Expand(SqlTypeSyntax type) =>
-        SqlParser.ParseType(SqlTypeResolver.Resolve(type, catalog.Types.GetValueOrDefault).ToString()) with { Span = type.Span };
+    private SqlTypeSyntax Expand(SqlTypeSyntax type) => SqlParser.ParseType(types.Resolve(type).ToString()) with { Span = type.Span };
 
     private string QualifierOf(SqlColumnReference column, bool hasWindow)
     {

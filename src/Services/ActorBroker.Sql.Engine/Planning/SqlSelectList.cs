@@ -12,6 +12,7 @@ internal sealed class SqlSelectList(SqlQueryScope scope, bool isPersistent)
 {
     private readonly HashSet<string> taken = [.. scope.Sources.SelectMany(static source => source.Names)];
     private int nextNumber;
+    private long expandedSize;
 
     /// <param name="newKeys">The bound expressions of PARTITION BY, if the query has that clause.</param>
     public List<SqlSelectedColumn> Expand(
@@ -24,17 +25,25 @@ internal sealed class SqlSelectList(SqlQueryScope scope, bool isPersistent)
             SelectExpression single => [Single(bind(single.Expression), single.Alias, item.Span)],
             SelectAllFields all => Fields(bind(all.Target), typeOf(bind(all.Target)), item.Span),
             _ => Star((SelectAllColumns)item, unselectedKeys),
-        }).ToList();
+        });
         var names = new HashSet<string>();
-        return columns.Find(column => !names.Add(column.Name)) is { } duplicate
-            ? throw new SqlException($"The result has two columns named {duplicate.Name}. Rename one with AS.", duplicate.Span)
-            : columns;
+        return
+        [
+            .. columns.Select(column => names.Add(column.Name)
+                ? column
+                : throw new SqlException($"The result has two columns named {column.Name}. Rename one with AS.", column.Span)),
+        ];
     }
 
-    private static IEnumerable<SqlSelectedColumn> Fields(SqlExpression target, SqlType type, SqlSpan span) =>
-        type.Kind == SqlTypeKind.Struct
+    private IEnumerable<SqlSelectedColumn> Fields(SqlExpression target, SqlType type, SqlSpan span)
+    {
+        // The plan repeats the target for each field.
+        expandedSize += (long)type.Fields.Length * SqlFormatter.Format(target).Length;
+        scope.Limits.StatementSize.Check(expandedSize, "The statement, with ->* expanded,", span);
+        return type.Kind == SqlTypeKind.Struct
             ? type.Fields.Select(field => new SqlSelectedColumn(field.Name, new SqlFieldAccess(target, field.Name) { Span = span }, span))
             : throw new SqlException($"->* requires a STRUCT, not {type}.", span);
+    }
 
     private SqlSelectedColumn Single(SqlExpression bound, string? alias, SqlSpan span) => new(alias ?? NameOf(bound), bound, span);
 
