@@ -10,6 +10,7 @@ namespace ActorBroker.Sql.Engine.Topologies;
 internal sealed class SqlAggregateOperator
 {
     private readonly SqlAggregateStep step;
+    private readonly SqlPlanCompiler compiler;
     private readonly bool readsTable;
     private readonly int[] argumentSlots;
     private readonly SqlCompiledAggregate[] calls;
@@ -20,6 +21,7 @@ internal sealed class SqlAggregateOperator
 
     public SqlAggregateOperator(SqlQueryPlan plan, SqlPlanCompiler compiler, SqlTopologyOptions options)
     {
+        this.compiler = compiler;
         (step, readsTable, onError) = (plan.Aggregation!, plan.Inputs[0].Source.IsTable, options.OnError);
         argumentSlots = [.. step.Arguments.Select(field => plan.Row.ToList().IndexOf(field))];
         calls = [.. step.Calls.Select(new SqlPlanCompiler(step.Arguments, options).Aggregate)];
@@ -124,9 +126,10 @@ internal sealed class SqlAggregateOperator
     private object?[] Add(SqlKey key, object?[] arguments, object?[] states)
     {
         var next = new object?[calls.Length];
+        long size = 0;
         for (var i = 0; i < next.Length; i++)
         {
-            next[i] = calls[i].Add(states[i], arguments, onError);
+            next[i] = compiler.Measure(calls[i].Add(states[i], arguments, onError), ref size);
         }
 
         return next;

@@ -38,9 +38,10 @@ internal sealed class SqlPlanCompiler(IReadOnlyList<SqlPlanField> fields, SqlTop
         return row =>
         {
             var values = new object?[expressions.Length];
+            long size = 0;
             for (var i = 0; i < values.Length; i++)
             {
-                values[i] = expressions[i](row);
+                values[i] = Measure(expressions[i](row), ref size);
             }
 
             return values;
@@ -51,6 +52,14 @@ internal sealed class SqlPlanCompiler(IReadOnlyList<SqlPlanField> fields, SqlTop
     {
         var call = compiler.CompileTableFunction((SqlCall)SqlParser.ParseExpression(text));
         return row => (object?[]?)call.Evaluate(row, onError) ?? [];
+    }
+
+    /// <summary>Adds a value to the size of the row being built. Expressions limit each value, but not their sum.</summary>
+    public T Measure<T>(T value, ref long rowSize)
+    {
+        rowSize += SqlValues.EstimateSize(value);
+        options.Limits.QueryMemory.Check(rowSize, "A row");
+        return value;
     }
 
     public SqlCompiledAggregate Aggregate(string text) => compiler.CompileAggregate((SqlCall)SqlParser.ParseExpression(text));

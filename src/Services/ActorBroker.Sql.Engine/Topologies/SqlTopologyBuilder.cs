@@ -73,7 +73,8 @@ internal sealed class SqlTopologyBuilder(SqlQueryPlan plan, SqlTopologyOptions o
 
         IEnumerable<object?[]> Zip(object?[] row)
         {
-            var results = Array.ConvertAll(functions, function => function(row));
+            long size = 0;
+            var results = Array.ConvertAll(functions, function => compiler.Measure(function(row), ref size));
             return Enumerable.Range(0, results.Max(static items => items.Count)).Select(
                 object?[] (i) => [.. row.AsSpan(..^results.Length), .. results.Select(items => items.ElementAtOrDefault(i))]);
         }
@@ -120,9 +121,10 @@ internal sealed class SqlTopologyBuilder(SqlQueryPlan plan, SqlTopologyOptions o
             }
 
             var result = new object?[columns.Length];
+            long size = 0;
             for (var i = 0; i < result.Length; i++)
             {
-                result[i] = columns[i].Key is { } index ? key?[index] : columns[i].Evaluate(row);
+                result[i] = columns[i].Key is { } index ? key?[index] : scope.Measure(columns[i].Evaluate(row), ref size);
             }
 
             return result;
