@@ -100,7 +100,15 @@ internal sealed class SqlInsertsRoute(SqlApiSession session) : IAsyncDisposable
         }
 
         using var row = JsonDocument.Parse(line, new() { MaxDepth = session.Server.Context.Options.Http.MaxJsonDepth });
-        inFlight.Add(inserter.ProduceAsync(inserter.ToRecord(row.RootElement), session.Cancellation));
+        try
+        {
+            inFlight.Add(inserter.ProduceAsync(inserter.ToRecord(row.RootElement), session.Cancellation));
+        }
+        catch (InvalidOperationException error)
+        {
+            // JsonDocument validates a string's encoding only when the string is read.
+            throw new JsonException(error.Message, error);
+        }
     }
 
     private async Task OpenAsync(SqlInsertsHeader? header)
