@@ -14,11 +14,19 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
             .Select(route => KeyValuePair.Create($"{route.Method} {service.Prefix}{route.Pattern}", route)))
         .ToDictionary();
 
-    /// <summary>Console routes that every user may call. Like Kafka's lists, they omit what the user may not describe.</summary>
+    /// <summary>Routes that every user may call. Like Kafka's lists, they omit what the user may not describe.</summary>
     private static readonly string[] Filtered =
     [
         "GET /api/v1/events", "GET /api/v1/groups", "GET /api/v1/overview", "GET /api/v1/tokens", "GET /api/v1/topics",
         "GET /api/v1/transactions", "POST /api/v1/filter/check", "GET /api/v1/schemas",
+        "GET /sql", "GET /sql/info", "GET /sql/healthcheck", "GET /sql/v1/metadata", "GET /sql/v1/metadata/id", "GET /sql/status",
+        "GET /sql/completions",
+    ];
+
+    /// <summary>Routes that first look up a name, or need a WebSocket. The SQL tests check their permissions.</summary>
+    private static readonly string[] RejectedEarlier =
+    [
+        "GET /sql/status/{type}/{name}/{action}", "GET /sql/is_valid_property/{name}", "POST /sql/close-query", "GET /sql/ws/query",
     ];
 
     /// <summary>Valid input for the console, which validates a request before the cluster authorizes it.</summary>
@@ -39,6 +47,10 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         ["POST /api/v1/groups/{group}/reset"] = ("", """{"to":{"earliest":true}}"""),
         ["POST /api/v1/reassignments/plan"] = ("", """{"topics":["classified"]}"""),
         ["POST /api/v1/topics/{topic}/copy"] = ("", """{"to":"audit","selection":{}}"""),
+        ["POST /sql/ksql"] = ("", """{"ksql":"ASSERT TOPIC classified;"}"""),
+        ["POST /sql/query"] = ("", """{"ksql":"PRINT classified;"}"""),
+        ["POST /sql/query-stream"] = ("", """{"sql":"SELECT * FROM classified;"}"""),
+        ["POST /sql/inserts-stream"] = ("", """{"target":"classified"}"""),
     };
 
     public static TheoryData<string> Routes => new(Declared.Where(static route => !route.Value.IsOpen).Select(static route => route.Key));
@@ -58,6 +70,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
 
         Assert.True(
             Filtered.Contains(route) ? response.StartsWith("200 ") && !response.Contains(SecuredCluster.Topic)
+                : RejectedEarlier.Contains(route) ? response[..3] is "400" or "404"
                 : response.StartsWith("403 "),
             response);
     }
