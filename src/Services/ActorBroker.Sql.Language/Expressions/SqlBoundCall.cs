@@ -50,9 +50,10 @@ internal sealed class SqlBoundCall
             throw new SqlException($"Invalid argument of {function.Name}: {error.Message}", call.Span, error);
         }
 
-        binder.IsVolatile |= function.IsVolatile;
+        var isVolatile = function.IsVolatile && arguments.Length == 0;
+        binder.IsVolatile |= isVolatile;
         var operand = new SqlOperand(call, site.ReturnType, row => Invoke(body, row));
-        return function.IsVolatile ? operand : operand.Fold(arguments);
+        return isVolatile ? operand : operand.Fold(arguments);
     }
 
     public SqlCompiledAggregate ToAggregate()

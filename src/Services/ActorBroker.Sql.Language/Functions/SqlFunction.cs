@@ -36,7 +36,7 @@ internal sealed class SqlFunction(string name, SqlFunctionKind kind, string cate
         return this;
     }
 
-    /// <summary>Marks the function as one whose result can differ between calls with the same arguments.</summary>
+    /// <summary>Marks the function as one whose result can differ between calls without arguments.</summary>
     public SqlFunction Volatile()
     {
         IsVolatile = true;
