@@ -15,7 +15,9 @@ internal static partial class SqlVariableExpander
             return statement;
         }
 
-        Dictionary<string, string> values = IgnoringCase(variables);
+        var values = variables is Dictionary<string, string> given && given.Comparer.Equals(StringComparer.OrdinalIgnoreCase)
+            ? given
+            : IgnoringCase(variables);
         StringBuilder result = new();
         int copied = statement.Start;
         foreach (SqlToken token in SqlLexer.Tokenize(statement))
