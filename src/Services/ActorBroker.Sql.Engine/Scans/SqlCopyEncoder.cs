@@ -99,6 +99,10 @@ internal sealed class SqlCopyEncoder
         return [.. new SqlScanPipeline(list, scan, []).Columns.Select(static column => column.Type)];
     }
 
+    private bool AcceptsSourceKey(List<SqlSelectedColumn> items) => target.Declared?.KeyPart is not { Columns.Count: > 0 } key
+        || (key.Format == source.Key.Format && key.Columns.SequenceEqual(source.Key.Columns))
+        || items is [{ Name: "ROWKEY_BYTES" }];
+
     private Func<object?[], byte[]?>? PlanKey(List<SqlSelectedColumn> items)
     {
         var partitionBy = scan.SelectList.Query.PartitionBy;
@@ -109,7 +113,7 @@ internal sealed class SqlCopyEncoder
                     new SqlSelectedColumn((key as SqlColumnReference)?.Name ?? $"KSQL_COL_{i}", key))]
                 : throw new SqlException("Both PARTITION BY and the select list set the key. Remove one of them.", partitionBy[0].Span);
         }
-        else if (hasRecords && target.KeyFormat is null && (target.Declared is null ? items.TrueForAll(IsUnchanged) : items.Count == 0))
+        else if (hasRecords && target.KeyFormat is null && items.TrueForAll(IsUnchanged) && AcceptsSourceKey(items))
         {
             return null;
         }
@@ -126,9 +130,7 @@ internal sealed class SqlCopyEncoder
 
         if (target.Declared?.KeyPart is { } part)
         {
-            return part.Columns.Count == 0 && hasRecords && partitionBy.Count == 0 && items.TrueForAll(IsUnchanged)
-                ? null
-                : WriteAs(part, (part.Columns, items) is ([var column], [var only]) ? [only with { Name = column.Name }] : items);
+            return WriteAs(part, (part.Columns, items) is ([var column], [var only]) ? [only with { Name = column.Name }] : items);
         }
 
         var isPrimitive = TypesOf(items) is
