@@ -1,11 +1,9 @@
 using System.CommandLine;
 using System.Net;
-using System.Net.Http.Headers;
-using System.Security.Authentication;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Registry;
+using ActorBroker.Cli.Services;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Connectors;
@@ -13,38 +11,9 @@ namespace ActorBroker.Cli.Connectors;
 /// <summary>Calls a Connect worker's REST API. Failures are <see cref="CommandException"/>s.</summary>
 internal sealed class ConnectRestClient : IDisposable
 {
-    private const int MaxResponseBytes = 64 << 20;
+    private readonly ServiceHttpClient http;
 
-    private readonly string url;
-    private readonly HttpClient http;
-    private readonly Func<CancellationToken, ValueTask<string>>? token;
-
-    private ConnectRestClient(Uri address, ClientOptions cluster)
-    {
-        url = address.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
-
-        // The Kafka credentials go to no other host, and never cross a network unencrypted.
-        var security = RegistryConnection.HostsOf(cluster).Contains(address.Host) ? cluster.Security : null;
-        var sasl = address is { UserInfo: "" } and ({ IsLoopback: true } or { Scheme: "https" }) ? security?.Sasl : null;
-        var handler = new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            UseProxy = !address.IsLoopback,
-            ConnectTimeout = TimeSpan.FromSeconds(30),
-        };
-        if (security?.Tls is { } tls)
-        {
-            var check = new CertificateCheck(address.IdnHost, tls);
-            handler.SslOptions = tls.ToOptions(address.IdnHost, check);
-            handler.SslOptions.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
-                check.Accepts(sender, certificate, chain, errors) ? true : throw new AuthenticationException(check.Refusal);
-        }
-
-        var login = sasl?.UserName is { } user ? $"{user}:{sasl.Password}" : Uri.UnescapeDataString(address.UserInfo);
-        token = sasl?.Token;
-        http = new HttpClient(handler) { MaxResponseContentBufferSize = MaxResponseBytes };
-        http.DefaultRequestHeaders.Authorization = login is "" ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
-    }
+    private ConnectRestClient(Uri address, ClientOptions cluster) => http = new(address, cluster);
 
     public static Option<string?> UrlOption(string description) => new("--connect-url") { Description = description, HelpName = "url" };
 
@@ -70,7 +39,7 @@ internal sealed class ConnectRestClient : IDisposable
                     return client;
                 }
 
-                reason = $"{client.url} does not belong to the cluster at {cluster.BootstrapServers}.";
+                reason = $"{client.http.Url} does not belong to the cluster at {cluster.BootstrapServers}.";
             }
             catch (CommandException error)
             {
@@ -93,12 +62,9 @@ internal sealed class ConnectRestClient : IDisposable
     /// <summary>Returns null for an empty response.</summary>
     public async Task<JsonNode?> SendAsync(HttpMethod method, string path, JsonNode? body, CancellationToken cancellation)
     {
-        using var request = new HttpRequestMessage(method, $"{url}/{path}");
-        request.Content = body is null ? null : new StringContent(body.ToJsonString(), new MediaTypeHeaderValue("application/json"));
-        request.Headers.Authorization = token is null ? null : new("Bearer", await token(cancellation));
         try
         {
-            using var response = await http.SendAsync(request, cancellation);
+            using var response = await http.SendAsync(method, path, body, HttpCompletionOption.ResponseContentRead, cancellation);
             var json = Parse(await response.Content.ReadAsByteArrayAsync(cancellation), response.StatusCode);
             return response.IsSuccessStatusCode ? json
                 : json is JsonObject error && error.ContainsKey("error_code") ? throw new CommandException($"{error["message"]}")
@@ -107,7 +73,7 @@ internal sealed class ConnectRestClient : IDisposable
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException { InnerException: TimeoutException })
         {
             var reason = error is HttpRequestException ? error.GetBaseException().Message.TrimEnd('.') : "the request timed out";
-            throw new CommandException($"failed to reach Connect at {url}: {reason}.");
+            throw new CommandException($"failed to reach Connect at {http.Url}: {reason}.");
         }
     }
 
@@ -117,7 +83,7 @@ internal sealed class ConnectRestClient : IDisposable
     {
         if (status == HttpStatusCode.Unauthorized)
         {
-            throw new CommandException($"authentication failed at {url}. The client's SASL credentials are sent only to a bootstrap "
+            throw new CommandException($"authentication failed at {http.Url}. The client's SASL credentials are sent only to a bootstrap "
                 + "server's host, over HTTPS or loopback. For other workers, put USER:PASSWORD@ in --connect-url.");
         }
 
@@ -132,5 +98,5 @@ internal sealed class ConnectRestClient : IDisposable
     }
 
     private CommandException NotAWorker(HttpStatusCode status) =>
-        new($"{url} did not respond as a Connect worker (HTTP {(int)status}). On a console port, the URL ends with /connect.");
+        new($"{http.Url} did not respond as a Connect worker (HTTP {(int)status}). On a console port, the URL ends with /connect.");
 }
