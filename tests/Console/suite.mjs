@@ -8,6 +8,7 @@ import { Shop } from "./data.mjs";
 import { logins } from "./logins.mjs";
 import { connectors } from "./connectors.mjs";
 import { schemas } from "./schemas.mjs";
+import { sql } from "./sql.mjs";
 import { hostileValues, losesNode, newcomer, tail } from "./stories.mjs";
 import { paging, transfers, uncommitted } from "./transfers.mjs";
 import { views } from "./views.mjs";
@@ -195,6 +196,7 @@ async function everything() {
     await part("records are imported, exported and copied", () => transfers(stories));
     await part("schemas are registered, used and deleted", () => schemas(stories));
     await part("a connector is created, repaired and deleted", () => connectors(stories));
+    await part("SQL queries run, chart and stop", () => sql(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));

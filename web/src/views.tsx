@@ -42,6 +42,8 @@ const all: readonly View[] = [
     { name: "Schemas", path: "schemas", key: "h", needs: "/schemas", page: later(async () => (await import("./views/Schemas")).Schemas) },
     { name: "Connectors", path: "connectors", key: "k", needs: () => session.value?.connect === true,
         page: later(async () => (await import("./views/Connectors")).Connectors) },
+    { name: "SQL", path: "queries", key: "q", needs: () => session.value?.sql === true,
+        page: later(async () => (await import("./views/Sql")).Sql) },
     { name: "Groups", path: "groups", key: "g", needs: "/groups", page: later(async () => (await import("./views/Groups")).Groups) },
     { name: "Share groups", path: "share-groups", key: "s", needs: "/share-groups/{group}", page: later(async () => (await import("./views/ShareGroups")).ShareGroups) },
     { name: "Transactions", path: "transactions", key: "x", needs: "/transactions", page: later(async () => (await import("./views/Transactions")).Transactions) },

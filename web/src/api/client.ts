@@ -4,7 +4,7 @@ import type { Problem, Session } from "./types";
 
 /** What the API refused or could not do, with the server's own words. */
 export class ApiError extends Error {
-    constructor(readonly status: number, readonly problem: Problem) {
+    constructor(readonly status: number, readonly problem: Problem, readonly body = "") {
         super(problem.message);
     }
 }
@@ -16,6 +16,9 @@ export const registryRoot = "/registry";
 
 /** Paths with this prefix go to the Connect worker. */
 export const connectRoot = "/connect";
+
+/** Paths with this prefix go to the SQL service. */
+export const sqlRoot = "/sql";
 
 /** Who is logged in here, and what this node allows; null until it has answered. */
 export const session = signal<Session | null>(null);
@@ -33,16 +36,27 @@ export function has(method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE", path: s
 
 /** Asks the API. Throws an ApiError; also when no node answers (status 0). Uploads and downloads are Blobs. */
 export async function request<T>(method: string, path: string, body?: unknown, abort?: AbortSignal): Promise<T> {
+    const response = await openResponse(method, path, body, abort);
+    if (response.headers.has("Content-Disposition")) {
+        return await response.blob() as T;
+    }
+
+    const text = await response.text();
+    return (text === "" ? undefined : JSON.parse(text, path.startsWith(`${connectRoot}/`) ? keepDigits : undefined)) as T;
+}
+
+/** Sends a request and returns the successful response, with its body unread. Throws an ApiError. */
+export async function openResponse(method: string, path: string, body?: unknown, abort?: AbortSignal): Promise<Response> {
     try {
-        return await send<T>(method, path, body, abort);
+        return await send(method, path, body, abort);
     } catch (error) {
         if (!(error instanceof ApiError) || error.status !== 403
             || !(error.problem.error === "CSRF" || error.message.includes("X-CSRF-Token"))) {
             throw error;
         }
 
-        session.value = await send<Session>("GET", "/session", undefined, abort); // the node was started again since
-        return await send<T>(method, path, body, abort);
+        session.value = await (await send("GET", "/session", undefined, abort)).json() as Session; // the node has restarted
+        return await send(method, path, body, abort);
     }
 }
 
@@ -57,7 +71,7 @@ export async function changePartitions(method: string, path: string, body: unkno
     }
 }
 
-async function send<T>(method: string, path: string, body: unknown, abort: AbortSignal | undefined): Promise<T> {
+async function send(method: string, path: string, body: unknown, abort: AbortSignal | undefined): Promise<Response> {
     const headers: Record<string, string> = { Accept: "application/json" };
     if (body !== undefined && !(body instanceof Blob)) {
         headers["Content-Type"] = "application/json";
@@ -79,20 +93,16 @@ async function send<T>(method: string, path: string, body: unknown, abort: Abort
         throw new ApiError(0, { error: "NO_ANSWER", message: "This node is not responding.", hint: "It may be restarting. Try again, or use the console on another node." });
     }
 
-    if (answer.ok && answer.headers.has("Content-Disposition")) {
-        return await answer.blob() as T;
-    }
-
-    const text = await answer.text();
     if (!answer.ok) {
         if (answer.status === 401) {
             loginNeeded.value = true;
         }
 
-        throw new ApiError(answer.status, readProblem(text, answer.status));
+        const text = await answer.text();
+        throw new ApiError(answer.status, readProblem(text, answer.status), text);
     }
 
-    return (text === "" ? undefined : JSON.parse(text, path.startsWith(`${connectRoot}/`) ? keepDigits : undefined)) as T;
+    return answer;
 }
 
 /** Preserves integers beyond 2^53, such as a source connector's offsets, for JSON.stringify. */
@@ -124,7 +134,8 @@ export async function begin(): Promise<void> {
 }
 
 /** The address of a stream or a download. */
-export const address = (path: string): string => ([registryRoot, connectRoot].some((one) => path.startsWith(`${one}/`)) ? path : root + path);
+export const address = (path: string): string =>
+    ([registryRoot, connectRoot, sqlRoot].some((one) => path.startsWith(`${one}/`)) ? path : root + path);
 
 /** A query without what is empty. */
 export function query(values: Record<string, string | number | boolean | null | undefined>): string {

@@ -622,6 +622,7 @@ export interface components {
             routes: string[];
             externalSchemaRegistry?: boolean;
             connect?: boolean;
+            sql?: boolean;
         };
         ShareGroupDetails: {
             sharePartitions: null | components["schemas"]["SharePartitionRow"][];

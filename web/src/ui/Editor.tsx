@@ -1,3 +1,4 @@
+import type { Extension } from "@codemirror/state";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Mount } from "./codemirror";
@@ -13,6 +14,10 @@ interface Props {
     placeholder?: string;
     /** The character that a filter is wrong at. */
     wrongAt?: number | null;
+    /** The end of the marked text. Default: the end of the text. */
+    wrongTo?: number | undefined;
+    /** A custom language or key bindings. Read when the editor is created. */
+    extension?: Extension;
 }
 
 /**
@@ -34,8 +39,9 @@ export function Editor(props: Props): JSX.Element {
                 mounted.current = mount(place.current, {
                     label, language, writable, dark: theme.value === "dark", text: latest.current.text, placeholder: latest.current.placeholder ?? "",
                     onChange: (next) => latest.current.onChange?.(next), onEnter: () => latest.current.onEnter?.(),
+                    extension: latest.current.extension ?? [],
                 });
-                mounted.current.mark(latest.current.wrongAt ?? null);
+                mounted.current.mark(latest.current.wrongAt ?? null, latest.current.wrongTo);
             }
         });
         return () => {
@@ -47,6 +53,6 @@ export function Editor(props: Props): JSX.Element {
 
     // A deferred effect could run after the next keystroke, and undo it.
     useLayoutEffect(() => mounted.current?.show(text), [text]);
-    useEffect(() => mounted.current?.mark(wrongAt ?? null), [wrongAt]);
+    useEffect(() => mounted.current?.mark(wrongAt ?? null, props.wrongTo), [wrongAt, props.wrongTo]);
     return <div ref={place} class={`editor ${language === "filter" ? "" : "tall"} ${writable ? "writable" : ""}`} />;
 }

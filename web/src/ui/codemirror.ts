@@ -7,11 +7,11 @@ import { tags } from "@lezer/highlight";
 
 interface Options {
     label: string; text: string; language: "json" | "filter" | "text"; writable: boolean; dark: boolean; placeholder: string;
-    onChange: (text: string) => void; onEnter: () => void;
+    onChange: (text: string) => void; onEnter: () => void; extension: Extension;
 }
 
 /** An editor in the page. */
-export interface Mount { show: (text: string) => void; mark: (at: number | null) => void; destroy: () => void }
+export interface Mount { show: (text: string) => void; mark: (at: number | null, to?: number) => void; destroy: () => void }
 
 const words = new Set(["and", "or", "not", "contains", "startswith", "matches", "true", "false", "null"]);
 const fields = new Set(["key", "value", "headers", "partition", "offset", "time", "size"]);
@@ -44,6 +44,7 @@ const colours = HighlightStyle.define([
     { tag: tags.propertyName, color: "var(--code-name)" },
     { tag: tags.string, color: "var(--code-text)" },
     { tag: [tags.number, tags.bool, tags.null], color: "var(--code-number)" },
+    { tag: tags.comment, color: "var(--muted)" },
     { tag: tags.keyword, color: "var(--code-word)", fontWeight: "600" },
 ]);
 
@@ -60,15 +61,17 @@ const look = (line: boolean) => EditorView.theme({
     "&.cm-focused .cm-selectionBackground, .cm-selectionBackground, ::selection": { backgroundColor: "var(--selection) !important" },
 });
 
-const setWrong = StateEffect.define<number | null>();
+const setWrong = StateEffect.define<{ at: number | null; to: number }>();
 const wrong = StateField.define<DecorationSet>({
     create: () => Decoration.none,
     update(marks, change) {
         for (const effect of change.effects) {
             if (effect.is(setWrong)) {
                 const length = change.newDoc.length;
-                const from = Math.min(effect.value ?? 0, Math.max(0, length - 1));
-                return effect.value === null || length === 0 ? Decoration.none : Decoration.set([Decoration.mark({ class: "cm-wrong" }).range(from, length)]);
+                const from = Math.min(effect.value.at ?? 0, Math.max(0, length - 1));
+                const to = Math.min(length, Math.max(from + 1, effect.value.to));
+                return effect.value.at === null || length === 0 ? Decoration.none
+                    : Decoration.set([Decoration.mark({ class: "cm-wrong" }).range(from, to)]);
             }
         }
 
@@ -83,7 +86,7 @@ export function mount(place: HTMLElement, options: Options): Mount {
     root.replaceChildren();
     const line = options.language === "filter";
     const extensions: Extension[] = [
-        look(line), EditorView.lineWrapping, wrong, syntaxHighlighting(colours), EditorView.darkTheme.of(options.dark),
+        options.extension, look(line), EditorView.lineWrapping, wrong, syntaxHighlighting(colours), EditorView.darkTheme.of(options.dark),
         EditorView.contentAttributes.of({ "aria-label": options.label, "role": "textbox", ...(line ? {} : { "aria-multiline": "true" }) }),
         ...(options.language === "json" ? [json(), foldGutter(), bracketMatching()] : line ? [filter, bracketMatching()] : []),
         ...(options.writable
@@ -99,7 +102,7 @@ export function mount(place: HTMLElement, options: Options): Mount {
                 view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });
             }
         },
-        mark: (at) => view.dispatch({ effects: setWrong.of(at) }),
+        mark: (at, to = Infinity) => view.dispatch({ effects: setWrong.of({ at, to }) }),
         destroy: () => view.destroy(),
     };
 }

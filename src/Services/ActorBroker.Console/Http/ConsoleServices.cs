@@ -13,4 +13,6 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
     public ServiceContext? RegistryHost { get; init; }
 
     public bool HasConnect { get; init; }
+
+    public bool HasSql { get; init; }
 }

@@ -55,4 +55,7 @@ public sealed record SessionInfo(string? Principal, IReadOnlyList<string> MayLog
 
     /// <summary>Gets whether this node serves Connect's REST API.</summary>
     public bool Connect { get; init; }
+
+    /// <summary>Gets whether this node serves the SQL REST API.</summary>
+    public bool Sql { get; init; }
 }

@@ -38,7 +38,10 @@ internal static class SessionEndpoints
                         select $"{route.Method} {route.Path}";
         var info = services.Sessions.Describe(session, ["GET /openapi.json", .. available]);
         return request.AnswerAsync(
-            info with { ExternalSchemaRegistry = services.Options.SchemaRegistry is not null, Connect = services.HasConnect },
+            info with
+            {
+                ExternalSchemaRegistry = services.Options.SchemaRegistry is not null, Connect = services.HasConnect, Sql = services.HasSql,
+            },
             FrameJson.Default.SessionInfo);
     }
 }

@@ -1,0 +1,79 @@
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { findAxes, type Grid, isNumeric, type Row, toCsv } from "../sql/results";
+import type { Outcome } from "../sql/run";
+import { count, duration, plural, visible } from "../ui/format";
+import { Dialog, Meter } from "../ui/parts";
+import { type Column, Table } from "../ui/Table";
+import { SqlChart } from "./SqlChart";
+
+/** The result of one statement, while it runs and afterwards. */
+export function SqlResult({ outcome }: { outcome: Outcome }): JSX.Element {
+    const { statement, grid, progress, error, state } = outcome;
+    const axes = grid && grid.rows.length > 0 ? findAxes(grid.columns, statement.code) : null;
+    return (
+        <div class="sql-result">
+            <div class="sql-bar">
+                <span class="muted figures" role="status" aria-busy={state === "Running"}>{summarize(outcome)}</span>
+                {state === "Running" && progress?.total ? <Meter used={progress.records} total={progress.total} label="Scanned" /> : null}
+                {grid && <button type="button" class="small" onClick={() => download(grid)}>Download CSV</button>}
+            </div>
+            {error && <pre class="failure" role="alert" tabIndex={0}>{visible(error.message)}</pre>}
+            {grid && axes && <SqlChart grid={grid} axes={axes} />}
+            {grid && <Rows grid={grid} newestFirst={outcome.live} />}
+            {outcome.text && <p class="text">{visible(outcome.text)}</p>}
+        </div>
+    );
+}
+
+function summarize({ state, grid, live, received, progress, elapsedMs }: Outcome): string {
+    const shown = grid?.rows.length ?? 0;
+    return [
+        state === "Running" && live && grid ? "Live" : state,
+        grid && plural(live ? received : shown, "row"),
+        live && shown > 1 && (received > shown ? `showing the newest ${count(shown)}` : "newest first"),
+        !live && received > shown && "the result is incomplete: use actorbroker sql to get all rows",
+        progress?.records && `${plural(progress.records, "record")} read`,
+        progress?.skipped && `${plural(progress.skipped, "undecodable record")} skipped`,
+        state !== "Running" && duration(elapsedMs),
+    ].filter(Boolean).join(" · ");
+}
+
+function download(grid: Grid): void {
+    const link = document.createElement("a");
+    link.href = URL.createObjectURL(new Blob(["\ufeff", toCsv(grid)], { type: "text/csv" }));
+    link.download = "result.csv";
+    link.click();
+    URL.revokeObjectURL(link.href);
+}
+
+function Rows({ grid, newestFirst }: { grid: Grid; newestFirst: boolean }): JSX.Element {
+    const [picked, setPicked] = useState<Row | null>(null);
+    const show = ({ cells, deleted }: Row, index: number, maxLength?: number) => {
+        const text = cells[index] ?? null;
+        return text === null ? <span class="muted">{deleted ? "deleted" : "NULL"}</span> : visible(text.slice(0, maxLength));
+    };
+    const sample = grid.rows.slice(0, 100);
+    const columns = grid.columns.map((column, index): Column<Row> => ({
+        id: String(index),
+        head: visible(column.name),
+        number: isNumeric(column),
+        width: 2 + 0.6 * Math.min(50, Math.max(6, column.name.length, ...sample.map(({ cells }) => cells[index]?.length ?? 0))),
+        cell: (row) => (index === 0 ? <button type="button" class="link">{show(row, 0, 500) || "\"\""}</button> : show(row, index, 500)),
+    }));
+    return (
+        <div class="sql-scroll" role="group" aria-label="Result" tabIndex={0}>
+            <Table label="Rows" rows={newestFirst ? [...grid.rows].reverse() : grid.rows} columns={columns}
+                rowKey={(row) => String(row.id)} onPick={setPicked} />
+            {picked && (
+                <Dialog title="Row" wide onClose={() => setPicked(null)}>
+                    <dl class="pairs">
+                        {grid.columns.map(({ name, type }, index) => (
+                            <><dt title={type}>{visible(name)}</dt><dd class="text">{show(picked, index)}</dd></>
+                        ))}
+                    </dl>
+                </Dialog>
+            )}
+        </div>
+    );
+}
