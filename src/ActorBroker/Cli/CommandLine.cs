@@ -11,6 +11,7 @@ using ActorBroker.Cli.Records;
 using ActorBroker.Cli.Registry;
 using ActorBroker.Cli.Security;
 using ActorBroker.Cli.Settings;
+using ActorBroker.Cli.Sql;
 using ActorBroker.Cli.Standalone;
 using ActorBroker.Cli.Support;
 using ActorBroker.Cli.Topics;
@@ -30,7 +31,7 @@ internal static class CommandLine
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
         "verify-share-consumer",
-        "schemas", "connectors", "connect", "backup", "restore", "completion",
+        "schemas", "connectors", "connect", "sql", "backup", "restore", "completion",
     ];
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
@@ -130,6 +131,7 @@ internal static class CommandLine
         "connectors" => Connectors.ConnectorsCommand.Build(context),
         "schemas" => SchemasCommand.Build(context),
         "connect" => ConnectCommand.Build(context),
+        "sql" => SqlShellCommand.Build(context),
         "backup" => BackupCommand.Build(context),
         "restore" => RestoreCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),

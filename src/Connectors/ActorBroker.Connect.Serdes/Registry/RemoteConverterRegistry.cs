@@ -11,6 +11,9 @@ internal sealed class RemoteConverterRegistry : IConverterRegistry, IDisposable
 
     private readonly SchemaRegistryClient client;
 
+    /// <summary>Takes ownership of the client.</summary>
+    public RemoteConverterRegistry(SchemaRegistryClient client) => this.client = client;
+
     public RemoteConverterRegistry(RegistryConnectionOptions options, PluginContext context)
     {
         var login = options.UserInfo is { Length: > 0 } info ? info.Split(':', 2) : null;

@@ -1,0 +1,40 @@
+using ActorBroker.Cli.Options;
+using ActorBroker.Configuration;
+using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Queries;
+
+namespace ActorBroker.Cli.Sql;
+
+/// <summary>Reads <c>--set</c>, which accepts the names, units and ranges of the node's limits for one query.</summary>
+internal static class SqlLimitArguments
+{
+    public static SqlLimits Parse(string[] assignments)
+    {
+        var limits = SqlLimits.Default;
+        var known = Array.ConvertAll(
+            [limits.QueryMemory, limits.ResultRows, limits.ValueSize, limits.StatementSize, limits.Nesting, limits.RegexTime],
+            static limit => limit.Setting);
+        var names = Array.ConvertAll(assignments, static text => CommonOptions.Assignment(text, "--set").Key);
+        if (names.Except(known).FirstOrDefault() is { } unknown)
+        {
+            throw CommandException.Usage($"--set: unknown limit {unknown}. Use one of {string.Join(", ", known)}.");
+        }
+
+        try
+        {
+            if (names is not [])
+            {
+                limits = SqlQueryEnvironment.LimitsOf(OptionsLoader.Load(new SettingSources { Sets = assignments }).Options.Sql, limits);
+            }
+        }
+        catch (OptionsException error)
+        {
+            throw CommandException.Usage(error.Message);
+        }
+
+        // The default protects a broker. Here, rows are streamed to the user's own output.
+        return names.Contains(limits.ResultRows.Setting)
+            ? limits
+            : limits with { ResultRows = limits.ResultRows with { Value = long.MaxValue } };
+    }
+}

@@ -1,0 +1,179 @@
+using System.Diagnostics;
+
+namespace ActorBroker.Cli.Sql;
+
+internal enum SqlOutputFormat { Table, Json, Csv }
+
+/// <param name="Total">The number of offsets to read, or null if the query has no end.</param>
+internal sealed record SqlReadProgress(long Records, long? Total, long Skipped);
+
+/// <summary>Prints one statement's result on standard output, and its progress on standard error. Thread-safe.</summary>
+internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, bool isContinuous) : IDisposable
+{
+    private readonly Lock gate = new();
+    private readonly Stopwatch clock = Stopwatch.StartNew();
+    private SqlTextTable? table;
+    private string[]? jsonNames;
+    private long rows;
+    private long flushedRows;
+    private long progressDueMs = context.IsTerminal ? 500 : 2000;
+    private bool showsProgress;
+
+    public SqlOutputFormat Format => format;
+
+    /// <summary>Gets or sets the source of a query's progress. It is null for other statements.</summary>
+    public Func<SqlReadProgress>? Progress { get; set; }
+
+    /// <summary>Runs a statement, and meanwhile prints its buffered rows and its progress.</summary>
+    public async Task FollowAsync(Func<Task> statement)
+    {
+        var running = Task.Run(statement);
+        while (await Task.WhenAny(running, Task.Delay(200)) != running)
+        {
+            Refresh();
+        }
+
+        await running;
+    }
+
+    public void Header(IReadOnlyList<string> names)
+    {
+        using var scope = BeginWrite();
+        EndTable();
+        if (format == SqlOutputFormat.Table)
+        {
+            table = new(context.Out, names, context.IsTerminal ? System.Console.WindowWidth : 0);
+        }
+        else if (format == SqlOutputFormat.Json)
+        {
+            jsonNames = [.. names.Select(static name => $"{new SqlCell(name).ToJson()}:")];
+        }
+        else
+        {
+            WriteCsv(names.Select(static name => new SqlCell(name)));
+        }
+    }
+
+    public void Row(SqlCell[] cells, bool isTombstone = false)
+    {
+        using var scope = BeginWrite();
+        rows++;
+        if (table is not null)
+        {
+            table.Add(isTombstone ? [.. cells.Select(static cell => cell.Text is null ? new("<TOMBSTONE>") : cell)] : cells);
+        }
+        else if (jsonNames is not null)
+        {
+            context.Out.Write('{');
+            for (var i = 0; i < cells.Length; i++)
+            {
+                context.Out.Write(i == 0 ? "" : ",");
+                context.Out.Write(jsonNames[i]);
+                context.Out.Write(cells[i].ToJson());
+            }
+
+            context.Line(isTombstone ? ",\"@tombstone\":true}" : "}");
+        }
+        else
+        {
+            WriteCsv(cells);
+        }
+    }
+
+    /// <summary>Prints a line of JSON.</summary>
+    public void Json(string json)
+    {
+        using var scope = BeginWrite();
+        context.Line(json);
+    }
+
+    /// <summary>Prints text for people. It goes to standard error if standard output is JSON or CSV.</summary>
+    public void Message(string text)
+    {
+        using var scope = BeginWrite();
+        EndTable();
+        (format == SqlOutputFormat.Table ? context.Out : context.Error).WriteLine(SqlCell.PrintableLines(text));
+    }
+
+    public void Warn(string text)
+    {
+        using var scope = BeginWrite();
+        context.Warn(SqlCell.Printable(text));
+    }
+
+    public void Dispose()
+    {
+        using var scope = BeginWrite();
+        var isSummarized = table is not null && context.IsTerminal;
+        EndTable();
+        context.Out.Flush();
+        if (Progress?.Invoke() is { } read)
+        {
+            context.Warn(read.Skipped > 0 ? $"skipped {Count(read.Skipped, "record")} that could not be decoded." : null);
+            if (isSummarized)
+            {
+                var records = read.Records > 0 ? $", {Count(read.Records, "record")} read" : "";
+                context.Error.WriteLine($"({Count(rows, "row")}{records}, {clock.Elapsed.TotalSeconds:F2} s)");
+            }
+        }
+    }
+
+    private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
+
+    private Lock.Scope BeginWrite()
+    {
+        var scope = gate.EnterScope();
+        if (showsProgress)
+        {
+            showsProgress = false;
+            context.Error.Write("\r\e[K");
+        }
+
+        return scope;
+    }
+
+    private void Refresh()
+    {
+        using var scope = BeginWrite();
+        var isDue = clock.ElapsedMilliseconds >= progressDueMs;
+
+        // The layout of a redirected, finite result does not depend on timing.
+        if (rows > flushedRows && (isContinuous || (context.IsTerminal && isDue)))
+        {
+            flushedRows = rows;
+            table?.Flush();
+        }
+
+        context.Out.Flush();
+        if (!isDue || Progress?.Invoke() is not { } read)
+        {
+            return;
+        }
+
+        var scanned = !isContinuous && read.Total is > 0 and var total
+            ? $"Read {read.Records:N0} of {total:N0} records ({Math.Min(100, read.Records * 100 / total)}%)"
+            : null;
+        if (context.IsTerminal)
+        {
+            context.Error.Write($"{scanned ?? Count(rows, "row")}. Press Ctrl+C to stop.");
+            showsProgress = true;
+        }
+        else if (scanned is not null)
+        {
+            context.Error.WriteLine(scanned);
+            progressDueMs = clock.ElapsedMilliseconds + 2000;
+        }
+    }
+
+    private void EndTable()
+    {
+        table?.Flush();
+        table = null;
+    }
+
+    private void WriteCsv(IEnumerable<SqlCell> cells)
+    {
+        var line = string.Join(',', cells.Select(static cell => cell.ToCsv()));
+        context.Line(context.IsTerminal ? SqlCell.PrintableLines(line) : line);
+    }
+}

@@ -1,0 +1,13 @@
+using ActorBroker.Sql.Language.Syntax;
+
+namespace ActorBroker.Cli.Sql;
+
+/// <summary>The names that the user may see, as the service's <c>/completions</c> route returns them.</summary>
+internal sealed record SqlVocabulary(IReadOnlyList<string> Topics, IReadOnlyList<SqlKnownSource> Sources)
+{
+    public bool Declares(SqlName name) => Sources.Any(source => source.Name == name.Value);
+}
+
+internal sealed record SqlKnownSource(string Name, IReadOnlyList<SqlKnownColumn> Columns);
+
+internal sealed record SqlKnownColumn(string Name, string Type);
