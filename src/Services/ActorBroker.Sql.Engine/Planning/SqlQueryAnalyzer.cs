@@ -35,7 +35,7 @@ internal sealed class SqlQueryAnalyzer(SelectStatement query, SqlQueryScope scop
         var having = query.Having is null ? null : scope.Bind(query.Having);
         groups = PlanGroups(groupBy, having);
         var aggregation = groups?.ToStep(joins.Keys, having);
-        var selected = new SqlSelectList(scope, isPersistent).Expand(query.Items, partitionBy, BindSelected, TypeOf);
+        var selected = new SqlSelectExpander(scope, isPersistent).Expand(query.Items, partitionBy, BindSelected, TypeOf);
         var keys = (groups is null ? partitionBy : groupBy)?.Select(static SqlExpression[] (key) => [key]).ToArray() ?? joins.Keys;
         var outputs = PlanOutputs(selected, keys);
         var isStored = groups is not null || (first.IsTable && (isPersistent || where is not null));
@@ -158,7 +158,7 @@ internal sealed class SqlQueryAnalyzer(SelectStatement query, SqlQueryScope scop
     private SqlType TypeOf(SqlExpression bound) =>
         groups is null ? scope.Use(bound) : SqlQueryScope.Concrete(groups.Compiler.Compile(groups.Rewrite(bound)).Type, bound.Span);
 
-    private SqlPlanOutput[] PlanOutputs(List<SqlSelectedColumn> selected, SqlExpression[][] keys)
+    private SqlPlanOutput[] PlanOutputs(List<SqlExpandedColumn> selected, SqlExpression[][] keys)
     {
         var outputs = selected.Select(column => ToOutput(column, keys.Length)).ToArray();
         foreach (var (keyIndex, candidates) in keys.Index())
@@ -182,7 +182,7 @@ internal sealed class SqlQueryAnalyzer(SelectStatement query, SqlQueryScope scop
         return isPersistent ? [.. outputs.OrderBy(static output => output.KeyIndex ?? int.MaxValue)] : outputs;
     }
 
-    private SqlPlanOutput ToOutput(SqlSelectedColumn column, int keyCount)
+    private SqlPlanOutput ToOutput(SqlExpandedColumn column, int keyCount)
     {
         if (isPersistent)
         {

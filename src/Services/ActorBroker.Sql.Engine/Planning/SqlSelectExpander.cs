@@ -5,17 +5,17 @@ using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Planning;
 
-internal sealed record SqlSelectedColumn(string Name, SqlExpression Bound, SqlSpan Span);
+internal sealed record SqlExpandedColumn(string Name, SqlExpression Bound, SqlSpan Span);
 
 /// <summary>Expands the stars in a SELECT list and names its columns.</summary>
-internal sealed class SqlSelectList(SqlQueryScope scope, bool isPersistent)
+internal sealed class SqlSelectExpander(SqlQueryScope scope, bool isPersistent)
 {
     private readonly HashSet<string> taken = [.. scope.Sources.SelectMany(static source => source.Names)];
     private int nextNumber;
     private long expandedSize;
 
     /// <param name="newKeys">The bound expressions of PARTITION BY, if the query has that clause.</param>
-    public List<SqlSelectedColumn> Expand(
+    public List<SqlExpandedColumn> Expand(
         SqlList<SelectItem> items, SqlExpression[]? newKeys, Func<SqlExpression, SqlExpression> bind, Func<SqlExpression, SqlType> typeOf)
     {
         taken.UnionWith(items.OfType<SelectExpression>().Select(static item => item.Alias).OfType<string>());
@@ -35,26 +35,26 @@ internal sealed class SqlSelectList(SqlQueryScope scope, bool isPersistent)
         ];
     }
 
-    private IEnumerable<SqlSelectedColumn> Fields(SqlExpression target, SqlType type, SqlSpan span)
+    private IEnumerable<SqlExpandedColumn> Fields(SqlExpression target, SqlType type, SqlSpan span)
     {
         // The plan repeats the target for each field.
         expandedSize += (long)type.Fields.Length * SqlFormatter.Format(target).Length;
         scope.Limits.StatementSize.Check(expandedSize, "The statement, with ->* expanded,", span);
         return type.Kind == SqlTypeKind.Struct
-            ? type.Fields.Select(field => new SqlSelectedColumn(field.Name, new SqlFieldAccess(target, field.Name) { Span = span }, span))
+            ? type.Fields.Select(field => new SqlExpandedColumn(field.Name, new SqlFieldAccess(target, field.Name) { Span = span }, span))
             : throw new SqlException($"->* requires a STRUCT, not {type}.", span);
     }
 
-    private SqlSelectedColumn Single(SqlExpression bound, string? alias, SqlSpan span) => new(alias ?? NameOf(bound), bound, span);
+    private SqlExpandedColumn Single(SqlExpression bound, string? alias, SqlSpan span) => new(alias ?? NameOf(bound), bound, span);
 
-    private IEnumerable<SqlSelectedColumn> Star(SelectAllColumns star, SqlExpression[]? newKeys)
+    private IEnumerable<SqlExpandedColumn> Star(SelectAllColumns star, SqlExpression[]? newKeys)
     {
         var isJoin = scope.Sources.Count > 1;
         var columns = (
             from source in star.Qualifier is null ? scope.Sources : [scope.SourceNamed(star.Qualifier, star.Span)]
             from name in NamesOf(source.Source, keysLast: newKeys is not null && !isJoin, withBounds: isJoin || !isPersistent)
             let column = new SqlColumnReference(source.Qualifier, name) { Span = star.Span }
-            select new SqlSelectedColumn(isJoin ? $"{source.Alias}_{name}" : name, column, star.Span)).ToList();
+            select new SqlExpandedColumn(isJoin ? $"{source.Alias}_{name}" : name, column, star.Span)).ToList();
         if (isJoin && star.Qualifier is not null)
         {
             return columns;
