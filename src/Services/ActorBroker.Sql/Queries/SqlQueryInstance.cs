@@ -58,10 +58,10 @@ internal sealed class SqlQueryInstance(
         {
             (deployed, errors, healthyFromMs) = (entry, [], 0);
             using var replaced = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            var supervision = SuperviseAsync(state.Catalog.Queries[id].Plan, entry, replaced.Token);
+            var attempts = SuperviseAsync(state.Catalog.Queries[id].Plan, entry, replaced.Token);
             await log.Changed.UntilAsync(() => IsOutdated, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await replaced.CancelAsync();
-            await supervision.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await attempts.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
