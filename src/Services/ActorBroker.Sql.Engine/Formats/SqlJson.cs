@@ -25,9 +25,6 @@ internal static class SqlJson
     public static void Write(Utf8JsonWriter writer, object? value, SqlType type) =>
         writer.WriteRawValue(Append(GetBuffer(), value, type, SqlJsonStyle.Readable).Written, skipInputValidation: true);
 
-    public static void WriteStored(Utf8JsonWriter writer, object? value, SqlType type) =>
-        writer.WriteRawValue(Append(GetBuffer(), value, type, SqlJsonStyle.Stored).Written, skipInputValidation: true);
-
     public static string ToText(object? value, SqlType type) =>
         Encoding.UTF8.GetString(Append(GetBuffer(), value, type, SqlJsonStyle.Readable).Written);
 
