@@ -51,6 +51,11 @@ public sealed class RestCaseTests : IAsyncLifetime
         await SettleAsync();
         foreach (var record in expected.Input)
         {
+            if (record.Key is null)
+            {
+                await AllowKeylessRecordsAsync(record.Topic);
+            }
+
             await producer.ProduceAsync(record);
             await SettleAsync();
         }
@@ -70,6 +75,17 @@ public sealed class RestCaseTests : IAsyncLifetime
 
     private static SqlType StructOf(IEnumerable<JsonNode?> fields) =>
         SqlType.Struct(fields.Select(static field => new SqlField((string)field!["name"]!, TypeOf(field["schema"]!))));
+
+    /// <summary>CREATE TABLE creates a compacted topic, which would reject the record before any query sees it.</summary>
+    private async Task AllowKeylessRecordsAsync(string topic)
+    {
+        var changes = new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>>
+        {
+            [ConfigResource.Topic(topic)] = [new("cleanup.policy", ConfigOperation.Set, "delete")],
+        };
+        (await kafka.Admin.AlterConfigsAsync(changes))[0].ThrowIfFailed();
+        await kafka.SettleAsync();
+    }
 
     private async Task<SqlCaseSink> SinkOfAsync(string topic)
     {
