@@ -130,9 +130,19 @@ internal sealed class SqlBoundCall
         var result = pattern.Arguments[^1].Name;
         return binder.BindLambda(lambda, types[..^1], body =>
             types[^1] == SqlType.Null && match.Variables.TryAdd(result, body.Type) ? body
+            : LosesDigits(body.Type, types[^1]) ? throw new SqlException(
+                $"The lambda returns {body.Type}, but the initial state has the type {types[^1]}. "
+                + $"Widen the initial state, as in CAST(0 AS {body.Type}).",
+                body.Span)
             : SqlCoercion.CanAssign(body.Type, types[^1]) ? body.ConvertTo(types[^1])
             : throw body.Mismatch(types[^1]));
     }
+
+    // A sum of decimals is always wider than its operands, so REDUCE narrows it to the type that the user chose for the
+    // state. The type of a literal is no such choice: 0.0 is a DECIMAL(2, 1), which overflows at 10.
+    private bool LosesDigits(SqlType result, SqlType state) =>
+        result.IsNumeric && state.IsNumeric && !SqlCoercion.CanWiden(result, state)
+        && (state.Kind != SqlTypeKind.Decimal || result == SqlType.Double || call.Arguments.OfType<SqlDecimalLiteral>().Any());
 
     private object? Invoke(SqlFunctionBody body, object?[] row)
     {

@@ -61,6 +61,7 @@ public sealed class SqlExpressionTests
     [InlineData("TRANSFORM(MAP('a' := 1), (k, v) => v, (k, v) => k)", "MAP<INTEGER, STRING>", "{1=a}")]
     [InlineData("REDUCE(FILTER(MAP('a' := 1, 'b' := 2), (k, v) => v > 1), city, (s, k, v) => s + k)", "STRING", "Grazb")]
     [InlineData("REDUCE(CAST(NULL AS ARRAY<INT>), n, (s, x) => s + x)", "INTEGER", "7")]
+    [InlineData("REDUCE(ARRAY[9.25, 4.5], CAST(0 AS DECIMAL(6, 2)), (s, x) => s + x)", "DECIMAL(6, 2)", "13.75")]
     public void An_expression_has_a_type_and_a_value(string sql, string type, string value)
     {
         var expression = Compile(sql);
@@ -97,6 +98,9 @@ public sealed class SqlExpressionTests
     [InlineData("FILTER(xs, (x, y) => TRUE)", 12, "one parameter")]
     [InlineData("1 + SUM(n)", 5, "not allowed here")]
     [InlineData("LEAST(MAP('a' := 1))", 1, "cannot be ordered")]
+    [InlineData("REDUCE(xs, 0.0, (s, x) => s + SQRT(x))", 27, "CAST(0 AS DOUBLE)")]
+    [InlineData("REDUCE(xs, 0.0, (s, x) => s + x)", 27, "CAST(0 AS DECIMAL(12, 1))")]
+    [InlineData("REDUCE(xs, 0, (s, x) => s + ROWTIME)", 25, "CAST(0 AS BIGINT)")]
     public void An_invalid_expression_is_rejected_with_its_position(string sql, int column, string message)
     {
         var error = Assert.Throws<SqlException>(() => Compile(sql));
