@@ -99,6 +99,8 @@ internal sealed class SqlJoinPlanner(SqlQueryScope scope, IReadOnlyList<int> par
             _ when Right.Keys.Length > 1 => $"{Right.Source.Name} has several key columns, so it cannot be joined. Use one STRUCT key.",
             _ when !isRightKey => $"The join must be on the primary key of the table, {Right.Alias}.{Right.Keys[0].Name}.",
             SqlJoinMethod.StreamTable when keepsRight => "A stream-table join must be an inner or left join.",
+            SqlJoinMethod.ForeignKey when keepsRight && scope.SyntheticKey is { Name: var key } =>
+                $"The key of the preceding join is {key}. Join on {key}, or use an inner or left join.",
             SqlJoinMethod.ForeignKey when keepsRight => "A foreign-key join must be an inner or left join.",
             _ => null,
         };

@@ -130,19 +130,19 @@ internal sealed class SqlQueryAnalyzer(SelectStatement query, SqlQueryScope scop
 
     private SqlAggregatePlanner? PlanGroups(SqlExpression[] keys, SqlExpression? having)
     {
-        var calls = query.Items
+        var expressions = query.Items
             .Select(static item => (item as SelectExpression)?.Expression ?? (item as SelectAllFields)?.Target)
             .OfType<SqlExpression>()
             .Select(BindSelected)
             .Append(having)
-            .SelectMany(SqlAggregatePlanner.CallsIn)
-            .Distinct()
             .ToArray();
+        var calls = expressions.SelectMany(SqlAggregatePlanner.CallsIn).Distinct().ToArray();
         var window = query.Window is null ? null : SqlWindowRules.Plan(query.Window, query.Emit == SqlEmit.Final);
-        if (calls is [] && keys is not [] && window is null)
+        var written = expressions.SelectMany(static expression => expression?.DescendantsAndSelf().OfType<SqlCall>() ?? []);
+        if (written.FirstOrDefault(static call => SqlFunctionRegistry.Default.Find(call.Name) is null) is { } unknown)
         {
-            // A misspelt aggregate function gets its own error.
-            query.Items.OfType<SelectExpression>().ToList().ForEach(item => scope.Use(BindSelected(item.Expression)));
+            // This throws with a suggestion. A misspelt aggregate would otherwise look like a mistake in GROUP BY.
+            scope.Compiler.Compile(unknown);
         }
 
         return (keys, calls) switch

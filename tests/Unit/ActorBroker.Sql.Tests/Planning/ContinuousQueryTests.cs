@@ -48,6 +48,15 @@ public sealed class ContinuousQueryTests
     }
 
     [Fact]
+    public void A_second_full_join_uses_the_synthetic_key_of_the_first()
+    {
+        const string Query = "CREATE TABLE r AS SELECT ROWKEY, x, y, z FROM t FULL JOIN u ON t.id = u.id FULL JOIN v ON v.id = ";
+        catalog.Execute($"CREATE TABLE v (id STRING PRIMARY KEY, z INT) {PlannedCatalog.With("v")}");
+        Assert.Contains("Join on ROWKEY", Assert.Throws<SqlException>(() => catalog.Execute(Query + "t.id")).Message);
+        Assert.Equal("k:,,3 k:,2,3 k:1,2,3", PlanRun.Of(catalog.Execute(Query + "ROWKEY").Query!.Plan, "v:k:3 u:\"k\":2 t:k:,1"));
+    }
+
+    [Fact]
     public void A_column_that_is_not_read_is_not_decoded() =>
         Assert.Equal("p", PlanRun.Of(catalog.Push("SELECT tag FROM a EMIT CHANGES"), "a:k:p,not-a-number"));
 
