@@ -78,7 +78,23 @@ public sealed class SqlAggregateTests
     [InlineData("AVG(n)", "[2.0, 8.0]")]
     [InlineData("CORRELATION(n, n / 2)", "[2.0, 4.0, 2.0, 8.0, 2.0, 4.0]")]
     [InlineData("COUNT_DISTINCT(n)", "LPuauMCbNmgpl6pJzVd6mQ==")]
+    [InlineData("COUNT(*)", "2")]
+    [InlineData("SUM(n)", "8")]
+    [InlineData("MAX(n)", "6")]
+    [InlineData("SUM(DISTINCT n)", "[2, 6]")]
+    [InlineData("STDDEV_SAMPLE(n)", "[2.0, 4.0, 0.0, 8.0, 0.0, 0.0]")]
+    [InlineData("COLLECT_LIST(n)", "[2, 6]")]
+    [InlineData("COLLECT_SET(n)", "[2, 6]")]
+    [InlineData("HISTOGRAM(CAST(n AS STRING))", "{2=1, 6=1}")]
+    [InlineData("TOPK(n, 2)", "[6, 2]")]
+    [InlineData("TOPK(n, -n, 1)", "[Struct{sort_col=6,col0=-6}]")]
     public void The_stored_state_is_stable(string sql, string state) => Assert.Equal(state, SqlValues.ToText(Fold(Compile(sql), [2, 6])));
+
+    [Theory]
+    [InlineData("EARLIEST_BY_OFFSET(n)", 2)]
+    [InlineData("LATEST_BY_OFFSET(n)", 6)]
+    public void A_value_by_offset_is_stored_with_its_sequence_number(string sql, int value) =>
+        Assert.Matches($@"^\[Struct\{{SEQUENCE=\d{{18}},VALUE={value}\}}\]$", SqlValues.ToText(Fold(Compile(sql), [2, 6])));
 
     [Theory]
     [InlineData("COLLECT_LIST(n)")]
