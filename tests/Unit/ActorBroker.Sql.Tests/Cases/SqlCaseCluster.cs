@@ -15,6 +15,7 @@ namespace ActorBroker.Sql.Tests;
 internal sealed class SqlCaseCluster : IDisposable
 {
     private readonly Dictionary<string, SqlTopicSpec> topics = [];
+    private readonly Dictionary<string, SqlSource> sourcesByTopic = [];
     private readonly Dictionary<string, string> variables = new(StringComparer.OrdinalIgnoreCase);
     private readonly OrderedDictionary<string, RunningQuery> queries = [];
     private readonly FormatTestRegistry registry = new();
@@ -42,10 +43,15 @@ internal sealed class SqlCaseCluster : IDisposable
         }
     }
 
+    public SqlStatement Parse(string text) => SqlParser.ParseStatement(text, null, variables);
+
     public async Task ExecuteAsync(string text)
     {
-        switch (SqlParser.ParseStatement(text, null, variables))
+        switch (Parse(text))
         {
+            case SetStatement { Name: "auto.offset.reset", Value: "earliest" }:
+                // Every case runs with this setting.
+                break;
             case DefineStatement define:
                 variables[define.Name] = define.Value;
                 break;
@@ -84,7 +90,7 @@ internal sealed class SqlCaseCluster : IDisposable
 
     public SqlCaseSink SinkOf(string topic)
     {
-        var sink = catalog.Sources.Values.First(source => source.Topic == topic);
+        var sink = sourcesByTopic[topic];
         var isSession = sink.Window?.Kind == SqlKeyWindowKind.Session;
         return new(SqlSchemaCodec.TypeOf(sink.KeyPart), SqlSchemaCodec.TypeOf(sink.ValuePart), isSession, sink.Window?.SizeMs);
     }
@@ -100,6 +106,12 @@ internal sealed class SqlCaseCluster : IDisposable
 
         catalog = command.IsEmpty ? catalog : catalog.Apply(SqlCommand.FromJson(command.ToJson()));
         queries.Keys.Except(catalog.Queries.Keys).ToList().ForEach(id => Stop(id));
+        if (command.Source is { } source)
+        {
+            // A topic's records are still compared after its stream or table is dropped.
+            sourcesByTopic[source.Topic] = source;
+        }
+
         if (command.TopicToCreate is { } created)
         {
             topics[created.Name] = created;

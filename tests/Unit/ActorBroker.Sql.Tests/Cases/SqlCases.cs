@@ -41,15 +41,15 @@ public sealed class SqlCases
 
         foreach (var query in expected.Queries)
         {
-            await CheckQueryAsync(query, cluster.Context);
+            await CheckQueryAsync(query, cluster);
         }
     }
 
-    private static async Task CheckQueryAsync(JsonNode query, SqlQueryContext context)
+    private static async Task CheckQueryAsync(JsonNode query, SqlCaseCluster cluster)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var statement = SqlParser.ParseStatement((string)query["sql"]!);
-        await using var result = await SqlQueries.OpenAsync(statement, context, timeout.Token);
+        var statement = cluster.Parse((string)query["sql"]!);
+        await using var result = await SqlQueries.OpenAsync(statement, cluster.Context, timeout.Token);
         var isPush = result.Kind == SqlQueryKind.Push;
         var isEndless = isPush && statement is SelectStatement { Limit: null };
         var rows = new List<JsonNode>();
