@@ -33,6 +33,20 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
     }
 
     [Fact]
+    public async Task A_replaced_aggregation_keeps_its_state()
+    {
+        const string create = "CREATE OR REPLACE TABLE TIPPED AS SELECT K, SUM(V) AS V";
+        await admin.RunAsync($"{Stream("TIPS")} {create} FROM TIPS GROUP BY K;");
+        await ProduceAsync("TIPS", 5);
+        await admin.QueryOfAsync("TIPPED", query => (long?)query["lag"] == 0 && (long)query["stateBytes"]! > 0);
+        await admin.RunAsync($"{create}, SUM(V) * 2 AS TWICE FROM TIPS WHERE V > 9 GROUP BY K;");
+        await ProduceAsync("TIPS", 1, 10);
+
+        await ReadUntilAsync("TIPPED", 15);
+        Assert.Contains("[15,30]", await admin.RunAsync("SELECT V, TWICE FROM TIPPED WHERE K = 'k';", path: "/query"));
+    }
+
+    [Fact]
     public async Task A_paused_query_serves_pull_queries_and_catches_up_when_resumed()
     {
         await admin.RunAsync($"{Stream("SALES")} CREATE TABLE SUMS AS SELECT K, SUM(V) AS V FROM SALES GROUP BY K;");
