@@ -10,19 +10,19 @@ namespace ActorBroker.Cli.Sql;
 /// <summary>Multi-line input and completion for the line editor.</summary>
 internal sealed partial class SqlPromptCallbacks(SqlShellSession session) : PromptCallbacks
 {
-    private static readonly TimeSpan MaxTypingDelay = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan MaxTypingDelay = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, Task<IReadOnlyList<SqlKnownColumn>>> sampled = [];
-    private Task<SqlVocabulary>? vocabulary;
+    private Task<SqlVocabulary> vocabulary = session.GetVocabularyAsync(CancellationToken.None);
     private bool isEmpty;
 
     [GeneratedRegex(@"\b(?:FROM|JOIN|INTO|PRINT|DESCRIBE)\s+[`""]?([\w.-]*)", RegexOptions.IgnoreCase)]
     private static partial Regex SourceName { get; }
 
-    /// <summary>Discards the cached names, which a statement may have changed.</summary>
+    /// <summary>Reloads the names in the background, because a statement may have changed them.</summary>
     public void Refresh()
     {
-        vocabulary = null;
+        vocabulary = session.GetVocabularyAsync(CancellationToken.None);
         sampled.Clear();
     }
 
@@ -51,7 +51,6 @@ internal sealed partial class SqlPromptCallbacks(SqlShellSession session) : Prom
     protected override async Task<IReadOnlyList<CompletionItem>> GetCompletionItemsAsync(
         string text, int caret, TextSpan spanToBeReplaced, CancellationToken cancellationToken)
     {
-        await WaitBrieflyAsync(vocabulary is null ? vocabulary = session.GetVocabularyAsync(CancellationToken.None) : Task.CompletedTask);
         var known = vocabulary.IsCompletedSuccessfully ? await vocabulary : new([], []);
         var names = SourceAt(text, caret) is not null
             ? known.Sources.Select(static source => SqlFormatter.Name(source.Name)).Concat(known.Topics)

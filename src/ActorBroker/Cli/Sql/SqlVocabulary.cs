@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Sql.Language.Syntax;
 
 namespace ActorBroker.Cli.Sql;
@@ -10,4 +11,4 @@ internal sealed record SqlVocabulary(IReadOnlyList<string> Topics, IReadOnlyList
 
 internal sealed record SqlKnownSource(string Name, IReadOnlyList<SqlKnownColumn> Columns);
 
-internal sealed record SqlKnownColumn(string Name, string Type);
+internal sealed record SqlKnownColumn([property: JsonPropertyName("name")] string Name, [property: JsonPropertyName("type")] string Type);

@@ -25,6 +25,10 @@ public sealed class SqlShellCommandTests(SqlShellCommandTests.Broker broker) : I
     }
 
     [Fact]
+    public async Task Describe_lists_the_sampled_columns_of_a_topic() => Assert.Equal(
+        "NAME,TYPE\nCITY,STRING\nN,BIGINT\n", (await broker.RunAsync([], "sql", broker.Service, "--csv", "-e", "DESCRIBE sales")).Output);
+
+    [Fact]
     public async Task A_UTF16_script_uses_the_service_and_stops_at_its_first_error()
     {
         var script = """
@@ -45,7 +49,7 @@ public sealed class SqlShellCommandTests(SqlShellCommandTests.Broker broker) : I
     }
 
     [Theory]
-    [InlineData(1, "Did you mean", "-e", "SELECT * FROM sails")]
+    [InlineData(1, "Did you mean", "-e", "SELECT * FROM saless")]
     [InlineData(1, "needs the SQL service", "-e", "SHOW STREAMS")]
     [InlineData(1, "Line 1, column 1: Unknown property", "-e", "SET 'a' = 'b'")]
     [InlineData(1, "sql.max-result-rows", "-e", Totals, "--set", "sql.max-result-rows=1")]
