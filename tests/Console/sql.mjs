@@ -7,7 +7,13 @@ export async function sql({ browser, base, cluster, check, eventually, get }) {
     const { page, complaints, close } = await open(browser, base);
     const editor = page.getByRole("textbox", { name: "SQL statements" });
     const click = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
-    const run = (text) => editor.fill(text).then(() => editor.press("Control+Enter"));
+    const run = async (text) => {
+        // When Chromium replaces highlighted text itself, it tries to add an inline style, which the page's policy blocks.
+        await editor.press("Control+a");
+        await editor.press("Backspace");
+        await editor.fill(text);
+        await editor.press("Control+Enter");
+    };
     const inspect = async (view) => {
         complaints.push(...await barriers(page), ...await overflow(page) > 0 ? [`${view} is too wide`] : []);
         await page.screenshot({ path: join(root, `artifacts/console/sql-${view}.png`) });
