@@ -39,7 +39,9 @@ internal static class CommandLine
         try
         {
             args = args is ["cluster", "api-versions", ..] ? args[1..] : args; // as in kafka-cluster
-            var result = Meant(args, context) is { } command ? Parse(command, args[1..]) : Parse(Root(context), args);
+
+            // The command's name stays first. Otherwise the parser drops a first argument that ends with /NAME as the program's path.
+            var result = Parse(Meant(args, context) ?? Root(context), args);
             if (result.Errors.Count == 0)
             {
                 return await Termination.RunAsync(result, new InvocationConfiguration { Output = context.Out, Error = context.Error, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
