@@ -115,7 +115,7 @@ internal sealed class SqlShellCommand(CommandContext context)
         var buffer = GC.AllocateUninitializedArray<byte>(TextInput.MaxDataBytes + 1);
         var length = input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
         return length < buffer.Length
-            ? TextInput.Decode(buffer.AsSpan(0, length))
+            ? TextInput.Decode(TextInput.ToByteEncoding(buffer.AsMemory(0, length)).Span).Replace("\r\n", "\n", StringComparison.Ordinal)
             : throw CommandException.Usage($"the script is larger than {TextInput.MaxDataBytes >> 20} MiB. Split it into several scripts.");
     }
 }
