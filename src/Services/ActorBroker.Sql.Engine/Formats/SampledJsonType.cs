@@ -55,6 +55,20 @@ internal sealed class SampledJsonType
         }
     }
 
+    /// <summary>Returns the fields with numeric types that can also read the sampled numbers. Nothing else changes.</summary>
+    public IReadOnlyList<SqlField> Widen(IEnumerable<SqlField> fields) => [.. fields.Select(field =>
+        members.TryGetValue(field.Name, out var member) || members.TryGetValue(field.Name.ToUpperInvariant(), out member)
+            ? field with { Type = member.Widen(field.Type) }
+            : field)];
+
+    private SqlType Widen(SqlType type) => type.Kind switch
+    {
+        SqlTypeKind.Array when element is not null => SqlType.Array(element.Widen(type.Element)),
+        SqlTypeKind.Struct => SqlType.Struct(Widen(type.Fields)),
+        SqlTypeKind.Map => SqlType.Map(type.Key, members.Values.Aggregate(type.Value, static (value, member) => member.Widen(value))),
+        _ => IsNumeric(type.Kind) && IsNumeric(kind) && kind > type.Kind ? Type : type,
+    };
+
     private static bool IsNumeric(SqlTypeKind kind) => kind is SqlTypeKind.BigInt or SqlTypeKind.Decimal or SqlTypeKind.Double;
 
     private static SqlTypeKind KindOf(JsonElement value) => value.ValueKind switch

@@ -35,6 +35,14 @@ internal static class SqlSampler
         }
     }
 
+    /// <summary>Returns the part with numeric types that can read one more record, or null if no type changes.</summary>
+    public static SqlRecordPart? Widen(SqlRecordPart part, ReadOnlyMemory<byte>? record)
+    {
+        var root = new SampledJsonType();
+        return part.IsSampled && record is { } bytes && TryAdd(root, JsonRowReader.Unframe(bytes.Span))
+            && root.Widen(part.Columns) is var columns && !columns.SequenceEqual(part.Columns) ? part with { Columns = columns } : null;
+    }
+
     private static async Task<SqlRecordPart?> FromRegistryAsync(
         SqlRecordPart part, IReadOnlyList<ReadOnlyMemory<byte>> samples, IConverterRegistry registry, CancellationToken cancellation)
     {

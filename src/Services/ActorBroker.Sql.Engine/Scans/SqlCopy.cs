@@ -62,6 +62,7 @@ internal sealed class SqlCopy(SqlCopyEncoder encoder, NewTopic target, bool crea
 
     private async IAsyncEnumerable<IEnumerable<SqlResultRow>> RunAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
+        encoder = await encoder.SettleTypesAsync(cancellation);
         foreach (var part in encoder.Schemas)
         {
             await SqlSchemas.RegisterAsync(part, context.Registry, default, cancellation);

@@ -55,10 +55,28 @@ internal sealed class SqlCopyEncoder
 
     private SqlSpan Span => scan.SelectList.Query.Span;
 
+    private bool IsWidened => !ReferenceEquals(scan.Source, source);
+
+    /// <summary>Returns the encoder to use. Before sampled types become a schema, a dry run finds those that must be wider.</summary>
+    public async Task<SqlCopyEncoder> SettleTypesAsync(CancellationToken cancellation)
+    {
+        if (!source.Value.IsSampled || target.Declared is not null
+            || Schemas.TrueForAll(static part => part.IsKey || part.Format.Kind == SqlFormatKind.Json))
+        {
+            return this;
+        }
+
+        await Rows.ReadAsync(cancellation).LongCountAsync(cancellation);
+        scan.Progress.Rewind();
+        return new(scan, target);
+    }
+
     public ProducerRecord Encode(object?[] row)
     {
         var time = timeSlot is { } slot ? row[slot] : null;
-        var timeMs = time is DateTime stamp ? SqlTimes.ToMillis(stamp) : time as long? ?? time as int?;
+        var timeMs = time is DateTime stamp ? SqlTimes.ToMillis(stamp)
+            : time is null or long ? (long?)time
+            : (long?)Convert(time, SqlType.Double, new("ROWTIME", SqlType.BigInt));
         var key = writeKey is null ? (byte[]?)row[SourceKey] : writeKey(row);
         if (timeMs < 0 || (key is null && target.Declared is { IsTable: true }))
         {
@@ -203,6 +221,7 @@ internal sealed class SqlCopyEncoder
     private Func<object?[], byte[]?> WriteAs(SqlRecordPart part, List<SqlSelectedColumn> items)
     {
         List<string> names = [.. part.Columns.Select(static column => column.Name)];
+        var acceptsWider = target.Declared is null && part is { IsKey: false, Format.Kind: SqlFormatKind.Json };
         var readers = new Func<object?[], object?>?[names.Count];
         foreach (var (item, type) in items.Zip(TypesOf(items)))
         {
@@ -216,7 +235,8 @@ internal sealed class SqlCopyEncoder
             }
 
             var (slot, column) = (Compute(item), part.Columns[index]);
-            readers[index] = type == column.Type ? row => row[slot] : row => Convert(row[slot], type, column);
+            var isSameType = type == column.Type;
+            readers[index] = row => isSameType && (acceptsWider || !IsWidened) ? row[slot] : Convert(row[slot], type, column);
         }
 
         Schemas.Add(part);

@@ -17,6 +17,8 @@ internal sealed class SqlQueryMemory(SqlLimits limits, Action<long>? resized = n
 
     public void Release(object?[] row) => Resize(-EntryBytes - SqlValues.EstimateSize(row, limit.Value));
 
+    public void ReleaseAll() => Resize(-usedBytes);
+
     public void Resize(long changeBytes)
     {
         usedBytes += changeBytes;

@@ -1,10 +1,14 @@
 using ActorBroker.Client;
+using ActorBroker.Model;
 
 namespace ActorBroker.Sql.Engine.Scans;
 
 /// <summary>The counters of a transient query. Only the query writes them; any thread may read them.</summary>
 internal sealed class SqlQueryProgress(Action<Exception, ConsumeResult?>? onError)
 {
+    private readonly Dictionary<TopicPartition, long> lastErrorOffsets = [];
+    private Dictionary<TopicPartition, long> reportedOffsets = [];
+
     public long Records { get; private set; }
 
     public long Bytes { get; private set; }
@@ -28,8 +32,21 @@ internal sealed class SqlQueryProgress(Action<Exception, ConsumeResult?>? onErro
         Bytes += (record?.Key?.Length ?? 0) + (record?.Value?.Length ?? 0);
     }
 
+    /// <summary>Starts another pass over the same records, in which their errors are not reported again.</summary>
+    public void Rewind() => (Records, Bytes, reportedOffsets) = (0, 0, new(lastErrorOffsets));
+
     public void Report(Exception error)
     {
+        if (Current is { } current)
+        {
+            if (current.Offset <= reportedOffsets.GetValueOrDefault(current.Partition, -1))
+            {
+                return;
+            }
+
+            lastErrorOffsets[current.Partition] = current.Offset;
+        }
+
         if ((error is FormatException && ++Skipped == 1) || FirstError is null)
         {
             FirstError = Current is { } record ? $"{record.Partition} at offset {record.Offset}: {error.Message}" : error.Message;

@@ -40,7 +40,7 @@ internal sealed class SqlRecordDecoder
     }
 
     /// <summary>Returns false if the record is malformed, or is a stream's record without a value.</summary>
-    public bool TryRead(ConsumeResult record, object?[] row, SqlQueryProgress? progress)
+    public bool TryRead(ConsumeResult record, object?[] row, Action<FormatException>? onError)
     {
         try
         {
@@ -64,7 +64,7 @@ internal sealed class SqlRecordDecoder
         }
         catch (FormatException error)
         {
-            progress?.Report(error);
+            onError?.Invoke(error);
             return false;
         }
     }

@@ -13,8 +13,11 @@ internal sealed class SqlScan
 {
     private readonly SelectStatement query;
     private readonly SqlOffsetRange[] ranges;
-    private readonly SqlCompiledExpression? condition;
     private readonly Action<SqlValueException> onError;
+    private SqlCompiledExpression? condition;
+
+    // Set when reading stops at a number that the sampled types cannot hold.
+    private SqlScanSource? wider;
 
     private SqlScan(SelectStatement query, SqlScanSource source, SqlOffsetRange[] ranges, SqlQueryContext context)
     {
@@ -22,12 +25,13 @@ internal sealed class SqlScan
         Progress = new(context.OnError) { Total = IsPush || source.Source.IsTable ? null : ranges.Sum(static range => range.Length) };
         onError = Progress.Report;
         SelectList = SqlSelectList.Expand(query, source, context);
-        condition = query.Where is null ? null : context.CreateCompiler(source.Resolve, source.IsTopic).CompileCondition(query.Where);
+        condition = CompileCondition();
     }
 
     public SqlQueryContext Context { get; }
 
-    public SqlScanSource Source { get; }
+    /// <summary>Gets the source. It is replaced when a record needs wider types than the sample did.</summary>
+    public SqlScanSource Source { get; private set; }
 
     public SqlSelectList SelectList { get; }
 
@@ -69,7 +73,7 @@ internal sealed class SqlScan
     public SqlQueryResult Select(SqlSelectList list, int[] carried, SqlLimit? maxRows)
     {
         var pipeline = new SqlScanPipeline(list, this, carried);
-        var rows = pipeline.RunAsync(Source.Source.IsTable ? ReadTableAsync() : ReadTopicAsync(pipeline.Scope));
+        var rows = Source.Source.IsTable ? pipeline.RunAsync(ReadTableAsync()) : RunAsync(pipeline, () => new(list, this, carried));
         return new(IsPush ? SqlQueryKind.Push : SqlQueryKind.Pull, pipeline.Columns, Progress, rows)
         {
             Limit = query.Limit,
@@ -90,6 +94,51 @@ internal sealed class SqlScan
         }
     }
 
+    private SqlCompiledExpression? CompileCondition() =>
+        query.Where is null ? null : Context.CreateCompiler(Source.Resolve, Source.IsTopic).CompileCondition(query.Where);
+
+    /// <summary>After a type is widened, a query that groups or sorts starts again. Any other continues at the same record.</summary>
+    private async IAsyncEnumerable<IEnumerable<SqlResultRow>> RunAsync(
+        SqlScanPipeline pipeline, Func<SqlScanPipeline> compile, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        var positions = new long[ranges.Select(static range => range.Partition.Partition + 1).DefaultIfEmpty().Max()];
+        while (true)
+        {
+            var chunks = pipeline.RunAsync(ReadTopicAsync(pipeline.Scope, positions, cancellation), cancellation);
+            await foreach (var chunk in chunks)
+            {
+                yield return chunk;
+                if (wider is not null)
+                {
+                    break;
+                }
+            }
+
+            if (wider is null)
+            {
+                yield break;
+            }
+
+            (Source, wider, var previous) = (wider, null, pipeline);
+            try
+            {
+                (condition, pipeline) = (CompileCondition(), compile());
+            }
+            catch (SqlException error) when (Progress.Current is { } record)
+            {
+                throw new SqlException(
+                    $"A number in {record.Partition} at offset {record.Offset} is not a BIGINT. {error.Message}", error.Span, error);
+            }
+
+            pipeline.Replace(previous);
+            if (pipeline.IsBlocking)
+            {
+                Array.Clear(positions);
+                Progress.Rewind();
+            }
+        }
+    }
+
     private async IAsyncEnumerable<IEnumerable<object?[]>> ReadTableAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var lookup = SqlTableLookup.For(Source.Source, query.Where, Context);
@@ -105,8 +154,9 @@ internal sealed class SqlScan
         }
     }
 
+    /// <param name="positions">The next offset of each partition, which this method advances.</param>
     private async IAsyncEnumerable<IEnumerable<object?[]>> ReadTopicAsync(
-        SqlScanScope scope, [EnumeratorCancellation] CancellationToken cancellation = default)
+        SqlScanScope scope, long[] positions, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         // The condition's columns are decoded first, and the others only for records that match. A query on the raw
         // value must see malformed records, since that is how they are found and repaired.
@@ -117,22 +167,42 @@ internal sealed class SqlScan
         var first = new SqlRecordDecoder(Source, tested, validates: testsValue, Context.Registry);
         var rest = new SqlRecordDecoder(Source, scope.Reads.Except(tested), validates: !testsValue && !isRaw, Context.Registry);
         var row = new object?[scope.Width];
+        Action<FormatException> onMalformed = WidenOrReport;
+        var unread = Array.ConvertAll(ranges, range => range with { Start = Math.Max(range.Start, positions[range.Partition.Partition]) });
         await foreach (var records in IsPush
-            ? new SqlTopicTail(Context, ranges).ReadAsync(cancellation)
-            : new SqlTopicScanner(Context).ReadAsync(ranges, cancellation))
+            ? new SqlTopicTail(Context, unread).ReadAsync(cancellation)
+            : new SqlTopicScanner(Context).ReadAsync(unread, cancellation))
         {
             yield return Filter(records);
         }
 
         Progress.Current = null;
 
+        void WidenOrReport(FormatException error)
+        {
+            wider = Progress.Current is { } record ? Source.Widen(record) : null;
+            if (wider is null)
+            {
+                Progress.Report(error);
+            }
+        }
+
         IEnumerable<object?[]> Filter(List<ConsumeResult> records)
         {
             foreach (var record in records)
             {
                 cancellation.ThrowIfCancellationRequested();
+                Progress.Current = record;
+                var matches = first.TryRead(record, row, onMalformed) && condition?.Test(row, onError) != false
+                    && rest.TryRead(record, row, onMalformed);
+                if (wider is not null)
+                {
+                    yield break;
+                }
+
                 Progress.Advance(record);
-                if (first.TryRead(record, row, Progress) && condition?.Test(row, onError) != false && rest.TryRead(record, row, Progress))
+                positions[record.Partition.Partition] = record.Offset + 1;
+                if (matches)
                 {
                     yield return row;
                 }

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Expressions;
 using ActorBroker.Sql.Language.Syntax;
@@ -59,6 +61,23 @@ internal sealed class SqlScanPipeline
     public SqlScanScope Scope { get; }
 
     public IReadOnlyList<SqlSourceColumn> Columns { get; }
+
+    /// <summary>Gets whether no row is returned until the input ends.</summary>
+    public bool IsBlocking => groups is not null || sorter is not null;
+
+    /// <summary>Takes over from the pipeline of the same query with narrower types. DISTINCT remembers the rows that it returned.</summary>
+    public void Replace(SqlScanPipeline previous)
+    {
+        previous.memory.ReleaseAll();
+        foreach (var row in IsBlocking ? [] : previous.seen ?? [])
+        {
+            object?[] widened = [.. row.Select((value, i) => previous.Columns[i].Type == Columns[i].Type
+                ? value
+                : SqlJson.Read(JsonElement.Parse(SqlJson.ToText(value, previous.Columns[i].Type)), Columns[i].Type))];
+            seen!.Add(widened);
+            memory.Hold(widened);
+        }
+    }
 
     /// <param name="input">The rows that match WHERE. They may all be the same array.</param>
     public async IAsyncEnumerable<IEnumerable<SqlResultRow>> RunAsync(

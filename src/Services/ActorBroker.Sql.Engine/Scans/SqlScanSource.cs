@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Engine.Topologies;
@@ -59,6 +60,20 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
     }
 
     public SqlColumnRole? RoleOf(string name) => Source.Columns.ElementAtOrDefault(IndexOf(name))?.Role;
+
+    /// <summary>Returns the same columns with numeric types that can read a record, or null if no type changes.</summary>
+    public SqlScanSource? Widen(ConsumeResult record)
+    {
+        var (key, value) = (SqlSampler.Widen(Key, record.Key), SqlSampler.Widen(Value, record.Value));
+        if (key is null && value is null)
+        {
+            return null;
+        }
+
+        (key, value) = (key ?? Key, value ?? Value);
+        var columns = Source.Columns.Zip(key.Columns.Concat(value.Columns), static (column, wider) => column with { Type = wider.Type });
+        return new(Source with { Columns = [.. columns] }, key, value) { Samples = Samples, SchemaId = SchemaId };
+    }
 
     public SqlSlot? Resolve(SqlExpression node)
     {

@@ -1,0 +1,47 @@
+using ActorBroker.Sql.Language.Diagnostics;
+
+namespace ActorBroker.Sql.Tests.Scans;
+
+/// <summary>Queries a topic whose only fraction is in the middle, where no sample sees it.</summary>
+public sealed class SampledTypeTests
+{
+    private readonly ScanSession session = new();
+
+    public SampledTypeTests() => session.Fill("sales", Enumerable.Range(0, 2101).Select(static offset => offset switch
+    {
+        5 => "{oops",
+        1050 => """{"price":9.5,"o":{"parts":[0.5]}}""",
+        _ => """{"price":1,"o":{"parts":[1]}}""",
+    }));
+
+    [Theory]
+    [InlineData("COUNT(*), SUM(price) FROM sales", "2100 2108.5")]
+    [InlineData("MIN(o->parts[1]) FROM sales", "0.5")]
+    [InlineData("price FROM sales ORDER BY price DESC LIMIT 2", "9.5; 1.0")]
+    [InlineData("DISTINCT price FROM sales", "1; 9.5")]
+    [InlineData("ROWOFFSET, price FROM sales WHERE price > 0 AND ABS(ROWOFFSET - 1050) < 2", "1049 1; 1050 9.5; 1051 1.0")]
+    [InlineData("price FROM sales WHERE price > 1 EMIT CHANGES LIMIT 1", "9.5")]
+    public async Task A_fraction_widens_a_column_of_integers(string query, string rows)
+    {
+        Assert.Equal(rows, await session.QueryAsync($"SELECT {query}"));
+        Assert.Equal(1, session.Last.Progress.Skipped);
+    }
+
+    [Theory]
+    [InlineData("SELECT * FROM sales WHERE price > 0")]
+    [InlineData("SELECT *, price * 1 AS price FROM sales")]
+    [InlineData("WITH (VALUE_FORMAT='AVRO') SELECT * FROM sales")]
+    public async Task A_copy_has_every_record_once(string query)
+    {
+        Assert.Equal("copied 2100", await session.QueryAsync($"INSERT INTO copied {query}"));
+        Assert.Equal((2101, 1), (session.Last.Progress.Records, session.Last.Progress.Skipped));
+        Assert.Equal("2108.5", await session.QueryAsync("SELECT SUM(price) FROM copied"));
+    }
+
+    [Theory]
+    [InlineData("SELECT FROM_UNIXTIME(price) FROM sales", "at offset 1050")]
+    [InlineData("INSERT INTO copied SELECT * FROM sales PARTITION BY price", "Invalid value for PRICE")]
+    [InlineData("INSERT INTO copied SELECT *, price AS ROWTIME FROM sales", "Invalid value for ROWTIME")]
+    public async Task A_query_that_needs_an_integer_fails(string query, string message) =>
+        Assert.Contains(message, (await Assert.ThrowsAsync<SqlException>(() => session.QueryAsync(query))).Message);
+}
