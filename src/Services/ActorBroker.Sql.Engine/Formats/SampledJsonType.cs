@@ -12,6 +12,7 @@ internal sealed class SampledJsonType
 
     private readonly OrderedDictionary<string, SampledJsonType> members = [];
     private SampledJsonType? element;
+    private string spelling = "";
     private SqlTypeKind kind = SqlTypeKind.Null;
 
     public IReadOnlyList<SqlField> Fields => [.. members.Select(static member => new SqlField(member.Key, member.Value.Type))];
@@ -50,10 +51,14 @@ internal sealed class SampledJsonType
             var names = SqlConnectTypes.FoldNames([.. value.EnumerateObject().Select(static property => property.Name)]);
             foreach (var (property, name) in value.EnumerateObject().Zip(names))
             {
-                (members.TryGetValue(name, out var member) ? member : members[name] = new()).Add(property.Value);
+                (members.TryGetValue(name, out var member) ? member : members[name] = new() { spelling = property.Name }).Add(property.Value);
             }
         }
     }
+
+    /// <summary>Returns each field's name and its first spelling, at all levels. An object's names precede those nested in it.</summary>
+    public IEnumerable<(string Name, string Spelling)> ListSpellings() => members.Select(static one => (one.Key, one.Value.spelling))
+        .Concat(members.Values.Append(element).SelectMany(static child => child?.ListSpellings() ?? []));
 
     /// <summary>Returns the fields with numeric types that can also read the sampled numbers. Nothing else changes.</summary>
     public IReadOnlyList<SqlField> Widen(IEnumerable<SqlField> fields) => [.. fields.Select(field =>

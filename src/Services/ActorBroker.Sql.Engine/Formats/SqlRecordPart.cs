@@ -9,6 +9,9 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
     /// <summary>Gets whether the types were guessed from samples. A fraction in an integer column is then an error.</summary>
     public bool IsSampled { get; init; }
 
+    /// <summary>Gets the JSON property name of each sampled column and nested field.</summary>
+    public IReadOnlyDictionary<string, string>? Spellings { get; init; }
+
     public string Subject => $"{Topic}-{(IsKey ? "key" : "value")}";
 
     /// <summary>Gets the name of an inferred column that holds the whole key or value.</summary>
@@ -16,6 +19,8 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
 
     /// <summary>Gets whether the bytes are the value of the only column, without an object around it.</summary>
     public bool IsBare => Columns.Count == 1 && (Format.Kind == SqlFormatKind.Kafka || Format.Unwraps(IsKey));
+
+    public string Spell(string name) => Spellings?.GetValueOrDefault(name) ?? name;
 
     /// <param name="slots">Each column's index in the row, or -1 to leave it undecoded. The default is its position.</param>
     public SqlRowReader CreateReader(IConverterRegistry? registry, int[]? slots = null)

@@ -97,8 +97,9 @@ internal static class SqlSampler
         var root = new SampledJsonType();
         var objects = samples.Count(sample => TryAdd(root, JsonRowReader.Unframe(sample.Span)));
         var format = new SqlFormat(SqlFormatKind.Json) { WrapSingleValue = part.IsKey ? true : null };
+        var spellings = root.ListSpellings().DistinctBy(static one => one.Name);
         return 2 * objects >= samples.Count && root.Fields is { Count: > 0 and <= MaxColumns } columns
-            ? part with { Format = format, Columns = columns, IsSampled = true }
+            ? part with { Format = format, Columns = columns, IsSampled = true, Spellings = spellings.ToDictionary() }
             : null;
     }
 

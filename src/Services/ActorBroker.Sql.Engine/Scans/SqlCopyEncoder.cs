@@ -102,8 +102,12 @@ internal sealed class SqlCopyEncoder
 
     private bool IsKey(SqlSelectedColumn item) =>
         (target.Declared?.Columns.FirstOrDefault(column => column.Name == item.Name)?.Role ?? source.RoleOf(item.Name)) is { } role
-            ? role == SqlColumnRole.Key
+            ? role == SqlColumnRole.Key && !IsFormerKey(item)
             : item.Name is "ROWKEY" or "ROWKEY_BYTES";
+
+    /// <summary>A key column that is selected by name moves to the value when PARTITION BY replaces it.</summary>
+    private bool IsFormerKey(SqlSelectedColumn item) => target.Declared is null && !item.IsImplicit && IsUnchanged(item)
+        && scan.SelectList.Query.PartitionBy is { Count: > 0 } keys && !keys.Contains(item.Expression);
 
     private int Compute(SqlSelectedColumn item)
     {
@@ -123,6 +127,11 @@ internal sealed class SqlCopyEncoder
 
     private Func<object?[], byte[]?>? PlanKey(List<SqlSelectedColumn> items)
     {
+        if (items.Exists(static item => item is { Name: "ROWKEY" or "ROWKEY_BYTES", IsImplicit: false }))
+        {
+            items.RemoveAll(static item => item.IsImplicit);
+        }
+
         var partitionBy = scan.SelectList.Query.PartitionBy;
         if (partitionBy.Count > 0)
         {
@@ -156,7 +165,12 @@ internal sealed class SqlCopyEncoder
         var keepsFormat = partitionBy.Count == 0 && source.Key.Format.Kind != SqlFormatKind.Kafka
             && source.RoleOf(items[0].Name) is not null;
         var format = keepsFormat ? source.Key.Format : new(isPrimitive ? SqlFormatKind.Kafka : SqlFormatKind.Json);
+        items = keepsFormat ? items.ConvertAll(item => item with { Name = NameInKey(item.Name) }) : items;
         return WriteNew(items, isKey: true, target.KeyFormat ?? format);
+
+        // The column has a prefix if the value has a field with the same name.
+        string NameInKey(string name) =>
+            source.IsTopic ? source.Key.Spell(source.Key.Columns.ElementAtOrDefault(source.IndexOf(name))?.Name ?? name) : name;
     }
 
     private Func<object?[], byte[]?>? PlanValue(List<SqlSelectedColumn> items)
@@ -188,7 +202,9 @@ internal sealed class SqlCopyEncoder
         {
             items.RemoveAll(item => selectsAll && IsKept(item));
             var patch = new SqlJsonPatch(
-                [.. items.Zip(TypesOf(items), (item, type) => (item.Name, type, IsKept(item) ? (int?)null : Compute(item)))], selectsAll);
+                [.. items.Zip(TypesOf(items), (item, type) => (item.Name, type, IsKept(item) ? (int?)null : Compute(item)))],
+                selectsAll,
+                source.Value);
             scan.RequiresValidValues = true;
             return KeepTombstones(row => patch.Apply((byte[])row[SourceValue]!, row));
         }

@@ -9,7 +9,8 @@ namespace ActorBroker.Sql.Engine.Scans;
 /// <summary>Rewrites a JSON object. Properties keep their spelling, and those that do not change keep their exact text.</summary>
 /// <param name="columns">The properties to write, each with the slot of its new value, or null to keep the value.</param>
 /// <param name="keepsOthers">Whether the remaining properties are kept, including those that no sample had.</param>
-internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] columns, bool keepsOthers)
+/// <param name="source">The values that are rewritten. A property that one of them lacks is spelt as in the others.</param>
+internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] columns, bool keepsOthers, SqlRecordPart source)
 {
     private readonly JacksonOutput output = new();
 
@@ -51,10 +52,10 @@ internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] colu
 
         void Write(int property, int column)
         {
-            output.String(property < 0 ? columns[column].Name : names[property]).Raw(':');
+            output.String(property < 0 ? source.Spell(columns[column].Name) : names[property]).Raw(':');
             if (column >= 0 && columns[column].Slot is { } slot)
             {
-                SqlJson.Append(output, row[slot], columns[column].Type, SqlJsonStyle.Stored);
+                SqlJson.Append(output, Spell(row[slot]), columns[column].Type, SqlJsonStyle.Stored);
             }
             else
             {
@@ -64,4 +65,13 @@ internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] colu
             output.Raw(',');
         }
     }
+
+    private object? Spell(object? value) => value switch
+    {
+        SqlStruct fields => new SqlStruct(
+            SqlType.Struct(fields.Type.Fields.Select(field => field with { Name = source.Spell(field.Name) })),
+            Array.ConvertAll(fields.Values, Spell)),
+        object?[] items => Array.ConvertAll(items, Spell),
+        _ => value,
+    };
 }

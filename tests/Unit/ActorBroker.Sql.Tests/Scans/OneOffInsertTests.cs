@@ -48,6 +48,21 @@ public sealed class OneOffInsertTests
     }
 
     [Theory]
+    [InlineData("*, COALESCE(userid, 'z') AS userid", "", """{"id":1,"n":2} {"n":3,"userId":"z"}""")]
+    [InlineData("*, STRUCT(zipcode := 5) AS home", "", """{"id":1,"n":2} {"n":3,"home":{"zipCode":5}}""")]
+    [InlineData("*, id + 6 AS id", "", """{"id":7,"n":2} {"n":3}""")]
+    [InlineData("*, 'x' AS ROWKEY", "", """x {"n":3}""")]
+    [InlineData("id, n", "PARTITION BY 'x'", """x {"ID":1,"n":3}""")]
+    public async Task A_repaired_record_has_the_names_of_the_others(string items, string clause, string record)
+    {
+        session.Fill("users", """{"userId":"a","home":{"zipCode":1}}""");
+        session.Topics.Append(new("users", """{"id":1,"n":2}""", """{"n":3}"""));
+        await session.QueryAsync($"INSERT INTO fixed SELECT {items} FROM users WHERE n = 3 {clause}");
+        var written = Assert.Single(session.Topics.RecordsOf("fixed"));
+        Assert.Equal(record, $"{written.KeyText} {written.ValueText}");
+    }
+
+    [Theory]
     [InlineData("AVRO")]
     [InlineData("PROTOBUF")]
     [InlineData("JSON_SR")]
