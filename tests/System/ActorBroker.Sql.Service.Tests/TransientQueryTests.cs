@@ -43,6 +43,27 @@ public sealed class TransientQueryTests(TransientQueryTests.TwoNodes cluster) : 
             await ReadAsync(await OpenAsync($"SELECT *, ROWPARTITION, ROWOFFSET, ROWTIME FROM `{name}` ORDER BY n"));
     }
 
+    [Theory]
+    [InlineData("retention.ms", "31536000000", "31536000000")]
+    [InlineData("cleanup.policy", "compact", "-1")]
+    public async Task A_copy_is_retained_as_long_as_its_source(string setting, string value, string retentionMs)
+    {
+        var topic = await kafka.NewTopicAsync(configs: new Dictionary<string, string?> { [setting] = value });
+        await ProduceAsync(new ProducerRecord(topic, "k", "text"));
+        await ReadAsync(await OpenAsync($"INSERT INTO `{topic}-copy` SELECT * FROM `{topic}`"));
+
+        // The node that answers may not know the new topic yet.
+        using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = kafka.BootstrapServers });
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        ConfigDescription copy;
+        while ((copy = (await admin.DescribeConfigsAsync([ConfigResource.Topic($"{topic}-copy")], ["retention.ms"]))[0]).Entries is [])
+        {
+            await Task.Delay(100, deadline.Token);
+        }
+
+        Assert.Equal(retentionMs, copy.Entries[0].Value);
+    }
+
     [Fact]
     public async Task The_brokers_timestamps_bound_a_scan_at_both_ends()
     {

@@ -10,7 +10,7 @@ using ActorBroker.Sql.Language.Types;
 namespace ActorBroker.Sql.Engine.Scans;
 
 /// <summary>A one-off INSERT INTO … SELECT. It is not atomic: records that were written before a failure remain.</summary>
-internal sealed class SqlCopy(SqlCopyEncoder encoder, NewTopic target, bool createsTopic, SqlQueryContext context)
+internal sealed class SqlCopy(SqlCopyEncoder encoder, string source, NewTopic target, bool createsTopic, SqlQueryContext context)
 {
     private static readonly string[] Properties = ["PARTITIONS", "REPLICAS", "KEY_FORMAT", "VALUE_FORMAT"];
 
@@ -34,19 +34,19 @@ internal sealed class SqlCopy(SqlCopyEncoder encoder, NewTopic target, bool crea
         }
 
         var scan = await SqlScan.OpenAsync(insert.Query, context, cancellation);
-        var source = await new SqlTopicScanner(context).FindAsync(scan.Source.Source, cancellation);
+        var from = await new SqlTopicScanner(context).FindAsync(scan.Source.Source, cancellation);
         var name = declared?.Topic ?? insert.Target.Written;
-        if (name == source.Name)
+        if (name == from.Name)
         {
             throw new SqlException($"The query reads topic {name}. Insert into another topic.", insert.Target.Span);
         }
 
         var existing = await context.Topics.DescribeAsync(name, cancellation);
         var topic = new NewTopic(
-            name, Count("PARTITIONS", existing?.Partitions) ?? source.Partitions, (short)(Count("REPLICAS", existing?.Replicas) ?? -1));
+            name, Count("PARTITIONS", existing?.Partitions) ?? from.Partitions, (short)(Count("REPLICAS", existing?.Replicas) ?? -1));
         var encoder = new SqlCopyEncoder(
-            scan, new(name, declared, Format("KEY_FORMAT"), Format("VALUE_FORMAT"), topic.Partitions == source.Partitions));
-        var copy = new SqlCopy(encoder, topic, existing is null, context);
+            scan, new(name, declared, Format("KEY_FORMAT"), Format("VALUE_FORMAT"), topic.Partitions == from.Partitions));
+        var copy = new SqlCopy(encoder, from.Name, topic, existing is null, context);
         return new(SqlQueryKind.Insert, Columns, scan.Progress, copy.RunAsync(CancellationToken.None));
 
         WithProperty? Find(string key) => insert.Properties.FirstOrDefault(property => property.Name == key);
@@ -70,7 +70,7 @@ internal sealed class SqlCopy(SqlCopyEncoder encoder, NewTopic target, bool crea
 
         if (createsTopic)
         {
-            await context.Topics.CreateAsync(target, cancellation);
+            await context.Topics.CreateAsync(target, source, cancellation);
         }
 
         yield return [new([target.Name, await WriteAsync(cancellation)])];
