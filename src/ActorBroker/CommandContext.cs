@@ -16,6 +16,9 @@ internal sealed record CommandContext(Func<Stream> OpenInput, TextWriter Out, Te
     /// <summary>Reads a line from a person without showing it.</summary>
     public Func<string> ReadHidden { get; init; } = HiddenLine;
 
+    /// <summary>Gets a test for whether the output's reader, such as <c>head</c>, has exited.</summary>
+    public Func<bool> IsOutputClosed { get; init; } = static () => false;
+
     public static CommandContext OfProcess()
     {
         var encoding = new UTF8Encoding(false);
@@ -27,7 +30,10 @@ internal sealed record CommandContext(Func<Stream> OpenInput, TextWriter Out, Te
             output,
             TextWriter.Synchronized(error),
             !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("NO_COLOR") is null,
-            !Console.IsInputRedirected);
+            !Console.IsInputRedirected)
+        {
+            IsOutputClosed = StandardOutputPipe.IsClosed,
+        };
     }
 
     public void Line(string text = "") => Out.WriteLine(text);

@@ -14,6 +14,9 @@ internal static class ExitCode
     /// <summary>It was told to end by SIGINT and did not get done in time; as shells say it.</summary>
     public const int Interrupted = 130;
 
+    /// <summary>The reader of standard output exited. Shells report SIGPIPE with this code.</summary>
+    public const int BrokenPipe = 141;
+
     /// <summary>The same by SIGTERM.</summary>
     public const int Terminated = 143;
 

@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Sql;
 internal enum SqlOutputFormat { Table, Json, Csv }
 
 /// <param name="Total">The number of offsets to read, or null if the query has no end.</param>
-internal sealed record SqlReadProgress(long Records, long? Total, long Skipped);
+internal sealed record SqlReadProgress(long Records, long? Total, long Skipped, string? FirstError = null);
 
 /// <summary>Prints one statement's result on standard output, and its progress on standard error. Thread-safe.</summary>
 internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, bool isContinuous) : IDisposable
@@ -25,12 +25,18 @@ internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, 
     public Func<SqlReadProgress>? Progress { get; set; }
 
     /// <summary>Runs a statement, and meanwhile prints its buffered rows and its progress.</summary>
-    public async Task FollowAsync(Func<Task> statement)
+    /// <param name="onlyReads">Whether to cancel the statement when its output has no reader.</param>
+    public async Task FollowAsync(Func<CancellationToken, Task> statement, bool onlyReads, CancellationToken cancellation)
     {
-        var running = Task.Run(statement);
-        while (await Task.WhenAny(running, Task.Delay(200)) != running)
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var running = Task.Run(() => statement(stop.Token), stop.Token);
+        while (await Task.WhenAny(running, Task.Delay(200, CancellationToken.None)) != running)
         {
             Refresh();
+            if (onlyReads && context.IsOutputClosed())
+            {
+                await stop.CancelAsync();
+            }
         }
 
         await running;

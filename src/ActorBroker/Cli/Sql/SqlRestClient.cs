@@ -92,7 +92,12 @@ internal sealed class SqlRestClient(Uri address, ClientOptions cluster, int conn
             }
             else if (element.TryGetProperty("progress", out var read))
             {
+                var reported = progress.FirstError;
                 progress = read.Deserialize<SqlReadProgress>(Json)!;
+                if (progress.FirstError is { } cause && cause != reported)
+                {
+                    output.Warn(cause);
+                }
             }
             else if (element.TryGetProperty("errorMessage", out var error))
             {

@@ -35,7 +35,8 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
                 var statement = SqlParser.ParseStatement(span, local.Limits, Variables);
                 var isContinuous = statement is PrintStatement or SelectStatement { Emit: not SqlEmit.None };
                 using var output = new SqlOutput(context, Format, isContinuous);
-                await output.FollowAsync(() => ExecuteAsync(statement, span, output, cancellation));
+                await output.FollowAsync(
+                    token => ExecuteAsync(statement, span, output, token), statement is PrintStatement or SelectStatement, cancellation);
             }
 
             return ExitCode.Ok;
@@ -44,6 +45,10 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
         {
             await context.Error.WriteLineAsync("Cancelled.");
             return ExitCode.Interrupted;
+        }
+        catch (OperationCanceledException) when (context.IsOutputClosed())
+        {
+            return ExitCode.BrokenPipe;
         }
         catch (Exception error) when (error is SqlException or CommandException or KafkaException or IOException
             or ConnectDataException or RetriableConnectException)
@@ -122,7 +127,7 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
     {
         SqlName[] names = statement switch
         {
-            SelectStatement select => [select.From.Name],
+            SelectStatement select => [select.From.Name, .. select.Joins.Select(static join => join.Source.Name)],
             InsertSelectStatement { Query.Emit: SqlEmit.None } insert => [insert.Query.From.Name, insert.Target],
             DescribeSourceStatement describe => [describe.Name],
             _ => [],
