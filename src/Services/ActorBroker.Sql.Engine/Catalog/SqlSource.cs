@@ -48,14 +48,18 @@ internal sealed record SqlSource(
     /// <summary>Gets the statement that created it.</summary>
     public string Text { get; init; } = "";
 
+    /// <summary>Gets whether it stands for a topic in a push query, with types that were guessed from samples.</summary>
+    [JsonIgnore]
+    public bool IsSampled { get; init; }
+
     [JsonIgnore]
     public string Kind => IsTable ? "TABLE" : "STREAM";
 
     [JsonIgnore]
-    public SqlRecordPart KeyPart => new(Topic, true, KeyFormat, FieldsOf(SqlColumnRole.Key));
+    public SqlRecordPart KeyPart => new(Topic, true, KeyFormat, FieldsOf(SqlColumnRole.Key)) { IsSampled = IsSampled };
 
     [JsonIgnore]
-    public SqlRecordPart ValuePart => new(Topic, false, ValueFormat, FieldsOf(SqlColumnRole.Value));
+    public SqlRecordPart ValuePart => new(Topic, false, ValueFormat, FieldsOf(SqlColumnRole.Value)) { IsSampled = IsSampled };
 
     /// <summary>Gets the layout of a row: the columns, the pseudo columns and any window bounds.</summary>
     [JsonIgnore]

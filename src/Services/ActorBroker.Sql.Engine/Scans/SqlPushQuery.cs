@@ -47,6 +47,7 @@ internal sealed class SqlPushQuery(SqlQueryPlan plan, List<SqlOffsetRange> range
         var keepsKey = scan.Source.KeyPart.Columns.SequenceEqual(scan.Key.Columns);
         return scan.Source with
         {
+            IsSampled = scan.Key.IsSampled || scan.Value.IsSampled,
             Columns = [.. scan.Source.Columns.Where(column =>
                 column.Role == SqlColumnRole.Key ? keepsKey : scan.Value.Columns.Any(field => field.Name == column.Name))],
         };

@@ -27,6 +27,14 @@ public sealed class SampledTypeTests
         Assert.Equal(1, session.Last.Progress.Skipped);
     }
 
+    [Fact]
+    public async Task A_continuous_aggregation_reports_the_fraction_instead_of_truncating_it()
+    {
+        var rows = await session.QueryAsync(
+            "SELECT price, COUNT(*) FROM sales WHERE ROWOFFSET >= 1050 GROUP BY price EMIT CHANGES LIMIT 1");
+        Assert.Equal(("1 1", 2), (rows, session.Last.Progress.Skipped));
+    }
+
     [Theory]
     [InlineData("SELECT * FROM sales WHERE price > 0")]
     [InlineData("SELECT *, price * 1 AS price FROM sales")]
