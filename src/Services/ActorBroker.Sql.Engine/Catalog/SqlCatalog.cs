@@ -19,7 +19,7 @@ internal sealed record SqlCatalog
     public long Revision { get; private init; }
 
     public SqlSource GetSource(string name, SqlSpan span) => Sources.GetValueOrDefault(name)
-        ?? throw new SqlException($"There is no stream or table named {name}.{SqlSuggestions.DidYouMean(name, Sources.Keys)}", span);
+        ?? throw new SqlException($"There is no stream or table named {name}.{Advise(name)}", span);
 
     public IEnumerable<SqlPersistentQuery> ReadersOf(string name) =>
         Queries.Values.Where(query => query.Plan.Sources.Any(source => source.Name == name));
@@ -57,4 +57,8 @@ internal sealed record SqlCatalog
     }
 
     private static ImmutableSortedDictionary<string, T> None<T>() => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
+
+    private string Advise(string name) => SqlSuggestions.DidYouMean(name, Sources.Keys) is [_, ..] suggestion
+        ? suggestion
+        : " If it is a topic, first declare it with CREATE STREAM.";
 }

@@ -95,6 +95,8 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
     private string Advise(SqlColumnReference column) => SqlSuggestions.DidYouMean(column.Name, Names) switch
     {
         [_, ..] suggestion => suggestion,
+        _ when column.Span is { Source: not null, Text: ['"', ..] } => " Double quotes enclose a name. Write a string in single quotes.",
+        _ when Names.FirstOrDefault(name => name.Split('-', ' ')[0] == column.Name) is { } whole => $" Did you mean `{whole}`?",
         _ when Samples == 0 && !Value.Format.UsesRegistry => " The topic has no values from which to infer columns.",
         _ when Value.IsSampled => $" A sample of {Samples:N0} records has {ListNames()}. "
             + "To read a rarer property, use EXTRACTJSONFIELD(ROWVAL, '$.name').",

@@ -20,6 +20,10 @@ internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSel
     {
         CheckQualifiers(query);
         var items = ExpandItems(query, scan, context);
+        _ = query.Where?.Rewrite(node => node is SqlColumnReference column && scan.IndexOf(column.Name) < 0
+            && Named(node) is { } aliased && aliased != node
+                ? throw new SqlException($"WHERE cannot use the alias {column.Name}. Repeat its expression.", node.Span)
+                : node as SqlLambda);
         var resolved = query with
         {
             GroupBy = [.. query.GroupBy.Select(key => AtPosition(key) ?? Substitute(key))],

@@ -60,6 +60,9 @@ internal static class SqlSyntaxErrors
             (SqlTokenKind.Symbol, "\0" or "\uFFFD") => " The script may be in UTF-16 or a legacy encoding. Save it as UTF-8.",
             (SqlTokenKind.Symbol, "\u2018" or "\u2019" or "\u201C" or "\u201D") => " Replace typographic quotes with straight quotes.",
             (SqlTokenKind.Symbol, "=") when expected.Contains(Expression) => " Compare values with a single '='.",
+            (SqlTokenKind.Symbol, "*") when expected is [Expression, "')'"] => " Did you mean COUNT(*)?",
+            (SqlTokenKind.Word, "WHERE" or "GROUP" or "HAVING" or "ORDER" or "EMIT" or "WINDOW") when expected.Contains(End) =>
+                " A query's clauses are in the order WINDOW, WHERE, GROUP BY, PARTITION BY, HAVING, ORDER BY, EMIT, LIMIT.",
             (SqlTokenKind.Symbol, ".") => " Use -> to read a field of a struct, and backticks around a name that contains a dot.",
             (SqlTokenKind.Symbol, "(") when expected is [Name] => " Subqueries are not supported.",
             (SqlTokenKind.Word, "SELECT") when wantsName => " Subqueries are not supported.",
