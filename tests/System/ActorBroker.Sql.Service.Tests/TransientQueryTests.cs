@@ -102,21 +102,40 @@ public sealed class TransientQueryTests(TransientQueryTests.TwoNodes cluster) : 
             CREATE SOURCE TABLE {table} (id STRING PRIMARY KEY, n INT) WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='DELIMITED');
             """);
         Assert.True(created.ValueKind == JsonValueKind.Array, $"{created}");
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         foreach (var node in kafka.Nodes)
         {
-            await AwaitRowsAsync(node, "", Enumerable.Range(0, 600));
-            await AwaitRowsAsync(node, "WHERE id IN ('k1', 'k2', 'k3', 'k4', 'none')", [1, 2, 3, 4]);
+            await AwaitRowsAsync(node, table, Enumerable.Range(0, 600));
+            await AwaitRowsAsync(node, $"{table} WHERE id IN ('k1', 'k2', 'k3', 'k4', 'none')", [1, 2, 3, 4]);
         }
+    }
 
-        async Task AwaitRowsAsync(TestNode node, string where, IEnumerable<int> expected)
+    [Fact]
+    public async Task Every_node_applies_window_bounds()
+    {
+        var (topic, startMs) = (await kafka.NewTopicAsync(partitions: 2), (DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 60) * 1000);
+        await ProduceAsync(
+            Enumerable.Range(0, 4).Select(n => new ProducerRecord(topic, "k", $"{n}") { TimestampMs = startMs + (n * 1000) }));
+        var created = await PostAsync(kafka.Nodes[0], "ksql", $"""
+            SET 'auto.offset.reset' = 'earliest';
+            CREATE STREAM ticks (id STRING KEY, n INT) WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='DELIMITED');
+            CREATE TABLE sums AS SELECT id, SUM(n) AS n FROM ticks WINDOW TUMBLING (SIZE 1 SECOND) GROUP BY id;
+            """);
+        Assert.True(created.ValueKind == JsonValueKind.Array, $"{created}");
+        foreach (var node in kafka.Nodes)
         {
-            while (await PostAsync(node, "query", $"SELECT n FROM {table} {where} ORDER BY n") is var response
-                && !NumbersOf(response).SequenceEqual(expected))
-            {
-                Assert.False(deadline.IsCancellationRequested, $"{response}");
-                await Task.Delay(100);
-            }
+            await AwaitRowsAsync(node, $"sums WHERE WINDOWEND >= {startMs + 3000}", [2, 3]);
+            await AwaitRowsAsync(node, $"sums WHERE id = 'k' AND WINDOWSTART > {startMs} AND WINDOWEND <= {startMs + 3000}", [1, 2]);
+        }
+    }
+
+    private static async Task AwaitRowsAsync(TestNode node, string from, IEnumerable<int> expected)
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        while (await PostAsync(node, "query", $"SELECT n FROM {from} ORDER BY n") is var response
+            && !NumbersOf(response).SequenceEqual(expected))
+        {
+            Assert.False(deadline.IsCancellationRequested, $"{response}");
+            await Task.Delay(100);
         }
     }
 

@@ -64,6 +64,30 @@ public sealed class SqlShellCommandTests(SqlShellCommandTests.Broker broker) : I
     }
 
     [Fact]
+    public async Task A_topic_joins_a_table_on_the_service_which_reports_failed_expressions()
+    {
+        var (code, output, error) = await broker.RunAsync([], "sql", broker.Service, "--csv", "--from-beginning", "-e", """
+            CREATE TABLE cities (name STRING PRIMARY KEY, zone INT) WITH (KAFKA_TOPIC='cities', PARTITIONS=1, VALUE_FORMAT='JSON');
+            INSERT INTO cities (ROWTIME, name, zone) VALUES (1, '東京', 9);
+            SELECT zone FROM sales JOIN cities ON city = name EMIT CHANGES LIMIT 1;
+            SELECT name, zone / 0 AS bad FROM cities EMIT CHANGES LIMIT 1;
+            """);
+
+        Assert.Contains("Division by zero", error);
+        Assert.Equal((0, "ZONE\n9\nNAME,BAD\n東京,\n"), (code, output));
+    }
+
+    [Fact]
+    public async Task A_query_is_cancelled_when_its_reader_exits()
+    {
+        var context = new CommandContext(() => Stream.Null, TextWriter.Null, TextWriter.Null, false, false) { IsOutputClosed = () => true };
+        using var output = new SqlOutput(context, SqlOutputFormat.Json, isContinuous: true);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            output.FollowAsync(static token => Task.Delay(TimeSpan.FromMinutes(2), token), onlyReads: true, default));
+    }
+
+    [Fact]
     public void A_table_wraps_to_the_terminal_and_escapes_control_characters()
     {
         using var output = new StringWriter { NewLine = "\n" };
