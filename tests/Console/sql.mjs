@@ -32,6 +32,10 @@ export async function sql({ browser, base, cluster, check, eventually, get }) {
     const rome = await page.getByRole("row", { name: "Rome" }).textContent();
     check("SQL results keep markup as text, and every digit", rome === "<b>Rome</b>900719925474099310", rome);
 
+    await run("SELECT id / 0 FROM visits LIMIT 1;");
+    await page.getByText(/First error: .*Division by zero/).waitFor();
+    await page.getByRole("status").getByText("Done").waitFor();
+
     await run("DEFINE t = 'visits';\nSELECT citty FROM visits;");
     await page.getByRole("alert").getByText(/Line 2, column 8.*CITY/).waitFor();
     check("an SQL error is marked in the editor", await page.locator(".cm-wrong").textContent() === "citty");

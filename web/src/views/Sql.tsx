@@ -46,6 +46,11 @@ function Workbench({ hidden }: { hidden: boolean }): JSX.Element | null {
         setEdited(true);
     };
     const run = async (range = { from: 0, to: text.length }) => {
+        // A second Ctrl+Enter may replace a query, but would repeat part of an INSERT.
+        if (outcomes.some(({ state, statement }) => state === "Running" && !/^(SELECT|PRINT)\b/.test(statement.code))) {
+            return;
+        }
+
         const abort = new AbortController();
         active.current?.abort();
         active.current = abort;

@@ -19,6 +19,7 @@ export function SqlResult({ outcome }: { outcome: Outcome }): JSX.Element {
                 {grid && <button type="button" class="small" onClick={() => download(grid)}>Download CSV</button>}
             </div>
             {error && <pre class="failure" role="alert" tabIndex={0}>{visible(error.message)}</pre>}
+            {progress?.firstError && <p class="failure text">First error: {visible(progress.firstError)}</p>}
             {grid && axes && <SqlChart grid={grid} axes={axes} />}
             {grid && <Rows grid={grid} newestFirst={outcome.live} />}
             {outcome.text && <p class="text">{visible(outcome.text)}</p>}
