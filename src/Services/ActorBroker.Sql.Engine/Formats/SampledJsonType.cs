@@ -51,7 +51,8 @@ internal sealed class SampledJsonType
             var names = SqlConnectTypes.FoldNames([.. value.EnumerateObject().Select(static property => property.Name)]);
             foreach (var (property, name) in value.EnumerateObject().Zip(names))
             {
-                (members.TryGetValue(name, out var member) ? member : members[name] = new() { spelling = property.Name }).Add(property.Value);
+                var member = members.GetValueOrDefault(name) ?? (members[name] = new() { spelling = property.Name });
+                member.Add(property.Value);
             }
         }
     }
