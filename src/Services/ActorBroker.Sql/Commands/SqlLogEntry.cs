@@ -24,6 +24,9 @@ internal sealed record SqlLogEntry(int Version, Guid WriteId, string Principal, 
     /// <summary>Gets the first offset of each partition, for the topics that a query does not read from the beginning.</summary>
     public IReadOnlyDictionary<string, long[]> StartOffsets { get; init; } = ImmutableDictionary<string, long[]>.Empty;
 
+    /// <summary>Gets the ids of the topics in <see cref="StartOffsets"/>. The offsets do not apply to a recreated topic.</summary>
+    public IReadOnlyList<Guid> StartTopicIds { get; init; } = [];
+
     /// <summary>Gets a query's changelog and repartition topics, which are deleted after it is terminated.</summary>
     public IReadOnlyList<string> InternalTopics { get; init; } = [];
 

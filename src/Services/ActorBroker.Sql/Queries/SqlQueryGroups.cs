@@ -33,8 +33,11 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
         AlterAsync(group, [Change(RebalanceDelay, "0"), Change(Standbys, standbys)], validateOnly, cancellation);
 
     /// <summary>Commits the offsets at which a query starts, unless it has already started.</summary>
-    public async Task SeedAsync(string group, IReadOnlyDictionary<string, long[]> starts, CancellationToken cancellation)
+    public async Task SeedAsync(string group, SqlLogEntry entry, CancellationToken cancellation)
     {
+        // Deleting a topic also deletes its committed offsets, so the query then looks as if it had never started.
+        var starts = entry.StartOffsets.Where(start =>
+            context.Node.Gateway!.FindStatePartition(start.Key) is not { } topic || entry.StartTopicIds.Contains(topic.TopicId)).ToList();
         if (starts.Count == 0 || (await ReadCommittedAsync(group, cancellation)).Count > 0)
         {
             return;

@@ -116,7 +116,7 @@ internal sealed class SqlQueryInstance(
         var groups = environment.Groups;
         await groups.ConfigureAsync(group, entry.Properties.GetValueOrDefault(SqlProperties.Standbys), validateOnly: false, stopping);
         await groups.EvictAsync(group, options.IsExactlyOnce, endpoint.Equals, stopping);
-        await groups.SeedAsync(group, entry.StartOffsets, stopping);
+        await groups.SeedAsync(group, entry, stopping);
         await using var running = application = new StreamsApplication(topology.Topology, options);
         try
         {

@@ -168,12 +168,14 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
         var properties = entry.Properties.ToDictionary();
         properties.TryAdd(SqlProperties.Replicas, $"{source?.Replicas ?? 1}");
         var replaced = state.Deployments.GetValueOrDefault(query.Id);
+        var starts = replaced?.StartOffsets
+            ?? (SqlProperties.StartsAtBeginning(properties) ? [] : await FindEndsAsync(query.Plan, cancellation));
         return entry with
         {
             Properties = properties,
             InternalTopics = [.. internalTopics.Union(replaced?.InternalTopics ?? [])],
-            StartOffsets = replaced?.StartOffsets
-                ?? (SqlProperties.StartsAtBeginning(properties) ? [] : await FindEndsAsync(query.Plan, cancellation)),
+            StartOffsets = starts,
+            StartTopicIds = replaced?.StartTopicIds ?? [.. starts.Keys.Select(topic => Log.Topics.Find(topic)?.TopicId).OfType<Guid>()],
         };
 
         static bool IsTopicName(string name) =>
