@@ -163,6 +163,15 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
             throw new SqlException($"An earlier query with the id {query.Id} is still stopping. Retry later, or use another id.");
         }
 
+        // Query ids repeat after the command topic is deleted.
+        if (!state.Terminated.ContainsKey(query.Id) && !state.Deployments.ContainsKey(query.Id)
+            && internalTopics.FindAll(topic => Log.Topics.Find(topic) is not null) is [_, ..] leftovers)
+        {
+            throw new SqlException(
+                $"Another query with the id {query.Id} has state in {string.Join(", ", leftovers)}. "
+                + $"Use another name. If that query no longer runs, you can delete those topics and the group {group} instead.");
+        }
+
         // State is as durable as the data that it is derived from.
         var source = await DescribeTopicAsync(query.Plan.Sources.First().Topic, cancellation);
         var properties = entry.Properties.ToDictionary();
