@@ -68,10 +68,11 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
 
             if (await Log.TryAppendAsync(state, entry, cancellation) is { } result)
             {
-                await AnnounceAsync(result, cancellation);
+                // A committed DROP cannot be repeated, so its topic is deleted even if the client has disconnected.
+                await AnnounceAsync(result, CancellationToken.None);
                 if (command is { TopicToDelete: not null, DroppedSource: { } dropped })
                 {
-                    await DeleteTopicAsync(state.Catalog.Sources[dropped], cancellation);
+                    await DeleteTopicAsync(state.Catalog.Sources[dropped], CancellationToken.None);
                 }
 
                 return result;
