@@ -23,6 +23,7 @@ internal static class SqlProperties
     private const string IdleTimeout = "stream.idle.timeout.ms";
     private const string Compression = "compression.type";
     private const string Linger = "linger.ms";
+    private const string RequestSize = "max.request.size";
     private const string AtLeastOnce = "at_least_once";
     private const string ExactlyOnce = "exactly_once_v2";
     private const int TransactionMarginMs = 10_000;
@@ -43,6 +44,7 @@ internal static class SqlProperties
         [Replicas] = Between(1, 100),
         [Compression] = OneOf("none", "gzip", "snappy", "lz4", "zstd"),
         [Linger] = Between(0, 5000),
+        [RequestSize] = Between(1 << 10, 16 << 20),
         [KeyFormat] = OneOf(["none", .. Formats]),
         [ValueFormat] = OneOf(Formats),
         ["ksql.query.pull.table.scan.enabled"] = OneOf("true"),
@@ -118,7 +120,7 @@ internal static class SqlProperties
         options.CacheBytes = Number(CacheBytes) ?? options.CacheBytes;
         options.ClientProperties["isolation.level"] = "read_committed";
         options.ClientProperties["transaction.timeout.ms"] = $"{options.CommitIntervalMs + TransactionMarginMs}";
-        foreach (var property in properties.Where(static property => property.Key is Compression or Linger))
+        foreach (var property in properties.Where(static property => property.Key is Compression or Linger or RequestSize))
         {
             options.ClientProperties.Add(property);
         }
