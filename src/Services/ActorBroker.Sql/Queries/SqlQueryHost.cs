@@ -16,6 +16,9 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
 {
     public const string SettlePath = "/internal/settle";
 
+    /// <summary>Workers balance each prefix separately, so all queries must share one.</summary>
+    private const string UnitPrefix = "query/";
+
     private const string HostPrefix = "node-";
     private const int RefreshMs = 1000;
     private const int SettlePollMs = 10;
@@ -88,12 +91,12 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
            let standbys = state.Deployments[query.Id].Properties.GetValueOrDefault(SqlProperties.Standbys)
            let copies = int.TryParse(standbys, CultureInfo.InvariantCulture, out var count) ? count + 1 : 1
            from slot in Enumerable.Range(0, Math.Min(partitions * copies, environment.Options.MaxWorkersPerQuery))
-           select $"{query.Id}/{slot}",
+           select $"{UnitPrefix}{query.Id}/{slot}",
     ];
 
     private async Task HoldAsync(LocalWorkGroup local, string unit, CancellationToken moved)
     {
-        var id = unit[..unit.LastIndexOf('/')];
+        var id = unit[UnitPrefix.Length..unit.LastIndexOf('/')];
         lock (units)
         {
             units.Add((id, unit));
