@@ -18,7 +18,9 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
 {
     public const string Path = "/internal/table-page";
 
-    private const int PageRows = 250;
+    private const int FirstPageRows = 16;
+    private const int MaxPageRows = 250;
+    private const int PageBytes = 1 << 20;
     private const int RetryMs = 50;
 
     private readonly ConditionalWeakTable<SqlQueryPlan, SqlTopology> topologies = [];
@@ -26,7 +28,7 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
     public ServiceRoute Route => SqlPeers.JsonRoute<TablePageRequest, TablePage>(Path, request => ServeAsync(request, default));
 
     public async IAsyncEnumerable<object?[]> ReadAsync(
-        SqlPersistentQuery query, SqlTableLookup lookup, [EnumeratorCancellation] CancellationToken cancellation)
+        SqlPersistentQuery query, SqlTableLookup lookup, SqlQueryMemory memory, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (lookup.WindowStarts.IsEmpty)
         {
@@ -36,7 +38,7 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
         var topology = topologies.GetValue(query.Plan, plan => SqlTopology.Build(plan, new(environment.Limits)));
         var table = topology.Table!;
         var store = (StoreDefinition<SqlKey, object?[]>)topology.Topology.Stores[table.StoreName];
-        var all = new RowQuery { Limit = PageRows };
+        var all = new RowQuery { Limit = FirstPageRows };
         all = store.Kind == StateStoreKind.KeyValue ? all : all with { FromMs = lookup.WindowStarts.Min, ToMs = lookup.WindowStarts.Max };
         var reads = lookup.Keys is null || table.HasWindowedKeys
             ? [all]
@@ -46,6 +48,13 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
             for (TablePageRequest? next = new(query.Id, table.StoreName, read, table.IsRoutable, null); next is not null;)
             {
                 var (rows, after, _) = await ReadPageAsync(next, cancellation);
+                var bytes = rows.Sum(static row => (long)row.Position.Length + row.Key.Length + row.Value.Length);
+                memory.Resize(bytes);
+                if (after is not null)
+                {
+                    var limit = (int)Math.Clamp(PageBytes * rows.Count / (bytes + 1), 1, MaxPageRows);
+                    next = next with { Query = read with { Limit = limit } };
+                }
 
                 // Unless the query partitioned the keys itself, a producer may have used another hash, as librdkafka does.
                 var mayBeElsewhere = rows.Count == 0 && next is { IsRoutable: true, After: null, Query.Key: not null }
@@ -55,6 +64,8 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
                 {
                     yield return row;
                 }
+
+                memory.Resize(-bytes);
             }
         }
     }
@@ -73,7 +84,7 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
         var deadlineMs = Environment.TickCount64 + environment.Options.RequestTimeoutMs;
         for (var attempt = 0; ; attempt++)
         {
-            var page = host.Find(request.QueryId) is null && await host.FindNodesAsync(request.QueryId, cancellation) is [_, ..] nodes
+            var page = host.Find(request.QueryId) is null && await FindNodesAsync(request.QueryId, cancellation) is [_, ..] nodes
                 ? await CallAsync(nodes[attempt % nodes.Count], request, cancellation)
                 : await ServeAsync(request, cancellation);
             if (page.Problem is null)
@@ -88,6 +99,21 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
             }
 
             await Task.Delay(RetryMs, cancellation);
+        }
+    }
+
+    /// <summary>Returns no nodes while the group's coordinator is unavailable, so that the request's own timeout applies.</summary>
+    private async ValueTask<IReadOnlyList<int>> FindNodesAsync(string queryId, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(SqlPeers.TimeoutMs);
+        try
+        {
+            return await host.FindNodesAsync(queryId, timeout.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return [];
         }
     }
 

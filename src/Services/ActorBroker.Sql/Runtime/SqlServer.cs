@@ -163,12 +163,6 @@ internal sealed class SqlServer : IDisposable
         var context = ContextOf(caller, properties) with
         {
             IdleTimeout = SqlProperties.ToStreamsOptions(EffectiveProperties(properties)).IdleTimeout,
-            Tables = (owner, lookup, token) =>
-            {
-                // No broker sees a read from a table's store.
-                caller.Demand(AclOperation.Read, AclResourceType.Topic, (owner.Plan.Sink ?? owner.Plan.Sources.First()).Topic);
-                return tables.ReadAsync(owner, lookup, token);
-            },
             OnError = (error, record) => environment.ProcessingLog.Write(
                 id, error is FormatException ? StreamErrorKind.Deserialization : StreamErrorKind.Processing, error, record),
         };
@@ -185,7 +179,16 @@ internal sealed class SqlServer : IDisposable
         var query = transients.Admit(KindOf(statement, source), status, cancellation, Stopping);
         try
         {
-            context = context with { OnResize = bytes => transients.Resize(query, bytes) };
+            context = context with
+            {
+                OnResize = bytes => transients.Resize(query, bytes),
+                Tables = (owner, lookup, token) =>
+                {
+                    // No broker sees a read from a table's store.
+                    caller.Demand(AclOperation.Read, AclResourceType.Topic, (owner.Plan.Sink ?? owner.Plan.Sources.First()).Topic);
+                    return tables.ReadAsync(owner, lookup, new(Limits, context.OnResize), token);
+                },
+            };
             query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
             return query;
         }
