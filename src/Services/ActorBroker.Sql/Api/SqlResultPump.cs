@@ -48,7 +48,7 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
     private async Task<string> CopyAsync()
     {
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(query.Closed);
-        await using var batches = result.ReadAsync(reading.Token).GetAsyncEnumerator(reading.Token);
+        await using var batches = query.ReadAsync(reading.Token).GetAsyncEnumerator(reading.Token);
         var next = batches.MoveNextAsync().AsTask();
         try
         {

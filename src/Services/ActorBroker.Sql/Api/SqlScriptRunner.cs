@@ -108,7 +108,7 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
         await using var query = await server.OpenQueryAsync(session.Caller, insert, insert.Text, session.Properties, session.Cancellation);
         try
         {
-            var summary = (await query.Result.ReadAsync(query.Closed).SingleAsync())[0].Values;
+            var summary = (await query.ReadAsync(query.Closed).SingleAsync())[0].Values;
             var (topic, records, progress) = (summary[0], summary[1], query.Result.Progress);
             return SqlEntity.Of(new SqlCommandResult($"topic/{topic}/execute", $"Wrote {records} record(s) to {topic}.", -1, null)) with
             {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Connect.Runtime;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Queries;
 
@@ -21,6 +23,21 @@ internal sealed class SqlOpenQuery(
     public SqlQueryStatus Status => status with { FailedRecords = result?.Progress.Skipped ?? 0, StateBytes = MemoryBytes };
 
     public long MemoryBytes { get; set; }
+
+    /// <summary>Gets the threads that compute the rows. On the shared pool, slow expressions would stall the broker.</summary>
+    public required TaskThreads Threads { get; init; }
+
+    /// <summary>Gets or sets whether the query reads one key of a table, which is too short to be worth a thread switch.</summary>
+    public bool IsKeyLookup { get; set; }
+
+    public async IAsyncEnumerable<IReadOnlyList<SqlResultRow>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await using var batches = Result.ReadAsync(cancellation).GetAsyncEnumerator(cancellation);
+        while (IsKeyLookup ? await batches.MoveNextAsync() : await Threads.RunAsync(() => batches.MoveNextAsync().AsTask()))
+        {
+            yield return batches.Current;
+        }
+    }
 
     public void Attach(SqlQueryResult opened) => result = opened;
 

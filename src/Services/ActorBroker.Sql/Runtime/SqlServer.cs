@@ -190,6 +190,7 @@ internal sealed class SqlServer : IDisposable
                 },
             };
             query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
+            query.IsKeyLookup = query.Kind == SqlTransientKind.Pull && SqlTableLookup.For(source!, select!.Where, context).Keys is [_];
             return query;
         }
         catch

@@ -1,3 +1,4 @@
+using ActorBroker.Connect.Runtime;
 using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using ActorBroker.Sql.Language.Diagnostics;
@@ -23,6 +24,11 @@ internal sealed class SqlTransientQueries(SqlOptions options)
 
     private readonly HashSet<SqlOpenQuery> open = [];
     private readonly SqlLimit budget = new("sql.transient-budget", options.TransientBudgetBytes, "bytes");
+    private readonly TaskThreads pullThreads = new("sql-pull");
+
+    /// <summary>The threads of finished queries, which are reused so that short queries do not each start new ones.</summary>
+    private readonly Stack<TaskThreads> spareThreads = [];
+
     private long usedBytes;
 
     /// <summary>Gets the status of the push queries and scans.</summary>
@@ -50,7 +56,10 @@ internal sealed class SqlTransientQueries(SqlOptions options)
                     : new HttpProblem(429, "TOO_MANY_QUERIES", message);
             }
 
-            var query = new SqlOpenQuery(kind, status, CancellationTokenSource.CreateLinkedTokenSource(cancellations), Release);
+            var query = new SqlOpenQuery(kind, status, CancellationTokenSource.CreateLinkedTokenSource(cancellations), Release)
+            {
+                Threads = kind == SqlTransientKind.Pull ? pullThreads : spareThreads.TryPop(out var spare) ? spare : new("sql-query"),
+            };
             open.Add(query);
             return query;
         }
@@ -93,7 +102,16 @@ internal sealed class SqlTransientQueries(SqlOptions options)
     {
         lock (open)
         {
-            usedBytes -= open.Remove(query) ? query.MemoryBytes : 0;
+            if (!open.Remove(query))
+            {
+                return;
+            }
+
+            usedBytes -= query.MemoryBytes;
+            if (query.Threads != pullThreads)
+            {
+                spareThreads.Push(query.Threads);
+            }
         }
     }
 }
