@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
@@ -203,6 +204,61 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, denied.Error);
         await admin.RunAsync("", 403, "/internal/append");
+    }
+
+    [Fact]
+    public async Task A_recreated_source_topic_is_read_from_its_beginning()
+    {
+        await admin.RunAsync(Stream("REBORN"));
+        await ProduceAsync("REBORN", 0, 0);
+        const string create = "CREATE OR REPLACE STREAM HEIR AS SELECT * FROM REBORN;";
+        await admin.RunAsync($"{create} PAUSE ALL;");
+        await admin.QueryOfAsync("HEIR", query => (long?)query["lag"] == 0);
+
+        await node.Kafka.Admin.DeleteTopicsAsync(["REBORN"]);
+        await node.Kafka.Admin.CreateTopicsAsync([new("REBORN", 1, 1)]);
+        await admin.RunAsync(string.Concat(Enumerable.Range(1, 3).Select(n => $"INSERT INTO REBORN VALUES ('k', {n});")));
+        await admin.RunAsync($"{create} RESUME ALL;");
+
+        Assert.Equal([1, 2, 3], await ReadUntilAsync("HEIR", 3));
+    }
+
+    [Fact]
+    public async Task A_new_query_does_not_adopt_leftover_state()
+    {
+        const string create = "CREATE TABLE AGAIN AS SELECT K, SUM(V) AS V FROM OLD GROUP BY K;";
+        await admin.RunAsync(Stream("OLD") + create);
+        await ProduceAsync("OLD", 1);
+        await ReadUntilAsync("AGAIN", 1);
+        var id = $"{(await admin.QueryOfAsync("AGAIN"))["id"]}";
+        var changelog = (await node.Kafka.Admin.ListTopicsAsync()).Single(topic => topic.Name.Contains(id, StringComparison.Ordinal)).Name;
+        var leftover = changelog.Replace(id, $"CTAS_AGAIN_{int.Parse(id.Split('_')[^1], CultureInfo.InvariantCulture) + 2}");
+        await node.Kafka.Admin.CreateTopicsAsync([new(leftover, 1, 1)]);
+
+        Assert.Contains(leftover, await admin.RunAsync($"DROP TABLE AGAIN; {create}", 400));
+    }
+
+    [Fact]
+    public async Task An_oversized_row_fails_its_query_until_the_limit_is_raised()
+    {
+        const string create = "CREATE OR REPLACE STREAM PADDED AS SELECT K, V, LPAD('x', V, 'x') AS X FROM SIZES;";
+        await admin.RunAsync($"{Stream("SIZES")} SET 'max.request.size'='2000'; {create}");
+        await ProduceAsync("SIZES", 3000, 1);
+        await ExpectErrorAsync("PADDED", "max.request.size");
+
+        await admin.RunAsync($"SET 'max.request.size'='2000000'; {create}");
+
+        Assert.Equal([3000, 1], await ReadUntilAsync("PADDED", 1));
+    }
+
+    [Fact]
+    public async Task The_pages_of_a_pull_query_count_against_the_nodes_budget()
+    {
+        await admin.RunAsync($"{Stream("LONGKEYS")} CREATE TABLE BULKY AS SELECT K, SUM(V) AS V FROM LONGKEYS GROUP BY K;");
+        await node.Producer.ProduceAsync(Row("LONGKEYS", new string('k', 38 << 10), 1));
+
+        await Eventually.Holds(async () =>
+            (await admin.SendAsync("SELECT V FROM BULKY;", "/query")).Text.Contains("sql.transient-budget", StringComparison.Ordinal));
     }
 
     [GeneratedRegex(@"actorbroker_sql_\w+")]
