@@ -105,10 +105,10 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
     [Fact]
     public async Task A_query_past_a_memory_limit_fails_alone_and_names_the_setting()
     {
-        foreach (var (name, kibibytes) in new[] { ("HUGE", 100), ("FIRST", 38), ("SECOND", 50) })
+        foreach (var (name, kibibytes) in new[] { ("HUGE", 70), ("FIRST", 38), ("SECOND", 50) })
         {
             await admin.RunAsync($"{Stream($"IN{name}")} CREATE TABLE {name} AS SELECT K, SUM(V) AS V FROM IN{name} GROUP BY K;");
-            await node.Producer.ProduceAsync(Row($"IN{name}", new string('k', kibibytes << 10), 1));
+            await node.Producer.ProduceAsync(Row($"IN{name}", LargeKey(kibibytes), 1));
             if (name == "HUGE")
             {
                 await ExpectErrorAsync(name, "sql.max-query-memory");
@@ -255,7 +255,7 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
     public async Task The_pages_of_a_pull_query_count_against_the_nodes_budget()
     {
         await admin.RunAsync($"{Stream("LONGKEYS")} CREATE TABLE BULKY AS SELECT K, SUM(V) AS V FROM LONGKEYS GROUP BY K;");
-        await node.Producer.ProduceAsync(Row("LONGKEYS", new string('k', 38 << 10), 1));
+        await node.Producer.ProduceAsync(Row("LONGKEYS", LargeKey(38), 1));
 
         await Eventually.Holds(async () =>
             (await admin.SendAsync("SELECT V FROM BULKY;", "/query")).Text.Contains("sql.transient-budget", StringComparison.Ordinal));
@@ -263,6 +263,9 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
 
     [GeneratedRegex(@"actorbroker_sql_\w+")]
     private static partial Regex MetricName();
+
+    /// <summary>Returns a key that is larger in a store than in a row, so that the state reaches its limit first.</summary>
+    private static string LargeKey(int kibibytes) => new('€', (kibibytes << 10) / 3);
 
     private Task<JsonNode> ExpectErrorAsync(string sink, string part) => admin.QueryOfAsync(
         sink, query => $"{query["state"]}" == "ERROR" && $"{query["queryErrors"]}".Contains(part, StringComparison.OrdinalIgnoreCase));
