@@ -8,10 +8,20 @@ namespace ActorBroker.Sql.Engine.Formats;
 internal sealed class JsonFieldsDecoder
 {
     private const int Buckets = 256;
+    private const int MaxLabels = 64;
+    private const int MaxLabelBytes = 128;
+
+    /// <summary>A prime, so that the replacements reach every property of a new layout.</summary>
+    private const int MissesPerReplacement = 101;
 
     private readonly Target[] targets;
     private readonly Target[]?[] buckets = new Target[Buckets][];
     private readonly bool hasOnlyAsciiNames;
+
+    // The records of a topic mostly have the same properties in the same order, so comparing the text between two
+    // values replaces parsing and looking up a name. Entries are immutable, which makes races between threads harmless.
+    private readonly Label?[] labels = new Label[MaxLabels];
+    private int misses;
 
     public JsonFieldsDecoder(IReadOnlyList<SqlField> fields, int[] slots, bool isExact)
     {
@@ -29,38 +39,31 @@ internal sealed class JsonFieldsDecoder
     /// <summary>Reads text that starts with a brace into a cleared row, and returns whether the text is valid JSON.</summary>
     public bool Read(ReadOnlySpan<byte> json, object?[] row)
     {
-        var position = SkipSpace(json, 1);
-        if (At(json, position) == '}')
+        var (position, exactSlots) = (0, 0UL);
+        for (var index = 0; json[position..] is not [(byte)'}']; index++)
         {
-            return position + 1 == json.Length;
-        }
+            (int Start, (Target? Target, bool) Match) next =
+                index < MaxLabels && labels[index] is { } label && json[position..].StartsWith(label.Text)
+                    ? (SkipSpace(json, position + label.Text.Length), label.Match)
+                    : ReadLabel(json, position, index);
+            if (next.Start == Invalid)
+            {
+                return Expect(json, index == 0 ? 1 : position, '}') == json.Length;
+            }
 
-        for (var exactSlots = 0UL; ; position = SkipSpace(json, position + 1))
-        {
-            var nameEnd = SkipString(json, position, out var isEscaped);
-            var start = Expect(json, nameEnd, ':');
-            var end = SkipValue(json, start, depth: 1);
-            if (end == Invalid)
+            position = SkipValue(json, next.Start, depth: 1);
+            if (position == Invalid)
             {
                 return false;
             }
 
-            var name = json[(position + 1)..(nameEnd - 1)];
-            if (isEscaped || !(hasOnlyAsciiNames || Ascii.IsValid(name)))
+            if (next.Match.Target is not null)
             {
-                Set(Find(JsonValueDecoder.ReadString(json[position..nameEnd])), json[start..end], row, ref exactSlots);
-            }
-            else if (buckets[BucketOf(name)] is { } candidates)
-            {
-                Set(Find(candidates, name), json[start..end], row, ref exactSlots);
-            }
-
-            position = SkipSpace(json, end);
-            if (At(json, position) != ',')
-            {
-                return json[position..] is [(byte)'}'];
+                Set(next.Match, json[next.Start..position], row, ref exactSlots);
             }
         }
+
+        return true;
     }
 
     private static int BucketOf(ReadOnlySpan<byte> name) =>
@@ -102,9 +105,35 @@ internal sealed class JsonFieldsDecoder
         }
     }
 
+    /// <summary>Returns the start and the target of the next property's value.</summary>
+    private (int, (Target?, bool)) ReadLabel(ReadOnlySpan<byte> json, int position, int index)
+    {
+        var nameStart = Expect(json, position, index == 0 ? '{' : ',');
+        var nameEnd = SkipString(json, nameStart, out var isEscaped);
+        var start = Expect(json, nameEnd, ':');
+        if (start == Invalid)
+        {
+            return (Invalid, default);
+        }
+
+        var name = json[(nameStart + 1)..(nameEnd - 1)];
+        var match = isEscaped || !(hasOnlyAsciiNames || Ascii.IsValid(name))
+            ? Find(JsonValueDecoder.ReadString(json[nameStart..nameEnd]))
+            : Find(buckets[BucketOf(name)] ?? [], name);
+        if (index < MaxLabels && start - position <= MaxLabelBytes && (labels[index] is null || ++misses % MissesPerReplacement == 0))
+        {
+            labels[index] = new(json[position..start].ToArray(), match);
+        }
+
+        return (start, match);
+    }
+
     private (Target?, bool) Find(string name) => Array.Find(targets, target => target.Name == name) is { } exact
         ? (exact, true)
         : (Array.Find(targets, target => target.Name.Equals(name, StringComparison.OrdinalIgnoreCase)), false);
+
+    /// <param name="Text">The brace or comma, the name, the colon, and the white space around them.</param>
+    private sealed record Label(byte[] Text, (Target?, bool) Match);
 
     private sealed record Target(string Name, byte[] Utf8Name, int Slot, JsonValueDecoder Decoder);
 }

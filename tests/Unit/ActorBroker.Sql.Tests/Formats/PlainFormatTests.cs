@@ -56,6 +56,20 @@ public sealed class PlainFormatTests
     }
 
     [Fact]
+    public void One_reader_follows_changing_property_orders()
+    {
+        var (random, reader, row) = (new Random(1), Part("JSON", SqlType.Int, SqlType.Int).CreateReader(null), new object?[2]);
+        string[] names = ["a", "b", "ab", "c"];
+        for (var i = 0; i < 500; i++)
+        {
+            random.Shuffle(names);
+            var properties = names.Select((name, index) => $"\"{name}\":{new string(' ', random.Next(3))}{index}");
+            reader.Read(Encoding.UTF8.GetBytes($"{{{string.Join(',', properties)}}}"), row);
+            Assert.Equal([Array.IndexOf(names, "a"), Array.IndexOf(names, "b")], row);
+        }
+    }
+
+    [Fact]
     public void Deep_nesting_is_a_bad_record() => Assert.Throws<FormatException>(() =>
         Read(Part("JSON", SqlType.String), Encoding.UTF8.GetBytes($"{{\"x\":{new string('[', 100_000)}{new string(']', 100_000)}}}")));
 
