@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -59,6 +60,19 @@ public sealed class RestClient(Uri[] nodes, string? certificatePem = null, strin
 
         return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
     }
+
+    /// <summary>Sends a GET to every node over HTTP/2, with a body and no Content-Length.</summary>
+    public Task<string[]> GetOverHttp2Async(string path, object body) => Task.WhenAll(nodes.Select(async node =>
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(node, $"/rest/{path}"))
+        {
+            Version = new(2, 0),
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = JsonContent.Create(body),
+        };
+        using var response = await http.SendAsync(request);
+        return await response.Content.ReadAsStringAsync();
+    }));
 
     public void Dispose() => http.Dispose();
 

@@ -24,6 +24,19 @@ public sealed partial class RestInstanceTests(RestClusters clusters)
     }
 
     [Fact]
+    public async Task An_HTTP2_body_without_a_length_selects_the_committed_offsets()
+    {
+        var instance = await SubscribeAsync(await clusters.TopicAsync(records: 1));
+        Assert.Single((await rest.GetAsync(instance + "/records")).Records);
+        await rest.PostAsync(instance + "/offsets");
+        var partitions = new[] { new { topic = await clusters.TopicAsync(), partition = 0 } };
+
+        var replies = await rest.GetOverHttp2Async(instance + "/offsets", new { partitions });
+
+        Assert.All(replies, static reply => Assert.Equal("""{"offsets":[]}""", reply));
+    }
+
+    [Fact]
     public async Task A_record_that_did_not_fit_is_neither_committed_nor_skipped()
     {
         var topic = await clusters.TopicAsync(records: 11);

@@ -5,6 +5,7 @@ using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Formats;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Rest.Consumers;
 
@@ -189,7 +190,8 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
     private async Task GetCommittedAsync(ServiceRequest request, ConsumerInstance instance)
     {
         // Many HTTP clients cannot send a body with GET. They get all the group's offsets.
-        var hasBody = request.Http.Request.ContentLength > 0 || request.Http.Request.Headers.TransferEncoding.Count > 0;
+        var hasBody = request.Http.Request.ContentLength != 0
+            && request.Http.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true };
         var partitions = hasBody ? await ReadPartitionsAsync(request).ConfigureAwait(false) : null;
         var found = await request.Caller.Admin.ListGroupOffsetsAsync(request.Route("group"), partitions, false, request.Cancellation)
             .ConfigureAwait(false);
