@@ -1,4 +1,5 @@
 using ActorBroker.Node.Status;
+using System.Runtime;
 using System.Runtime.CompilerServices;
 using ActorBroker;
 using ActorBroker.Cli;
@@ -19,6 +20,12 @@ static Task<int> Command(string[] args)
         context.Line($"actorbroker {BrokerVersion.Long}");
         context.Out.Flush();
         return Task.FromResult(ExitCode.Ok);
+    }
+
+    if (args is ["sql", ..])
+    {
+        // Fetch responses trigger frequent full collections. In the background, they cost a scan a seventh more CPU time.
+        GCSettings.LatencyMode = GCLatencyMode.Batch;
     }
 
     return CommandLine.RunAsync(args, CommandContext.OfProcess());
