@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+using ActorBroker.Model;
 
 namespace ActorBroker;
 
@@ -10,9 +12,10 @@ internal static partial class StandardOutputPipe
     public static bool IsClosed()
     {
         var request = new PipePollRequest(Descriptor: 1, Events: 0, ReturnedEvents: 0);
-        return OperatingSystem.IsLinux() && Poll(ref request, 1, timeoutMs: 0) == 1 && (request.ReturnedEvents & ErrorOrHangUp) != 0;
+        return SystemLibrary.IsLinux && Poll(ref request, 1, timeoutMs: 0) == 1 && (request.ReturnedEvents & ErrorOrHangUp) != 0;
     }
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "poll")]
     private static partial int Poll(ref PipePollRequest request, nuint count, int timeoutMs);
 

@@ -117,7 +117,8 @@ internal sealed class SqlQueryInstance(
         await groups.ConfigureAsync(group, entry.Properties.GetValueOrDefault(SqlProperties.Standbys), validateOnly: false, stopping);
         await groups.EvictAsync(group, options.IsExactlyOnce, endpoint.Equals, stopping);
         await groups.SeedAsync(group, entry, stopping);
-        await using var running = application = new StreamsApplication(topology.Topology, options);
+        await using var running = new StreamsApplication(topology.Topology, options);
+        application = running;
         try
         {
             await running.RunAsync(stopping);
