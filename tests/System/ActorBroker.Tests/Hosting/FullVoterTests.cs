@@ -31,7 +31,7 @@ public sealed class FullVoterTests
             disks[full].Fill(keepsTaking: true);
 
             // The records of these partitions do not fit in the journal's last block.
-            BrokerCalls.RequestTopic(other.EndPoint, "t", 100, 1, new Dictionary<string, string>());
+            await Eventually.Holds(() => TryCreateTopic(other));
 
             await Eventually.Holds(async () => await Describe(other) is { Leader.Value: >= 0 and var leader } && leader != full);
             var end = (await Describe(other))!.Voters.Max(static voter => voter.EndOffset.Value);
@@ -42,6 +42,20 @@ public sealed class FullVoterTests
         finally
         {
             await Task.WhenAll(nodes.Select(static node => node.DisposeAsync()));
+        }
+    }
+
+    /// <summary>Returns false if the handover outlasts the broker's wait for a controller. A client would retry.</summary>
+    private static bool TryCreateTopic(RunningNode node)
+    {
+        try
+        {
+            BrokerCalls.RequestTopic(node.EndPoint, "t", 100, 1, new Dictionary<string, string>());
+            return true;
+        }
+        catch (IOException error) when (error.Message.Contains("NotController", StringComparison.Ordinal))
+        {
+            return false;
         }
     }
 
