@@ -26,7 +26,8 @@ const gridOf = (names: string[], rows: unknown[][]): Grid => ({
 });
 
 /** Presents the response to a statement that is not a query: a list as a table, and a description as an outline. */
-export function describeEntity({ "@type": type, statementText: _, ...entity }: Entity): { grid?: Grid; text?: string } {
+export function describeEntity({ "@type": type, ...entity }: Entity): { grid?: Grid; text?: string } {
+    delete entity["statementText"];
     const [list, ...names] = lists[String(type)] ?? [];
     if (list) {
         const rows = (entity[list] as (Entity & { replicaInfo?: number[] })[])
