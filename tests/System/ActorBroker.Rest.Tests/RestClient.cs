@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -29,6 +30,9 @@ public sealed class RestClient(Uri[] nodes, string? certificatePem = null, strin
     private readonly HttpClient http = new(CreateHandler(certificatePem));
     private int requests;
 
+    private AuthenticationHeaderValue? Authorization =>
+        login is null ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
+
     public Task<RestReply> GetAsync(string path, params string[] headers) => SendAsync("GET", path, null, headers);
 
     public Task<RestReply> PostAsync(string path, string body = "", params string[] headers) =>
@@ -48,7 +52,7 @@ public sealed class RestClient(Uri[] nodes, string? certificatePem = null, strin
         var node = nodes[Interlocked.Increment(ref requests) % nodes.Length];
         using var request = new HttpRequestMessage(HttpMethod.Parse(method), new Uri(new Uri(node, "/rest/"), path));
         request.Content = body is null ? null : new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } };
-        request.Headers.Authorization = login is null ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
+        request.Headers.Authorization = Authorization;
         foreach (var header in headers.Select(static header => header.Split(": ", 2)))
         {
             if (!request.Headers.TryAddWithoutValidation(header[0], header[1]))
@@ -68,6 +72,7 @@ public sealed class RestClient(Uri[] nodes, string? certificatePem = null, strin
         {
             Version = new(2, 0),
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Headers = { Authorization = Authorization },
             Content = JsonContent.Create(body),
         };
         using var response = await http.SendAsync(request);
