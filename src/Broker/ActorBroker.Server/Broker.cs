@@ -49,7 +49,7 @@ public sealed partial class Broker
         Configs = new ConfigView(live);
         cookie = options.Cluster.Cookie;
         DelegationTokens = new DelegationTokens(options.DelegationTokens, cluster, policyTime);
-        ProducerIds = new ProducerIds(NextProducerIds);
+        ProducerIds = new ProducerIds(NextProducerIds) { Floor = () => cluster.Image.ProducerIdFloor };
     }
 
     public NodeId NodeId { get; }

@@ -15,6 +15,9 @@ public sealed class ProducerIds(Func<Task<ProducerIdBlock?>> nextBlock)
     private long next;
     private long end;
 
+    /// <summary>Gets the source of <see cref="ClusterImage.ProducerIdFloor"/>. Cached ids below it are skipped.</summary>
+    internal Func<long> Floor { get; init; } = static () => 0;
+
     /// <summary>An id that nobody else has been given, ever; null when there is none to be had now.</summary>
     public async ValueTask<ProducerId?> NextAsync()
     {
@@ -37,7 +40,7 @@ public sealed class ProducerIds(Func<Task<ProducerIdBlock?>> nextBlock)
     {
         lock (gate)
         {
-            if (next < end)
+            if (SkipToFloor())
             {
                 return new ProducerId(next++);
             }
@@ -52,8 +55,15 @@ public sealed class ProducerIds(Func<Task<ProducerIdBlock?>> nextBlock)
     {
         lock (gate)
         {
-            return next < end ? Task.FromResult(true) : pending ??= FetchAsync();
+            return SkipToFloor() ? Task.FromResult(true) : pending ??= FetchAsync();
         }
+    }
+
+    /// <summary>Returns whether the block has an id left.</summary>
+    private bool SkipToFloor()
+    {
+        next = Math.Max(next, Floor());
+        return next < end;
     }
 
     private async Task<bool> FetchAsync()

@@ -37,6 +37,8 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         typeof(ElectLeadersReply), typeof(AlterPartitionReassignmentsReply), typeof(BalanceLeadersReply), typeof(QuorumDescription),
         typeof(AlterScram), typeof(CreateFirstUsers), typeof(CreateToken), typeof(RenewToken), typeof(ExpireToken), typeof(SweepTokens),
         typeof(AlterScramReply), typeof(TokenExpiryReply),
+        typeof(CreateClusterLink), typeof(AlterClusterLink), typeof(DeleteClusterLink), typeof(CreateMirrorTopics),
+        typeof(CreateMirrorPartitions), typeof(AlterMirrors), typeof(RaiseProducerIdFloor),
     }.ToDictionary(type => type.Name);
 
     /// <summary>The message types that this serialiser writes.</summary>
@@ -165,4 +167,11 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
 [JsonSerializable(typeof(SweepTokens))]
 [JsonSerializable(typeof(AlterScramReply))]
 [JsonSerializable(typeof(TokenExpiryReply))]
+[JsonSerializable(typeof(CreateClusterLink))]
+[JsonSerializable(typeof(AlterClusterLink))]
+[JsonSerializable(typeof(DeleteClusterLink))]
+[JsonSerializable(typeof(CreateMirrorTopics))]
+[JsonSerializable(typeof(CreateMirrorPartitions))]
+[JsonSerializable(typeof(AlterMirrors))]
+[JsonSerializable(typeof(RaiseProducerIdFloor))]
 internal sealed partial class ControllerJson : JsonSerializerContext;

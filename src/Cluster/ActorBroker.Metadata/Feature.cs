@@ -26,10 +26,14 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
     /// <summary>What may be written into the metadata, by the numbers of Kafka's releases: see <see cref="MetadataLevel"/>. It only goes up.</summary>
     public static Feature MetadataVersion { get; } = new("metadata.version", MetadataLevel.First, MetadataLevel.ControllerUnregistration, MetadataLevel.First);
 
+    /// <summary>Gets the feature that allows cluster links. Kafka and earlier versions cannot read their metadata records.</summary>
+    internal static Feature MirrorVersion { get; } = new("mirror.version", 0, 1, 0);
+
     /// <summary>What every cluster of this program has, and what cannot be taken away: voters that change at run time (KIP-853), eligible leader replicas (KIP-966).</summary>
     private static ImmutableArray<Feature> Constant { get; } = [new("kraft.version", 1, 1, 1), new("eligible.leader.replicas.version", 1, 1, 1)];
 
-    public static ImmutableArray<Feature> All { get; } = [GroupVersion, ShareVersion, StreamsVersion, TransactionVersion, MetadataVersion, .. Constant];
+    public static ImmutableArray<Feature> All { get; } =
+        [GroupVersion, ShareVersion, StreamsVersion, TransactionVersion, MetadataVersion, MirrorVersion, .. Constant];
 
     /// <summary>What this program knows, as its registration says it.</summary>
     public static ImmutableArray<FeatureRange> Ranges { get; } = [.. All.Select(static feature => new FeatureRange(feature.Name, feature.MinLevel, feature.MaxLevel))];

@@ -52,6 +52,7 @@ public static class MetadataEventKinds
         .. CredentialEvents.Kinds,
         .. TokenEvents.Kinds,
         .. AclEvents.Kinds,
+        .. MirrorEvents.Kinds,
     ];
 
     /// <exception cref="ArgumentException">The event's class is not declared.</exception>

@@ -93,6 +93,7 @@ internal static class TopicEvents
             Topics = image.Topics.Remove(topic.Name),
             TopicNames = image.TopicNames.Remove(topic.Id),
             Configs = image.Configs.Remove(ConfigResource.Topic(topic.Name)),
+            Mirrors = image.Mirrors.Remove(topic.Id),
             PartitionCount = image.PartitionCount - topic.Partitions.Count,
         };
     }

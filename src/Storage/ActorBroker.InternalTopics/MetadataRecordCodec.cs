@@ -64,6 +64,13 @@ public static class MetadataRecordCodec
         MetadataRecordKind.Of<DelegationTokenRemoved, RemoveDelegationTokenRecord>(static token => (new() { TokenId = token.Id }, 0), static record => new(record.TokenId)),
         MetadataRecordKind.Of<AclCreated, AccessControlEntryRecord>(AclRecords.Of, AclRecords.Read),
         MetadataRecordKind.Of<AclDeleted, RemoveAccessControlEntryRecord>(static acl => (new() { Id = acl.Id }, 0), static record => new(record.Id)),
+        MetadataRecordKind.Of<ClusterLinkSet, ClusterLinkRecord>(MirrorRecords.Of, MirrorRecords.Read),
+        MetadataRecordKind.Of<ClusterLinkRemoved, RemoveClusterLinkRecord>(
+            static link => (new() { LinkId = link.Id }, 0), static record => new(record.LinkId)),
+        MetadataRecordKind.Of<MirrorTopicSet, MirrorTopicRecord>(MirrorRecords.Of, MirrorRecords.Read),
+        MetadataRecordKind.Of<MirrorPartitionSet, MirrorPartitionRecord>(MirrorRecords.Of, MirrorRecords.Read),
+        MetadataRecordKind.Of<ProducerIdFloorRaised, ProducerIdFloorRecord>(
+            static ids => (new() { Floor = ids.Floor }, 0), static record => new(record.Floor)),
     ];
 
     private static readonly FrozenDictionary<Type, MetadataRecordKind> ByEvent = Kinds.Where(static kind => kind.EventType is not null).ToFrozenDictionary(static kind => kind.EventType!);

@@ -64,6 +64,7 @@ public sealed class ControllerCore
         RenewToken renew => TokenDecisions.Decide(draft, renew),
         ExpireToken expire => TokenDecisions.Decide(draft, expire),
         SweepTokens sweep => TokenDecisions.Decide(draft, sweep),
+        MirrorCommand mirror => ClusterLinkDecisions.Decide(draft, mirror, topics),
         BalanceLeaders => elections.DecideBalance(draft),
         _ => throw new ArgumentException($"unknown controller command {command.GetType().Name}", nameof(command)),
     };

@@ -83,7 +83,7 @@ internal static class FeatureDecisions
                 ? $"it is at {current}, and the request does not allow a downgrade"
             : update.Level > current && update.Change != FeatureChange.Upgrade
                 ? $"it is at {current}, but the request specifies a downgrade"
-            : update.Level < current && feature == Feature.MetadataVersion
+            : update.Level < current && (feature == Feature.MetadataVersion || (feature == Feature.MirrorVersion && image.HasUsedLinks))
                 ? $"it is at {current} and cannot be downgraded, because the metadata may contain records that older versions cannot read"
             : update.Level > current ? ProblemOfBrokers(image, feature, update.Level)
             : null;

@@ -185,7 +185,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
     private static TopicImage? Find(ClusterImage image, TopicReference reference) =>
         reference.Name is { } name ? image.FindTopic(name) : image.FindTopic(reference.TopicId);
 
-    public ControllerReply Decide(Draft draft, CreatePartitions command)
+    /// <param name="linkId">The cluster link that follows its source; null for a client.</param>
+    public ControllerReply Decide(Draft draft, CreatePartitions command, Guid? linkId = null)
     {
         var image = draft.Image;
         var added = command.Topics.Sum(more => Math.Max((long)more.Count - (image.FindTopic(more.Topic)?.Partitions.Count ?? more.Count), 0));
@@ -200,7 +201,7 @@ internal sealed class TopicDecisions(ControllerOptions options)
         {
             var verdict = group.Count() > 1
                 ? new Verdict(MetadataError.InvalidRequest, "Duplicate topic name.")
-                : TryGrow(draft, command.Client, group.First(), events);
+                : TryGrow(draft, command.Client, linkId, group.First(), events);
             replies.Add((group.Key, verdict));
         }
 
@@ -208,12 +209,17 @@ internal sealed class TopicDecisions(ControllerOptions options)
         return new CreatePartitionsReply(replies.ToImmutable());
     }
 
-    private Verdict TryGrow(Draft draft, MutatingClient? client, MorePartitions more, List<MetadataEvent> events)
+    private Verdict TryGrow(Draft draft, MutatingClient? client, Guid? linkId, MorePartitions more, List<MetadataEvent> events)
     {
         var image = draft.Image;
         if (image.FindTopic(more.Topic) is not { } topic)
         {
             return new Verdict(MetadataError.UnknownTopic, "This server does not host this topic-partition.");
+        }
+
+        if (MirrorDecisions.ProblemOfGrowth(image, topic, linkId) is { } problem)
+        {
+            return new Verdict(MetadataError.InvalidRequest, problem);
         }
 
         var before = topic.Partitions.Count;
