@@ -75,7 +75,7 @@ internal static class ErrorCodes
         ReplicaError.TooLargeForSegment => ErrorCode.RecordListTooLarge,
         ReplicaError.InvalidBatches => ErrorCode.CorruptMessage,
         ReplicaError.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
-        ReplicaError.NotDeletable => ErrorCode.PolicyViolation,
+        ReplicaError.NotDeletable or ReplicaError.ReadOnlyMirror => ErrorCode.PolicyViolation,
         ReplicaError.UnknownLogDirectory => ErrorCode.LogDirNotFound,
         ReplicaError.CordonedLogDirectory => ErrorCode.InvalidReplicaAssignment,
         _ => ErrorCode.UnknownServerError,

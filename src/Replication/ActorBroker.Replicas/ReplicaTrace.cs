@@ -63,6 +63,9 @@ internal static partial class ReplicaTrace
     [LoggerMessage(5107, LogLevel.Information, "{Partition}: truncated from offset {From} to {To} to match the leader")]
     public static partial void Truncated(ILogger logger, TopicPartition partition, Offset from, Offset to);
 
+    [LoggerMessage(5108, LogLevel.Information, "{Partition}: truncated from offset {From} to {To} to match the source of its cluster link")]
+    public static partial void MirrorTruncated(ILogger logger, TopicPartition partition, Offset from, Offset to);
+
     [LoggerMessage(5110, LogLevel.Information, "{Reason}")]
     public static partial void LinkBroken(ILogger logger, string reason);
 

@@ -43,8 +43,7 @@ public abstract class LeaderRole(LeaderSettings settings)
         }
         else if (Core.LeaderEpoch < state.LeaderEpoch)
         {
-            Resign();
-            Core.Step(Begin(state), Now, effects);
+            StartLeading(state);
         }
 
         CarryOut();
@@ -135,6 +134,13 @@ public abstract class LeaderRole(LeaderSettings settings)
         }
 
         unsentOffsets.Clear();
+    }
+
+    /// <summary>Starts a leadership from the current state of the log. <see cref="CarryOut()"/> must follow.</summary>
+    protected void StartLeading(PartitionState state)
+    {
+        Resign();
+        Core.Step(Begin(state), Now, effects);
     }
 
     /// <summary>Takes what was just written. <see cref="CarryOut()"/> pushes it.</summary>

@@ -175,7 +175,7 @@ public sealed class PartitionLog : ICommittable
     }
 
     /// <summary>Moves the log start forward (DeleteRecords, or what the leader says). False when the offset is past the high watermark.
-    /// Segments below go with the next <see cref="ApplyRetention"/>.</summary>
+    /// Segments below go with the next <see cref="ApplyRetention(long)"/>.</summary>
     public bool SetLogStartOffset(Offset offset)
     {
         if (offset > offsets.HighWatermark)
@@ -323,12 +323,15 @@ public sealed class PartitionLog : ICommittable
     /// <summary>Rolls the active segment when its time is over, and deletes old segments by retention.ms, retention.bytes and the log start offset.
     /// Whole segments only, oldest first, and never what the high watermark has not passed. On a full disk, where no segment can be begun, the active
     /// one stays and the others go. Call it every few minutes.</summary>
-    public RetentionResult ApplyRetention(long nowMs)
+    public RetentionResult ApplyRetention(long nowMs) => ApplyRetention(config, nowMs);
+
+    /// <summary>Applies retention with other limits than the topic's.</summary>
+    internal RetentionResult ApplyRetention(LogConfig limits, long nowMs)
     {
         ExpireProducers(nowMs);
         try
         {
-            return new LogRetention(state, segments, offsets, Rolling, epochs, producers).Apply(config, nowMs);
+            return new LogRetention(state, segments, offsets, Rolling, epochs, producers).Apply(limits, nowMs);
         }
         finally
         {
@@ -345,6 +348,9 @@ public sealed class PartitionLog : ICommittable
         producers.Table.RemoveExpired(nowMs, config.ProducerIdExpirationMs);
         producers.Admissions.RemoveExpired(nowMs, config.ProducerIdExpirationMs);
     }
+
+    /// <inheritdoc cref="ProducerState.ForgetBelow"/>
+    internal void ForgetProducersBelow(Offset offset) => state.Guard(() => producers.ForgetBelow(offset));
 
     /// <summary>All producers that the log remembers.</summary>
     public IReadOnlyList<KnownProducer> DescribeProducers() => [.. producers.Table.Entries.Select(static producer => new KnownProducer(

@@ -84,6 +84,7 @@ public sealed class ErrorCodesTests
     [InlineData(ReplicaError.NotEnoughReplicas, 19)]
     [InlineData(ReplicaError.NotEnoughReplicasAfterAppend, 20)]
     [InlineData(ReplicaError.NotDeletable, 44)]
+    [InlineData(ReplicaError.ReadOnlyMirror, 44)]
     [InlineData(ReplicaError.OutOfOrderSequence, 45)]
     [InlineData(ReplicaError.InvalidProducerEpoch, 47)]
     [InlineData(ReplicaError.InvalidTransactionState, 48)]

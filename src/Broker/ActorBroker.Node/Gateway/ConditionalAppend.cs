@@ -25,7 +25,8 @@ internal sealed class ConditionalAppend : Append
             ReplicaError.None => ConditionalAppendStatus.Committed,
             _ when isWritten => ConditionalAppendStatus.Unknown,
             ReplicaError.OffsetOutOfRange or ReplicaError.NotEnoughReplicas or ReplicaError.NoReplica => ConditionalAppendStatus.Rejected,
-            ReplicaError.DiskFull or ReplicaError.TooLargeForSegment or ReplicaError.InvalidBatches => ConditionalAppendStatus.Failed,
+            ReplicaError.DiskFull or ReplicaError.TooLargeForSegment or ReplicaError.InvalidBatches or ReplicaError.ReadOnlyMirror =>
+                ConditionalAppendStatus.Failed,
             _ => ConditionalAppendStatus.Unknown,
         };
         done.TrySetResult((status, outcome.Message ?? $"the replica reported {outcome.Error}"));

@@ -132,11 +132,20 @@ internal sealed class ProduceOperation
             return;
         }
 
-        var append = new PartitionAppend(this, partition!, answer, acks);
+        // The replica checks too. This check gives invalid and transactional batches the message that names the link.
+        if (partition!.MirrorRejection is { Error: ReplicaError.ReadOnlyMirror } rejection)
+        {
+            partition.Traffic.Add(TopicCount.ProduceRequests);
+            partition.Traffic.Add(TopicCount.FailedProduceRequests);
+            Fail(answer, new ProduceError(rejection.Error.ToErrorCode(), rejection.Message), partition.Id);
+            return;
+        }
+
+        var append = new PartitionAppend(this, partition, answer, acks);
         if (append.TryValidate(data.Records, context.ApiVersion, broker.WallClockMs(), out var invalid))
         {
             context.Times?.Trace?.LinkWith(append.Batches.Span);
-            var isDeferred = partition!.Config.SchemaValidation is { } rules && TryDefer(append, rules);
+            var isDeferred = partition.Config.SchemaValidation is { } rules && TryDefer(append, rules);
             Interlocked.Increment(ref undecided);
             if (!isDeferred)
             {
@@ -145,7 +154,7 @@ internal sealed class ProduceOperation
         }
         else
         {
-            Fail(answer, invalid, partition!.Id);
+            Fail(answer, invalid, partition.Id);
         }
     }
 

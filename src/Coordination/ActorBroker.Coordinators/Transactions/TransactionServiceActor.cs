@@ -103,7 +103,8 @@ internal sealed class TransactionServiceActor(Func<TransactionEnd, TopicPartitio
         writes.Remove(mark);
         return written.Result switch
         {
-            ReplicaError.None => EndOutcome.Written,
+            // A mirror has no local transaction to end.
+            ReplicaError.None or ReplicaError.ReadOnlyMirror => EndOutcome.Written,
             ReplicaError.InvalidProducerEpoch or ReplicaError.TransactionCoordinatorFenced => EndOutcome.Fenced,
             _ => EndOutcome.NotWritten,
         };

@@ -55,6 +55,12 @@ public sealed partial class ReplicaManagerActor
         partition.TellEntity(new ReplicaActor.Begin(partition, state), Self);
     }
 
+    private void Assign(Partition partition, ClusterImage image, PartitionImage assigned)
+    {
+        var mirror = MirrorAssignment.From(image, partition.TopicId, assigned.Index);
+        partition.TellEntity(new ReplicaActor.Assign(assigned, PartitionStates.From(image, assigned), mirror), Self);
+    }
+
     private void OnAnnounced(Partition partition)
     {
         unanswered.Remove(partition);
@@ -81,7 +87,7 @@ public sealed partial class ReplicaManagerActor
         {
             var state = PartitionStates.From(heard, topic.Partitions[id.Partition]);
             Begin(partition, state);
-            partition.TellEntity(new ReplicaActor.Assign(topic.Partitions[id.Partition], state), Self);
+            Assign(partition, heard, topic.Partitions[id.Partition]);
         }
     }
 

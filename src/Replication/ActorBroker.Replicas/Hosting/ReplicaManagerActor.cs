@@ -151,6 +151,12 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
                 case PartitionChanged partition:
                     assigned.Add(new TopicIdPartition(partition.Topic, partition.Index));
                     break;
+                case MirrorTopicSet mirror:
+                    assigned.UnionWith(replicas.Of(mirror.Id).Select(replica => new TopicIdPartition(mirror.Id, replica.Id.Partition)));
+                    break;
+                case MirrorPartitionSet mirror:
+                    assigned.Add(new TopicIdPartition(mirror.Topic, mirror.Index));
+                    break;
                 // Epochs and fences of a broker are news for the replicas that replicate with it.
                 case BrokerRegistered broker:
                     assigned.UnionWith(replicas.SharedWith(broker.Broker.Id));
@@ -222,8 +228,12 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
 
         var config = settings.ConfigOf(image, topic.Name);
         var known = partitions.Find(id);
+        var mirror = MirrorAssignment.From(image, topic.Id, assigned.Index);
         var partition = known
-            ?? new Partition(new TopicPartition(topic.Name, assigned.Index), topic.Id, assigned, config, settings.NodeId) { IsNew = isNew, Region = region, Failover = partitions.Failover, Traffic = partitions.Traffic.Enter(topic.Name) };
+            ?? new Partition(new TopicPartition(topic.Name, assigned.Index), topic.Id, assigned, config, settings.NodeId, mirror)
+            {
+                IsNew = isNew, Region = region, Failover = partitions.Failover, Traffic = partitions.Traffic.Enter(topic.Name),
+            };
         replicas.Set(partition, assigned.Replicas);
         Begin(partition, PartitionStates.From(image, assigned));
         if (known is null)
@@ -234,7 +244,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         {
             // Of a replica manager that failed.
             partition.TellEntity(new ReplicaActor.Configure(config), Self);
-            partition.TellEntity(new ReplicaActor.Assign(assigned, PartitionStates.From(image, assigned)), Self);
+            Assign(partition, image, assigned);
         }
     }
 
@@ -248,7 +258,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         else if (assigned.Replicas.Contains(settings.NodeId))
         {
             replicas.Set(partition, assigned.Replicas);
-            partition.TellEntity(new ReplicaActor.Assign(assigned, PartitionStates.From(image, assigned)), Self);
+            Assign(partition, image, assigned);
         }
         else
         {

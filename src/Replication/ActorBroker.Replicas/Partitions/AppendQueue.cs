@@ -67,6 +67,15 @@ internal sealed class AppendQueue
         ForgetGathered();
     }
 
+    /// <summary>Completes an append that the caller has written, once the offset is committed.</summary>
+    public void AwaitCommit(Append append, Offset lastOffset, in LogSafety log)
+    {
+        if (!waits.TryKeep((append, lastOffset), lastOffset, wantsAll: true, log))
+        {
+            Answer(append, lastOffset, log);
+        }
+    }
+
     /// <summary>Answers who waited for the high watermark or the flush, as far as they have come.</summary>
     public void AnswerSafe(in LogSafety log)
     {

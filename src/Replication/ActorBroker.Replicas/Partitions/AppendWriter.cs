@@ -1,4 +1,5 @@
 using ActorBroker.Engine;
+using ActorBroker.Model;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using Akka.Actor;
@@ -23,15 +24,7 @@ internal sealed class AppendWriter(ReplicaContext replica, AppendQueue appends) 
         var end = log.View.LogEndOffset;
         log.Append(appends.Requests, appends.Results, replica.LeaderEpoch, replica.Settings.WallClockMs());
         Count(appends.Requests, appends.Results);
-        if (leader is not null)
-        {
-            leader.Replicate(appends.Requests, appends.Results, end);
-        }
-        else if (!log.Config.AcknowledgeAfterFlush)
-        {
-            replica.AdvanceHighWatermark(log.View.LogEndOffset);
-        }
-
+        Replicate(leader, appends.Requests, appends.Results, end);
         appends.Settle(replica.Safety, refuse ??= Refuse);
         if (hasFailed)
         {
@@ -40,6 +33,20 @@ internal sealed class AppendWriter(ReplicaContext replica, AppendQueue appends) 
         }
 
         RequestFlush();
+    }
+
+    /// <summary>Pushes written batches to the followers. A single replica commits them unless it must flush first.</summary>
+    /// <param name="from">The log end before the write.</param>
+    public void Replicate(LeaderShell? leader, ReadOnlySpan<AppendRequest> requests, ReadOnlySpan<AppendResult> results, Offset from)
+    {
+        if (leader is not null)
+        {
+            leader.Replicate(requests, results, from);
+        }
+        else if (!replica.Log.Config.AcknowledgeAfterFlush)
+        {
+            replica.AdvanceHighWatermark(replica.Log.View.LogEndOffset);
+        }
     }
 
     /// <summary>Asks for a flush where somebody here or on another node waits for it; also when all is flushed already, of which they may not have heard.</summary>

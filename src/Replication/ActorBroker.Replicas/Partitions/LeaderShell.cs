@@ -13,7 +13,7 @@ namespace ActorBroker.Replicas.Partitions;
 internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) : LeaderRole(replica.Replication.Leader)
 {
     private readonly FollowerFeeder feeder = new(replica);
-    private readonly List<(DeleteRecords Request, DeletedRecords Result)> deletions = [];
+    private readonly List<(ReplicaQuestion<DeletedRecords> Request, DeletedRecords Result)> deletions = [];
 
     /// <summary>What was just appended, while it is pushed.</summary>
     private PushPayload? tail;
@@ -40,8 +40,16 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
         CompleteDeletions();
     }
 
+    /// <summary>Aligns the followers again after the log was emptied. The ISR and a pending proposal stay.</summary>
+    public void RestartSessions()
+    {
+        replica.Known.Leadership.Remember(Core);
+        StartLeading(replica.Known.State);
+        CarryOut();
+    }
+
     /// <summary>Responds to the request when every in-sync replica has stored the new log start offset.</summary>
-    public void AwaitDeletion(DeleteRecords request, DeletedRecords result)
+    public void AwaitDeletion(ReplicaQuestion<DeletedRecords> request, DeletedRecords result)
     {
         deletions.Add((request, result));
         CompleteDeletions();

@@ -15,12 +15,23 @@ internal sealed class LogUpkeep(ReplicaContext replica)
     public DeletedRecords DeleteRecords(Offset before)
     {
         var log = replica.Log;
+        if (replica.Partition.MirrorRejection is { } rejection)
+        {
+            return new DeletedRecords(rejection.Error, Offset.Unknown);
+        }
+
         if (!log.Config.CleanupPolicy.HasFlag(CleanupPolicy.Delete))
         {
             return new DeletedRecords(ReplicaError.NotDeletable, Offset.Unknown);
         }
 
-        var target = before == Offset.Unknown ? log.View.HighWatermark : before;
+        return RaiseLogStart(before == Offset.Unknown ? log.View.HighWatermark : before);
+    }
+
+    /// <summary>Raises the log start offset durably, whatever the cleanup policy is.</summary>
+    public DeletedRecords RaiseLogStart(Offset target)
+    {
+        var log = replica.Log;
         try
         {
             if (target < Offset.Zero || !log.SetLogStartOffset(target))
@@ -52,7 +63,11 @@ internal sealed class LogUpkeep(ReplicaContext replica)
 
         try
         {
-            replica.Log.ApplyRetention(replica.Settings.WallClockMs());
+            // A mirror deletes only what is below the log start offset, which follows the source.
+            var config = replica.Log.Config;
+            replica.Log.ApplyRetention(
+                replica.Partition.MirrorLink is null ? config : config with { RetentionMs = -1, RetentionBytes = -1 },
+                replica.Settings.WallClockMs());
         }
         catch (IOException e)
         {

@@ -24,13 +24,13 @@ public sealed partial class Partition
     private volatile PartitionStanding standing;
     private volatile IActorRef region = ActorRefs.Nobody;
 
-    internal Partition(TopicPartition id, TopicId topicId, PartitionImage image, TopicConfig config, NodeId self)
+    internal Partition(TopicPartition id, TopicId topicId, PartitionImage image, TopicConfig config, NodeId self, MirrorAssignment? mirror = null)
     {
         Id = id;
         TopicId = topicId;
         Self = self;
         entityId = ReplicaId.Of(new TopicIdPartition(topicId, id.Partition), self);
-        standing = PartitionStanding.Of(image, config);
+        standing = PartitionStanding.Of(image, config) with { Mirror = mirror };
     }
 
     public TopicPartition Id { get; }

@@ -47,6 +47,9 @@ internal sealed record PartitionStanding(PartitionImage Image, TopicConfig Confi
 
     public ReplicaRole Role { get; init; }
 
+    /// <summary>Gets the mirroring metadata that belongs to the image; null if the topic has never been a mirror.</summary>
+    public MirrorAssignment? Mirror { get; init; }
+
     /// <summary>The replica's actor; nobody until it runs.</summary>
     public IActorRef Replica { get; init; } = ActorRefs.Nobody;
 

@@ -1,5 +1,7 @@
 using ActorBroker.Links;
+using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Records;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Contracts;
@@ -20,6 +22,9 @@ internal sealed class Replica
     private FollowerShell? follower;
     private DamageRepair? repair;
     private bool isReplicated;
+
+    /// <summary>The leader epoch in which the log was last checked for a mirror's truncation.</summary>
+    private LeaderEpoch truncationCheckedIn = LeaderEpoch.Unknown;
 
     /// <summary>Whether it leads in the place of another one, and has had no append since.</summary>
     private bool hasTakenOver;
@@ -46,6 +51,11 @@ internal sealed class Replica
     public void TakeRole()
     {
         Role = ReplicaRole.None;
+        if (context.Known.Mirror is { } mirror)
+        {
+            ApplyMirror(mirror);
+        }
+
         var isBehind = Log.FlushedOffset < Log.View.LogEndOffset;
         var image = context.Known.Image;
         var leads = image.Leader == context.Partition.Self;
@@ -92,6 +102,10 @@ internal sealed class Replica
         if (!IsLeading || (append.ExpectedEpoch != LeaderEpoch.Unknown && append.ExpectedEpoch != context.LeaderEpoch))
         {
             append.Complete(AppendOutcome.Failed(ReplicaError.NotLeader));
+        }
+        else if (context.Known.Mirror?.Reject(context.Partition.Id.Topic, IsMarker(append)) is { } rejection)
+        {
+            append.Complete(rejection);
         }
         else if (leader?.ReasonToRefuse(append.Acks) is { } refused)
         {
@@ -202,7 +216,16 @@ internal sealed class Replica
         switch (question)
         {
             case DeleteRecords delete when IsLeading:
-                Delete(delete);
+                ReplicateLogStart(delete, upkeep.DeleteRecords(delete.Before));
+                break;
+            case AppendMirrored append when MirrorLedIn(append.Epoch) is { Topic.AcceptsMirrorAppends: true }:
+                MirrorWriter.Append(append);
+                break;
+            case AdvanceMirrorStart advance when MirrorLedIn(advance.Epoch) is { Topic.AcceptsMirrorAppends: true }:
+                AdvanceStart(advance);
+                break;
+            case SealMirror seal when MirrorLedIn(seal.Epoch) is { Topic.State: MirrorState.Sealing } mirror:
+                MirrorWriter.Seal(seal, mirror.Partition.SealEpoch);
                 break;
             case AnnounceTransaction announce when IsLeading:
                 announce.Reply(Announce(announce.Transaction));
@@ -259,6 +282,36 @@ internal sealed class Replica
     /// <summary>Also before the replica follows: it keeps the question of a leader that heard of its election first.</summary>
     private FollowerShell Follower => follower ??= new FollowerShell(context, writer);
 
+    private MirrorWriter MirrorWriter => new(context, appends, writer, leader);
+
+    private static bool IsMarker(Append append) =>
+        !append.FromClient && RecordBatchView.TryRead(append.Batches.Span, out var batch, out _) && batch.IsControl;
+
+    private MirrorAssignment? MirrorLedIn(LeaderEpoch epoch) => IsLeading && epoch == context.LeaderEpoch ? context.Known.Mirror : null;
+
+    private void ApplyMirror(MirrorAssignment mirror)
+    {
+        // The replication cores read the log's offsets only at the start of an epoch.
+        if (truncationCheckedIn != context.LeaderEpoch && MirrorTruncation.IsDue(context, mirror))
+        {
+            leader?.Resign();
+            follower?.Resign();
+            appends.FailAll(AppendOutcome.Failed(ReplicaError.NotLeader));
+            MirrorTruncation.Apply(context, new Offset(mirror.Partition.TruncateTo));
+        }
+
+        truncationCheckedIn = context.LeaderEpoch;
+        Log.ForgetProducersBelow(mirror.FirstLocalOffset);
+    }
+
+    private void AdvanceStart(AdvanceMirrorStart request)
+    {
+        if (request.Start <= Log.View.LogEndOffset || MirrorWriter.TryRestart(request))
+        {
+            ReplicateLogStart(request, upkeep.RaiseLogStart(Offset.Min(request.Start, Log.View.HighWatermark)));
+        }
+    }
+
     private void LeadAlone(bool leads)
     {
         if (!leads)
@@ -274,9 +327,8 @@ internal sealed class Replica
         }
     }
 
-    private void Delete(DeleteRecords request)
+    private void ReplicateLogStart(ReplicaQuestion<DeletedRecords> request, DeletedRecords result)
     {
-        var result = upkeep.DeleteRecords(request.Before);
         TellLogStart();
         if (leader is null || result.Error != ReplicaError.None)
         {
@@ -290,6 +342,11 @@ internal sealed class Replica
 
     private TransactionAnnounced Announce(in NewTransaction transaction)
     {
+        if (context.Partition.MirrorRejection is { } rejection)
+        {
+            return new TransactionAnnounced(rejection.Error);
+        }
+
         var status = Log.AnnounceTransaction(transaction, context.Settings.WallClockMs(), out var number);
         return new TransactionAnnounced(status.ToReplicaError(), number);
     }

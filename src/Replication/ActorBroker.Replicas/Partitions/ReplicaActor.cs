@@ -41,7 +41,7 @@ public sealed class ReplicaActor : UntypedActor
     internal sealed record Announced(Partition Partition);
 
     /// <summary>The partition, or the brokers that hold it, as the controller has changed them.</summary>
-    internal sealed record Assign(PartitionImage Image, PartitionState State)
+    internal sealed record Assign(PartitionImage Image, PartitionState State, MirrorAssignment? Mirror = null)
     {
         /// <summary>When the node heard of it.</summary>
         public long At { get; } = Stopwatch.GetTimestamp();

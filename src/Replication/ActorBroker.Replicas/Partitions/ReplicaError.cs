@@ -55,4 +55,7 @@ public enum ReplicaError
 
     /// <summary>The log directory gets no new replicas.</summary>
     CordonedLogDirectory,
+
+    /// <summary>The topic is a mirror, which only its cluster link may change.</summary>
+    ReadOnlyMirror,
 }

@@ -66,7 +66,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
     /// <summary>The controller has changed the partition, or the brokers that hold it.</summary>
     public void Assign(ReplicaActor.Assign assign)
     {
-        if (Partition is null || !known.TryAssign(assign.Image, assign.State))
+        if (Partition is null || !known.TryAssign(assign.Image, assign.State, assign.Mirror))
         {
             return;
         }
@@ -311,8 +311,13 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         actor.System.EventStream.Publish(failed);
     }
 
-    private void PublishRole(PartitionStanding standing) =>
-        Publish(standing with { Image = known.Image, Role = Replica?.Role ?? ReplicaRole.None, Followers = Replica is { Role: ReplicaRole.Leader } leading ? leading.Leader?.Followers : null });
+    private void PublishRole(PartitionStanding standing) => Publish(standing with
+    {
+        Image = known.Image,
+        Mirror = known.Mirror,
+        Role = Replica?.Role ?? ReplicaRole.None,
+        Followers = Replica is { Role: ReplicaRole.Leader } leading ? leading.Leader?.Followers : null,
+    });
 
     private void Publish(PartitionStanding standing) => Partition!.Publish(standing);
 

@@ -21,6 +21,9 @@ internal sealed class RestartState
     /// <summary>The partition as the controller has changed it last.</summary>
     public PartitionImage Image { get; private set; } = null!;
 
+    /// <inheritdoc cref="PartitionStanding.Mirror"/>
+    public MirrorAssignment? Mirror { get; private set; }
+
     /// <summary>The partition and its leadership, which the next actor goes on with.</summary>
     public LeaderMemory Leadership { get; private set; } = null!;
 
@@ -30,18 +33,21 @@ internal sealed class RestartState
     /// <summary>Whether what is in memory of the log is not to be believed.</summary>
     public bool IsLogInDoubt { get; set; }
 
-    public void Begin(Partition partition, PartitionState state, IActorRef manager) =>
+    public void Begin(Partition partition, PartitionState state, IActorRef manager)
+    {
         (Partition, Image, Leadership, Manager) = (partition, partition.Standing.Image, new LeaderMemory(state), manager);
+        Mirror = partition.Standing.Mirror;
+    }
 
     /// <returns>False when a newer change was known already.</returns>
-    public bool TryAssign(PartitionImage image, PartitionState state)
+    public bool TryAssign(PartitionImage image, PartitionState state, MirrorAssignment? mirror)
     {
         if (image.Epoch.Value < Image.Epoch.Value)
         {
             return false;
         }
 
-        Image = image;
+        (Image, Mirror) = (image, mirror);
         Leadership.Take(state);
         return true;
     }

@@ -53,7 +53,7 @@ public sealed class TransactionWatchActor : HandlerActor
         var next = new Dictionary<Partition, Standstill>();
         foreach (var partition in partitions.All)
         {
-            if (partition.IsServing && partition.Offsets is { IsHeldBack: true } offsets)
+            if (partition is { IsServing: true, MirrorLink: null } && partition.Offsets is { IsHeldBack: true } offsets)
             {
                 var at = offsets.Latest(ReadIsolation.Committed).Offset;
                 var standstill = standstills.TryGetValue(partition, out var known) && known.At == at ? known : new Standstill(at, now, false);

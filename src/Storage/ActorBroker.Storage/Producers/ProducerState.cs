@@ -13,6 +13,12 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
     /// <summary>Offsets of the snapshots, ascending.</summary>
     private List<Offset> snapshots = [];
 
+    /// <summary>The offset at which a former mirror forgets the source's producers; unknown for other logs.</summary>
+    private Offset firstLocalOffset = Offset.Unknown;
+
+    /// <summary>Whether the table has yet to reach <see cref="firstLocalOffset"/>.</summary>
+    private bool hasSourceProducers;
+
     public ProducerTable Table { get; } = new();
 
     public TransactionAdmissions Admissions { get; private set; } = new();
@@ -39,8 +45,32 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
     public void Reload()
     {
         Table.Clear();
-        ReplayFrom(ReadNewestSnapshot(offsets.End) ?? segments.BaseOffset);
+        var from = ReadNewestSnapshot(offsets.End) ?? segments.BaseOffset;
+        hasSourceProducers = from <= firstLocalOffset;
+        ReplayFrom(from);
+        AdvanceTo(offsets.End);
         Table.OnHighWatermark(offsets.HighWatermark);
+    }
+
+    /// <summary>
+    /// Forgets the producers of the batches below an offset, now or when the log reaches it. Those batches came from
+    /// another cluster, whose producer ids may also be in use here. Call it after opening the log and before leading.
+    /// </summary>
+    /// <param name="offset">The first offset that this cluster wrote; unknown to forget nothing.</param>
+    public void ForgetBelow(Offset offset)
+    {
+        if (offset != firstLocalOffset)
+        {
+            firstLocalOffset = offset;
+            // A snapshot above the offset was written after the producers were forgotten.
+            hasSourceProducers = (snapshots.Count > 0 ? snapshots[^1] : segments.BaseOffset) <= offset;
+            if (hasSourceProducers && offset < offsets.End)
+            {
+                Reload();
+            }
+        }
+
+        AdvanceTo(offsets.End);
     }
 
     /// <summary>The end of the log was cut.</summary>
@@ -55,6 +85,7 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
     {
         RemoveSnapshots(_ => true);
         Table.Clear();
+        hasSourceProducers = firstLocalOffset != Offset.Unknown;
     }
 
     /// <summary>Knows from now on what another log with the same records knows: of some producers the records are gone, and the logs' batches do not tell of them.</summary>
@@ -63,6 +94,7 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
         _ = ProducerSnapshotFile.TryDecode(ProducerSnapshotFile.Encode(other.Table), Table);
         Table.TakeUndecided(other.Table);
         Admissions = other.Admissions;
+        (firstLocalOffset, hasSourceProducers) = (other.firstLocalOffset, other.hasSourceProducers);
         RemoveSnapshots(offset => offset == offsets.End);
         WriteSnapshot(offsets.End);
     }
@@ -71,6 +103,7 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
     /// <param name="batch">Exactly the batch.</param>
     public void Apply(ReadOnlySpan<byte> batch, in BatchHeader header)
     {
+        AdvanceTo(header.BaseOffset);
         if (header.IsTransactional)
         {
             Admissions.Forget(header.ProducerId, header.ProducerEpoch, isEnd: header.IsControl);
@@ -89,6 +122,7 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
     /// <summary>Writes the producers as of the log end, under the offset at which the next segment starts.</summary>
     public void WriteSnapshot(Offset offset)
     {
+        AdvanceTo(offset);
         var isOfNothing = offset <= segments.BaseOffset && Table.Count == 0;
         if (isOfNothing || (snapshots.Count > 0 && snapshots[^1] == offset))
         {
@@ -131,6 +165,15 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
         return null;
     }
 
+    private void AdvanceTo(Offset offset)
+    {
+        if (hasSourceProducers && offset >= firstLocalOffset)
+        {
+            hasSourceProducers = false;
+            Table.RemoveAllWithoutTransaction();
+        }
+    }
+
     private void ReplayFrom(Offset from)
     {
         if (from < offsets.End)
@@ -141,6 +184,7 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
 
     private void Replay(BatchHeader header, Segment segment, long position)
     {
+        AdvanceTo(header.BaseOffset);
         if (!header.HasProducerId)
         {
             return;

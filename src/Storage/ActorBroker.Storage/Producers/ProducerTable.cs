@@ -207,6 +207,8 @@ internal sealed class ProducerTable
         }
     }
 
+    public void RemoveAllWithoutTransaction() => producers = producers?.Where(static entry => entry.Value.HasTransaction).ToDictionary();
+
     /// <summary>Puts back an entry that a snapshot held.</summary>
     public void Restore(ProducerId producerId, ProducerEntry entry)
     {
