@@ -1,0 +1,64 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Metadata;
+using ActorBroker.Mirroring;
+using ActorBroker.Mirroring.Hosting;
+using ActorBroker.Model.Services;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Node;
+
+/// <summary>Starts mirroring when it is first needed. Until then, neither its assembly nor the client is loaded.</summary>
+internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, ILoggerFactory loggers) : IAsyncDisposable
+{
+    private readonly Lock gate = new();
+    private IAsyncDisposable? host;
+    private bool isDisposed;
+    private bool hasSeenLink;
+
+    /// <summary>Gets the host, and starts it if necessary.</summary>
+    /// <exception cref="ObjectDisposedException">The node is stopping.</exception>
+    public MirroringHost Host => (MirroringHost?)EnsureStarted() ?? throw new ObjectDisposedException(nameof(NodeMirroring));
+
+    /// <summary>Starts the host as soon as the cluster has a link.</summary>
+    public void FollowLinks() => node.Broker.Cluster.Follow(() =>
+    {
+        if (!hasSeenLink && !node.Broker.Cluster.Image.ClusterLinks.IsEmpty)
+        {
+            hasSeenLink = true;
+            ThreadPool.QueueUserWorkItem(_ => EnsureStarted());
+        }
+    });
+
+    public ValueTask DisposeAsync()
+    {
+        lock (gate)
+        {
+            (var running, host, isDisposed) = (host, null, true);
+            return running?.DisposeAsync() ?? ValueTask.CompletedTask;
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private IAsyncDisposable? EnsureStarted()
+    {
+        lock (gate)
+        {
+            return isDisposed ? null : host ??= new MirroringHost(CreateContext(), node.Start.Meters);
+        }
+    }
+
+    private MirroringContext CreateContext() => new()
+    {
+        BrokerOptions = node.Start.Options,
+        Cluster = node.Broker.Cluster,
+        Partitions = node.Broker.Partitions,
+        Gateway = gateway,
+        Controller = async command =>
+        {
+            var answer = await node.Broker.AskController<ControllerReply>(command).ConfigureAwait(false);
+            return (answer.Reply, answer.Error, answer.Message);
+        },
+        Log = loggers.CreateLogger("ActorBroker.Mirroring"),
+        Time = node.Start.Time,
+    };
+}

@@ -1,0 +1,303 @@
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ActorBroker.Replicas.Partitions;
+using static ActorBroker.Mirroring.Fetching.CursorStep;
+
+namespace ActorBroker.Mirroring.Fetching;
+
+/// <summary>One partition's part of a fetch request.</summary>
+/// <param name="Generation">Counts the interruptions of the fetcher, which drops the responses to earlier requests.</param>
+internal sealed record MirrorFetch(
+    PartitionFetcher Fetcher, MirrorAssignment Assignment, int Generation, long Offset, int SourceEpoch, bool IsVerified)
+{
+    public int Index => Fetcher.Id.Partition;
+}
+
+/// <summary>Runs the <see cref="MirrorCursor"/> of a partition that this node leads, and carries out its steps. Thread-safe.</summary>
+internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartition id, string topic, MirrorAssignment initial)
+{
+    private readonly Lock gate = new();
+    private readonly MirrorLag lag = new(NowMs(context), (long)context.Options.FetchMaxWaitMs + context.Options.RetryBackoffMaxMs);
+    private (Partition Replica, MirrorCursor Cursor)? open;
+    private int generation;
+    private bool needsRestart = true;
+    private int sourceEpoch = -1;
+    private int failures;
+    private long notBeforeMs;
+    private string? error;
+
+    public TopicIdPartition Id => id;
+
+    public MirrorAssignment Assignment { get; private set; } = initial;
+
+    /// <summary>Gets the connection that fetches the partition; null while its source leader is unknown.</summary>
+    public FetchConnection? Connection { get; private set; }
+
+    /// <summary>Gets the write that the next response must wait for. It never fails.</summary>
+    public Task Pending { get; private set; } = Task.CompletedTask;
+
+    public MirrorFetchStatus Status
+    {
+        get
+        {
+            lock (gate)
+            {
+                var (end, now) = (context.Partitions.Find(id)?.HighWatermark.Value ?? -1, NowMs(context));
+                var isVerified = !needsRestart && open is { Cursor.IsVerified: true };
+                return new(lag.SourceEndOffset, end, lag.LagMs(end, now), now - lag.LastContactMs ?? -1, isVerified, error);
+            }
+        }
+    }
+
+    public void Assign(MirrorAssignment next)
+    {
+        lock (gate)
+        {
+            if (next != Assignment)
+            {
+                (Assignment, open, error, failures, notBeforeMs) = (next, null, null, 0, 0);
+                Interrupt();
+            }
+        }
+    }
+
+    public void Route(FetchConnection? connection, int leaderEpoch)
+    {
+        lock (gate)
+        {
+            if ((connection, leaderEpoch) != (Connection, sourceEpoch))
+            {
+                (Connection, sourceEpoch, notBeforeMs) = (connection, leaderEpoch, 0);
+                Interrupt();
+            }
+        }
+    }
+
+    /// <summary>Returns what to fetch next, or null if the partition must wait.</summary>
+    public MirrorFetch? Prepare(FetchConnection connection)
+    {
+        lock (gate)
+        {
+            return connection == Connection && NowMs(context) >= notBeforeMs && TryOpen() is { } cursor
+                ? new MirrorFetch(this, Assignment, generation, cursor.FetchOffset, sourceEpoch, cursor.IsVerified)
+                : null;
+        }
+    }
+
+    /// <param name="records">The fetched bytes. They are in use until <see cref="Pending"/> completes.</param>
+    public void OnRecords(MirrorFetch fetch, Memory<byte> records, long highWatermark, long logStartOffset)
+    {
+        lock (gate)
+        {
+            if (!Accepts(fetch) || open is not var (replica, cursor))
+            {
+                return;
+            }
+
+            lag.OnSourceEnd(highWatermark, replica.HighWatermark.Value, NowMs(context));
+            var step = Decide(() => cursor.OnRecords(records.Span, highWatermark, NowMs(context)));
+            if (!cursor.IsVerified || step is not (CopyBatches or FetchMore))
+            {
+                Perform(step, replica);
+                return;
+            }
+
+            var start = new Offset(Math.Min(logStartOffset, cursor.FetchOffset));
+            Pending = WriteAsync(fetch, replica, step as CopyBatches, records, start);
+        }
+    }
+
+    public void OnOutOfRange(MirrorFetch fetch, long logStartOffset)
+    {
+        lock (gate)
+        {
+            if (Accepts(fetch) && open is var (replica, cursor))
+            {
+                Perform(Decide(() => cursor.OnOutOfRange(logStartOffset, NowMs(context))), replica);
+            }
+        }
+    }
+
+    /// <summary>Reports a retriable error. It is ignored if the partition has moved to another connection.</summary>
+    public void OnError(FetchConnection? connection, string message)
+    {
+        lock (gate)
+        {
+            if (connection == Connection && Assignment.IsActive)
+            {
+                BackOff(message);
+            }
+        }
+    }
+
+    /// <summary>Reports a reason to stop that the source's metadata shows.</summary>
+    public void Suspect(MirrorAssignment assignment, StopMirror finding)
+    {
+        lock (gate)
+        {
+            if (assignment == Assignment && Pending.IsCompleted && TryOpen() is { } cursor)
+            {
+                Perform(cursor.Suspect(finding, NowMs(context)), open!.Value.Replica);
+            }
+        }
+    }
+
+    private static long NowMs(MirroringContext context) => (long)context.Time.GetElapsedTime(0).TotalMilliseconds;
+
+    private static CursorStep Decide(Func<CursorStep> decide)
+    {
+        try
+        {
+            return decide();
+        }
+        catch (IOException failure)
+        {
+            return new CheckAgain(failure.Message);
+        }
+    }
+
+    private static string Describe(MirrorOutcome outcome) => $"Failed to write to the mirror: {outcome.Error}. {outcome.Message}".TrimEnd();
+
+    private MirrorCursor? TryOpen()
+    {
+        if (!needsRestart)
+        {
+            return open?.Cursor;
+        }
+
+        if (!Assignment.IsActive || !Pending.IsCompleted
+            || context.Partitions.Find(id) is not { IsServing: true } replica || replica.LeaderEpoch != Assignment.Epoch)
+        {
+            return null;
+        }
+
+        var cursor = open?.Replica == replica ? open.Value.Cursor : new MirrorCursor(new ReplicaMirrorLog(replica), Assignment.State.SkipTo);
+        try
+        {
+            cursor.Restart();
+        }
+        catch (IOException failure)
+        {
+            BackOff(failure.Message);
+            return null;
+        }
+
+        (open, needsRestart) = ((replica, cursor), false);
+        return cursor;
+    }
+
+    /// <summary>A partition whose write is slow drops the response and sits out, so that it does not hold up the connection.</summary>
+    private bool Accepts(MirrorFetch fetch)
+    {
+        if (fetch.Generation == generation && !Pending.IsCompleted)
+        {
+            Interrupt();
+        }
+
+        return fetch.Generation == generation;
+    }
+
+    private void Interrupt() => (generation, needsRestart) = (generation + 1, true);
+
+    private void BackOff(string message)
+    {
+        Interrupt();
+        error = message;
+        notBeforeMs = NowMs(context) + (long)context.Backoff(++failures).TotalMilliseconds;
+        Connection?.OnPartitionFailed(message);
+    }
+
+    private void Perform(CursorStep step, Partition replica)
+    {
+        switch (step)
+        {
+            case CheckAgain retry:
+                BackOff(retry.Reason);
+                break;
+            case StartLogAt start:
+                Interrupt();
+                Pending = StartLogAsync(replica, start.Offset);
+                break;
+            case StopMirror stop:
+                BackOff(stop.Message);
+                Pending = RecordStopAsync(Assignment, stop);
+                break;
+        }
+    }
+
+    private async Task StartLogAsync(Partition replica, long offset)
+    {
+        var outcome = await replica.AdvanceMirrorStartAsync(new Offset(offset), Assignment.Epoch).ConfigureAwait(false);
+        if (outcome.Error != ReplicaError.None)
+        {
+            OnError(Connection, Describe(outcome));
+        }
+    }
+
+    private async Task WriteAsync(MirrorFetch fetch, Partition replica, CopyBatches? copy, Memory<byte> records, Offset logStart)
+    {
+        var epoch = fetch.Assignment.Epoch;
+        var outcome = copy is null
+            ? new MirrorOutcome(ReplicaError.None, Offset.Unknown)
+            : await replica.AppendMirroredAsync(records[copy.Bytes], new Offset(copy.From), epoch).ConfigureAwait(false);
+        if (outcome.Error == ReplicaError.None && logStart > replica.LogStartOffset)
+        {
+            outcome = await replica.AdvanceMirrorStartAsync(logStart, epoch).ConfigureAwait(false);
+        }
+
+        if (OnWritten(fetch, copy, outcome) is StopMirror stop)
+        {
+            await RecordStopAsync(fetch.Assignment, stop).ConfigureAwait(false);
+        }
+    }
+
+    private CursorStep? OnWritten(MirrorFetch fetch, CopyBatches? copy, MirrorOutcome outcome)
+    {
+        lock (gate)
+        {
+            if (fetch.Assignment != Assignment || open is not var (_, cursor))
+            {
+                return null;
+            }
+
+            if (outcome.Error != ReplicaError.None)
+            {
+                BackOff(Describe(outcome));
+                var message = $"The source returned an invalid batch at or after offset {copy?.From}: {outcome.Message}";
+                return outcome.Error == ReplicaError.InvalidBatches && copy is not null
+                    ? cursor.Suspect(new StopMirror(MirrorStopReason.InvalidBatch, copy.From, message), NowMs(context))
+                    : null;
+            }
+
+            (error, failures) = fetch.Generation == generation ? (null, 0) : (error, failures);
+            if (copy is not null)
+            {
+                cursor.OnAppended();
+                var ageMs = copy.LastTimestampMs < 0 ? 0 : context.Time.GetUtcNow().ToUnixTimeMilliseconds() - copy.LastTimestampMs;
+                lag.OnCopied(ageMs, NowMs(context));
+            }
+
+            return null;
+        }
+    }
+
+    /// <summary>If the controller does not record the stop, the cursor finds its reason again after the backoff.</summary>
+    private async Task RecordStopAsync(MirrorAssignment assignment, StopMirror stop)
+    {
+        if (context.Cluster.Image.FindMirror(id.TopicId) is not { } mirror)
+        {
+            return;
+        }
+
+        var stopped = assignment.State with { StopReason = stop.Reason, StopMessage = stop.Message, StopOffset = stop.Offset };
+        var change = new MirrorChange(mirror.Id, mirror.State, mirror.State)
+        {
+            Partitions = [new MirrorPartitionChange(id.Partition, assignment.State, stopped) { LeaderEpoch = assignment.Epoch }],
+        };
+        var (reply, _, _) = await context.Controller(new AlterMirrors(assignment.LinkId, [change])).ConfigureAwait(false);
+        if (reply is VerdictReply { Verdict.IsOk: true })
+        {
+            MirrorFetchTrace.Stopped(context.Log, new TopicPartition(topic, id.Partition), stop.Message, assignment.LinkName);
+        }
+    }
+}

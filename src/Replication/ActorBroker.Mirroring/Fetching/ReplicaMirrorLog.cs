@@ -1,0 +1,29 @@
+using ActorBroker.Model;
+using ActorBroker.Replicas.Partitions;
+
+namespace ActorBroker.Mirroring.Fetching;
+
+/// <summary>The log of a local replica, including its uncommitted end.</summary>
+internal sealed class ReplicaMirrorLog(Partition replica) : IMirrorLog
+{
+    public long StartOffset => Known(replica.LogStartOffset);
+
+    public long EndOffset => Known(replica.LogEndOffset);
+
+    public ReadOnlyMemory<byte> ReadBatch(long offset)
+    {
+        var read = replica.Read(new Offset(offset), 1, ReadIsolation.LogEnd, atLeastOneBatch: true, LeaderEpoch.Unknown);
+        try
+        {
+            return read.Error == ReplicaError.None
+                ? read.Records.ToArray()
+                : throw new IOException($"Failed to read offset {offset} of {replica.Id}: {read.Error}.");
+        }
+        finally
+        {
+            read.Records.Release();
+        }
+    }
+
+    private long Known(Offset offset) => offset == Offset.Unknown ? throw new IOException($"{replica.Id} is not open.") : offset.Value;
+}

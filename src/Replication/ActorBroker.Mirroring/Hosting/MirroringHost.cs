@@ -1,0 +1,50 @@
+using ActorBroker.Mirroring.Fetching;
+using ActorBroker.Model.Metrics;
+
+namespace ActorBroker.Mirroring.Hosting;
+
+/// <summary>Runs the parts of mirroring on one broker.</summary>
+internal sealed class MirroringHost : IAsyncDisposable
+{
+    private readonly CancellationTokenSource stopping = new();
+    private readonly List<Task> tasks = [];
+
+    public MirroringHost(MirroringContext context, NodeMeters meters)
+    {
+        Context = context;
+        Fetchers = new MirrorFetchers(context);
+        new MirroringMetrics(context.Cluster, Fetchers).Declare(meters);
+        Run("fetching", Fetchers.RunAsync);
+    }
+
+    public MirroringContext Context { get; }
+
+    public MirrorFetchers Fetchers { get; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await stopping.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stopping.Dispose();
+    }
+
+    private void Run(string name, Func<CancellationToken, Task> part) => tasks.Add(Task.Run(() => SuperviseAsync(name, part)));
+
+    private async Task SuperviseAsync(string name, Func<CancellationToken, Task> part)
+    {
+        for (var failures = 1; ; failures++)
+        {
+            try
+            {
+                await part(stopping.Token).ConfigureAwait(false);
+                return;
+            }
+            catch (Exception error) when (!stopping.IsCancellationRequested)
+            {
+                MirrorFetchTrace.TaskFailed(Context.Log, error, name);
+            }
+
+            await Task.Delay(Context.Backoff(failures), Context.Time, stopping.Token).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using ActorBroker.Client;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
+using ActorBroker.Protocol;
+using ActorBroker.Replicas.Partitions;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Mirroring;
+
+/// <summary>The parts of a serving broker that mirroring uses.</summary>
+internal sealed class MirroringContext
+{
+    public required BrokerOptions BrokerOptions { get; init; }
+
+    public required ClusterState Cluster { get; init; }
+
+    public required LocalPartitions Partitions { get; init; }
+
+    public required INodeGateway Gateway { get; init; }
+
+    /// <summary>Gets the call to the controller. It returns a null reply with an error if no controller responded.</summary>
+    public required Func<ControllerCommand, Task<(ControllerReply? Reply, ErrorCode Error, string? Message)>> Controller { get; init; }
+
+    public required ILogger Log { get; init; }
+
+    /// <summary>Gets the clock for timeouts and backoffs.</summary>
+    public required TimeProvider Time { get; init; }
+
+    public NodeId Self => BrokerOptions.Node.Id;
+
+    public MirroringOptions Options => BrokerOptions.Mirroring;
+
+    /// <summary>Sends a command to the controller, and returns its reply once this node has applied the change.</summary>
+    /// <exception cref="KafkaException">No controller responded. The command may still take effect.</exception>
+    public async Task<ControllerReply> AskControllerAsync(ControllerCommand command, CancellationToken cancellation)
+    {
+        var (reply, error, message) = await Controller(command).WaitAsync(cancellation).ConfigureAwait(false);
+        return reply ?? throw new KafkaException(error, message);
+    }
+
+    /// <summary>Returns the options of an in-process client of this cluster.</summary>
+    public ClientOptions LocalClientOptions(CallerIdentity caller) => new()
+    {
+        BootstrapServers = Gateway.BootstrapServers,
+        Connect = new GatewayConnector(Gateway, caller).ConnectAsync,
+        ClientId = "actorbroker-mirroring",
+        RequestTimeoutMs = Options.RequestTimeoutMs,
+        ApiTimeoutMs = Options.RequestTimeoutMs,
+        PushMetrics = false,
+    };
+
+    /// <summary>Waits until the image is no longer <paramref name="seen"/>, or until the timeout expires.</summary>
+    public Task WhenImageChangesAsync(ClusterImage seen, TimeSpan timeout, CancellationToken cancellation) =>
+        Cluster.WhenAsync(image => !ReferenceEquals(image, seen), timeout, Time).WaitAsync(cancellation);
+}

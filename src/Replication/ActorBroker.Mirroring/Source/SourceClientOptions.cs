@@ -1,0 +1,28 @@
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Metadata;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Mirroring.Source;
+
+/// <summary>Builds the options for a <see cref="KafkaAdmin"/> or <see cref="ClusterClient"/> of a link's source cluster.</summary>
+internal static class SourceClientOptions
+{
+    /// <exception cref="ArgumentException">A client property is unknown or invalid. The message contains no secrets.</exception>
+    public static ClientOptions For(string linkName, ClusterLinkSettings settings, MirroringOptions limits)
+    {
+        var timeout = limits.RequestTimeoutMs.ToString(CultureInfo.InvariantCulture);
+        KeyValuePair<string, string>[] properties =
+        [
+            new("client.id", $"actorbroker-link-{linkName}"),
+            new("request.timeout.ms", timeout),
+            new("default.api.timeout.ms", timeout),
+
+            // A fixed buffer would cap the TCP window, and with it the throughput over a long distance.
+            new("receive.buffer.bytes", "-1"),
+            .. settings.Properties.Values,
+            new("bootstrap.servers", settings.Source),
+        ];
+        return ClientOptions.FromProperties(properties);
+    }
+}
