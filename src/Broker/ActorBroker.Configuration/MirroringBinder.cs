@@ -15,5 +15,7 @@ internal static class MirroringBinder
         RetryBackoffMs = read.Int("mirroring.retry-backoff"),
         RetryBackoffMaxMs = read.Int("mirroring.retry-backoff-max"),
         SyncIntervalMs = read.Int("mirroring.sync-interval"),
+        StatusTimeoutMs = read.Int("mirroring.status-timeout"),
+        PromoteQuietMs = read.Int("mirroring.promote-quiet-period"),
     };
 }

@@ -267,6 +267,7 @@ internal sealed class NodeIncarnation : IDisposable
         status.Explain(DescribeActors);
         var receiver = environment.ClientMetrics ?? forwarding;
         var clients = environment.HasConsole && options.Console.ClientMetrics ? new ClientMetricsTable(receiver, environment.Clocks.Waits) : null;
+        await using var mirroring = new NodeMirroring(node, new NodeGateway(options, () => GatewayTarget), environment.Loggers);
         var handlers = ServedApis.Create(node.Broker, node.Groups, node.Transactions, node.Shares, clientMetrics: clients ?? receiver);
         await using var host = new ListenerHost(
             options.Listeners, options.Network, options.Limits, environment.BeforeHandlers?.Invoke(handlers) ?? handlers, environment.Loggers,
@@ -301,6 +302,7 @@ internal sealed class NodeIncarnation : IDisposable
         var peers = new PeerTunnels(start.Links?.Network, metadata.Cluster, workers.TunnelAddressOf);
         GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel);
         start.Links?.AcceptTunnels(GatewayTarget);
+        mirroring.FollowLinks();
         await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
         Figures = figures;
         Access = access;
@@ -312,6 +314,7 @@ internal sealed class NodeIncarnation : IDisposable
 
         status.Enter(NodePhase.Stopping);
         NodeTrace.Stopping(logger);
+        await mirroring.DisposeAsync().ConfigureAwait(false);
         var isGraceful = ending() == NodeEnding.InOrder && !start.System.WhenTerminated.IsCompleted
             && CoordinatedShutdown.Get(start.System).ShutdownReason is null;
         if (options.Cluster is { IsClustered: true, ControlledShutdown: true } && isGraceful && !await node.LeaveAsync().ConfigureAwait(false))

@@ -51,6 +51,10 @@ internal sealed class MirroringContext
         PushMetrics = false,
     };
 
+    /// <summary>Returns the delay after a number of consecutive failures, starting at 1.</summary>
+    public TimeSpan Backoff(int failures) =>
+        TimeSpan.FromMilliseconds(Math.Min(Options.RetryBackoffMaxMs, Options.RetryBackoffMs * Math.Pow(2, failures - 1)));
+
     /// <summary>Waits until the image is no longer <paramref name="seen"/>, or until the timeout expires.</summary>
     public Task WhenImageChangesAsync(ClusterImage seen, TimeSpan timeout, CancellationToken cancellation) =>
         Cluster.WhenAsync(image => !ReferenceEquals(image, seen), timeout, Time).WaitAsync(cancellation);

@@ -23,7 +23,7 @@ public sealed class RoomReferencesTests
         ["Membership"] = ["Model", "Engine", "Akka"],
         ["Controllers"] = ["Model", "Records", "Protocol", "Storage", "Metadata", "InternalTopics", "Engine", "Akka"],
         ["Replicas"] = ["Model", "Links", "Records", "Storage", "Replication", "Metadata", "Engine", "Akka"],
-        ["Mirroring"] = ["Model", "Records", "Protocol", "Metadata", "Replicas", "Client", "Akka"],
+        ["Mirroring"] = ["Model", "Records", "Protocol", "Storage", "Metadata", "Replicas", "Client", "Akka"],
         ["Coordinators"] = ["Model", "Records", "Protocol", "Metadata", "Coordination", "InternalTopics", "Engine", "Replicas", "Akka"],
         ["Schemas"] = ["Model"],
         ["Sasl"] = ["Model"],

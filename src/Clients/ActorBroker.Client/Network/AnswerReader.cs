@@ -12,12 +12,16 @@ internal sealed class AnswerReader(int maxBytes)
     /// <summary>The frame that is there in part, and how much of it.</summary>
     private byte[]? partial;
     private int got;
+    private int length;
+
+    /// <summary>Gets or sets the source of frame arrays, which may be longer than requested; null to allocate them.</summary>
+    public Func<int, byte[]>? Allocate { get; set; }
 
     /// <summary>Whether a frame has begun.</summary>
     public bool HasPartialFrame => partial is not null || to > from;
 
     /// <summary>Where to receive.</summary>
-    public Memory<byte> Free => partial is null ? buffer.AsMemory(to) : partial.AsMemory(got);
+    public Memory<byte> Free => partial is null ? buffer.AsMemory(to) : partial.AsMemory(got, length - got);
 
     /// <summary>Says that so many bytes were received into <see cref="Free"/>.</summary>
     public void Advance(int bytes)
@@ -42,12 +46,12 @@ internal sealed class AnswerReader(int maxBytes)
             return false;
         }
 
-        if (got < partial!.Length)
+        if (got < length)
         {
             return false;
         }
 
-        (frame, partial) = (partial, null);
+        (frame, partial) = (partial!, null);
         return true;
     }
 
@@ -67,7 +71,8 @@ internal sealed class AnswerReader(int maxBytes)
         }
 
         from += sizeof(int);
-        partial = GC.AllocateUninitializedArray<byte>(size);
+        partial = Allocate?.Invoke(size) ?? GC.AllocateUninitializedArray<byte>(size);
+        length = size;
         got = Math.Min(size, to - from);
         buffer.AsSpan(from, got).CopyTo(partial);
         from += got;

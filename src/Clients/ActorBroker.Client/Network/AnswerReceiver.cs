@@ -32,6 +32,9 @@ internal sealed class AnswerReceiver(ByteStream stream, int maxBytes, Action<byt
         Caller,
     }
 
+    /// <inheritdoc cref="AnswerReader.Allocate"/>
+    public Func<int, byte[]>? Allocate { get => reader.Allocate; set => reader.Allocate = value; }
+
     /// <summary>Receives until the connection ends.</summary>
     /// <exception cref="IOException">It ended inside a frame, or a size is impossible.</exception>
     public async Task RunAsync()

@@ -120,6 +120,25 @@ internal sealed class BrokerConnection : IDisposable
         return Parse<TResponse>(frame, version);
     }
 
+    /// <summary>Sends a request while no other is in flight, and receives the response into an array that the caller reuses.</summary>
+    /// <param name="allocate">Returns an array of at least the given size. After an exception, it must not be reused.</param>
+    public async Task<TResponse> SendIntoAsync<TResponse>(
+        IApiRequest request, short version, Func<int, byte[]> allocate, int extraTimeoutMs, CancellationToken cancellation)
+        where TResponse : IApiResponse, new()
+    {
+        var length = 0;
+        receiver.Allocate = size => allocate(length = size);
+        try
+        {
+            var frame = await CallAsync(request, version, extraTimeoutMs, cancellation).ConfigureAwait(false);
+            return Parse<TResponse>(frame.AsMemory(0, length), version);
+        }
+        finally
+        {
+            receiver.Allocate = null;
+        }
+    }
+
     /// <summary>Sends a request in the newest version that both sides know.</summary>
     public Task<TResponse> SendAsync<TResponse>(IApiRequest request, CancellationToken cancellation)
         where TResponse : IApiResponse, new() => SendAsync<TResponse>(request, Versions.Choose(request.ApiKey), cancellation);
@@ -204,7 +223,7 @@ internal sealed class BrokerConnection : IDisposable
         }
     }
 
-    private TResponse Parse<TResponse>(byte[] frame, short version)
+    private TResponse Parse<TResponse>(ReadOnlyMemory<byte> frame, short version)
         where TResponse : IApiResponse, new()
     {
         try

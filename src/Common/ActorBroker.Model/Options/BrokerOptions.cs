@@ -41,6 +41,8 @@ public sealed record BrokerOptions
 
     internal SqlOptions Sql { get; init; } = new();
 
+    internal MirroringOptions Mirroring { get; init; } = new();
+
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
 
     public TopicOptions Topics { get; init; } = new();

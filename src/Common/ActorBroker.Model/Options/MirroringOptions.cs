@@ -18,4 +18,8 @@ internal sealed record MirroringOptions
     public int RetryBackoffMaxMs { get; init; } = 2_000;
 
     public int SyncIntervalMs { get; init; } = 5_000;
+
+    public int StatusTimeoutMs { get; init; } = 5_000;
+
+    public int PromoteQuietMs { get; init; } = 500;
 }

@@ -40,7 +40,7 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
         get
         {
             var memory = context.Options.MaxMemoryBytes / ResponseBuffers.Count / Math.Max(1, nodeConnections());
-            var bandwidth = Bandwidth.BytesPerSecond / FetchesPerSecondAtLimit;
+            var bandwidth = Bandwidth.BytesPerSecond / Math.Max(FetchesPerSecondAtLimit, ConnectionCount);
             return (int)Math.Min(context.Options.FetchMaxBytes, Math.Max(MinFetchBytes, Math.Min(memory, bandwidth)));
         }
     }
@@ -95,7 +95,7 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
     private static Task CloseAsync(IEnumerable<FetchConnection> closing) =>
         Task.WhenAll(closing.Select(static connection => connection.DisposeAsync().AsTask()));
 
-    private static StopMirror? CheckTopic(MirrorAssignment mirror, TopicDescription? topic) => topic switch
+    private static StopMirror? CheckTopic(FetchAssignment mirror, TopicDescription? topic) => topic switch
     {
         { Error: ErrorCode.UnknownTopicOrPartition } =>
             new(MirrorStopReason.TopicDeleted, 0, $"Topic {mirror.SourceName} was deleted at the source."),

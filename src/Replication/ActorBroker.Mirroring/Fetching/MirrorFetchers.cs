@@ -62,7 +62,7 @@ internal sealed class MirrorFetchers(MirroringContext context)
             foreach (var (index, partition) in topic.Partitions.Index().Where(entry => entry.Item.Leader == context.Self))
             {
                 var id = new TopicIdPartition(mirror.Id, index);
-                var assignment = new MirrorAssignment(
+                var assignment = new FetchAssignment(
                     link.Id, link.Name, mirror.SourceName, mirror.SourceId, partition.LeaderEpoch, mirror.PartitionOf(index),
                     IsWanted: IsFetched(mirror) && !link.IsPaused);
                 led[id] = partitions.GetValueOrDefault(id) ?? new PartitionFetcher(context, id, topic.Name, assignment);

@@ -8,13 +8,13 @@ namespace ActorBroker.Mirroring.Fetching;
 /// <summary>One partition's part of a fetch request.</summary>
 /// <param name="Generation">Counts the interruptions of the fetcher, which drops the responses to earlier requests.</param>
 internal sealed record MirrorFetch(
-    PartitionFetcher Fetcher, MirrorAssignment Assignment, int Generation, long Offset, int SourceEpoch, bool IsVerified)
+    PartitionFetcher Fetcher, FetchAssignment Assignment, int Generation, long Offset, int SourceEpoch, bool IsVerified)
 {
     public int Index => Fetcher.Id.Partition;
 }
 
 /// <summary>Runs the <see cref="MirrorCursor"/> of a partition that this node leads, and carries out its steps. Thread-safe.</summary>
-internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartition id, string topic, MirrorAssignment initial)
+internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartition id, string topic, FetchAssignment initial)
 {
     private readonly Lock gate = new();
     private readonly MirrorLag lag = new(NowMs(context), (long)context.Options.FetchMaxWaitMs + context.Options.RetryBackoffMaxMs);
@@ -28,7 +28,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
 
     public TopicIdPartition Id => id;
 
-    public MirrorAssignment Assignment { get; private set; } = initial;
+    public FetchAssignment Assignment { get; private set; } = initial;
 
     /// <summary>Gets the connection that fetches the partition; null while its source leader is unknown.</summary>
     public FetchConnection? Connection { get; private set; }
@@ -49,7 +49,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
         }
     }
 
-    public void Assign(MirrorAssignment next)
+    public void Assign(FetchAssignment next)
     {
         lock (gate)
         {
@@ -131,7 +131,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
     }
 
     /// <summary>Reports a reason to stop that the source's metadata shows.</summary>
-    public void Suspect(MirrorAssignment assignment, StopMirror finding)
+    public void Suspect(FetchAssignment assignment, StopMirror finding)
     {
         lock (gate)
         {
@@ -282,7 +282,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
     }
 
     /// <summary>If the controller does not record the stop, the cursor finds its reason again after the backoff.</summary>
-    private async Task RecordStopAsync(MirrorAssignment assignment, StopMirror stop)
+    private async Task RecordStopAsync(FetchAssignment assignment, StopMirror stop)
     {
         if (context.Cluster.Image.FindMirror(id.TopicId) is not { } mirror)
         {

@@ -6,7 +6,7 @@ namespace ActorBroker.Mirroring.Fetching;
 /// <summary>What the cluster image specifies for a mirror partition that this node leads.</summary>
 /// <param name="Epoch">The local leader epoch.</param>
 /// <param name="IsWanted">Whether the states of the link and the topic call for fetching.</param>
-internal sealed record MirrorAssignment(
+internal sealed record FetchAssignment(
     Guid LinkId, string LinkName, string SourceName, TopicId SourceId, LeaderEpoch Epoch, MirrorPartition State, bool IsWanted)
 {
     public bool IsStopped => State.StopReason != MirrorStopReason.None;
