@@ -60,6 +60,8 @@ internal static class AuditedChanges
             [new AuditedChange($"controller {request.VoterId}", "removed as a voter", response.ErrorCode)]),
         Of<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(static (_, response) => response.Results.SelectMany(static topic =>
             topic.Partitions.Select(partition => new AuditedChange($"replica {topic.TopicName}-{partition.PartitionIndex}", "moved to another directory", partition.ErrorCode)))),
+        Of<ClusterLinksRequest, ClusterLinksResponse>(static (_, response) =>
+            response.Audit is var (link, change) ? [new AuditedChange($"link {AclText.Short(link)}", change, response.ErrorCode)] : []),
     }.ToFrozenDictionary(static teller => teller.Key, static teller => teller.Value);
 
     /// <summary>Whether the requests of an API change something that is told.</summary>

@@ -12,7 +12,7 @@ public readonly record struct AuditedClient(Principal Principal, IPAddress Host,
     /// <summary>Replaces the API key when a service checks a permission for an HTTP request.</summary>
     internal const ApiKey Http = (ApiKey)(-1);
 
-    internal string ApiName => Api == Http ? "HTTP" : Api.ToString();
+    internal string ApiName => Api == Http ? "HTTP" : Api.DisplayName();
 }
 
 /// <summary>One thing that a client changed, or tried to.</summary>

@@ -13,7 +13,7 @@ internal sealed class RequestMetrics
     /// <summary>Kafka also tells fetches of consumers from those of followers, of which there are none here.</summary>
     private const string FetchConsumer = "FetchConsumer";
 
-    private readonly OfApi?[] apis = new OfApi?[1 + ApiCatalog.Keys.Max(static key => (int)key)];
+    private readonly OfApi?[] apis = new OfApi?[1 + (int)ClusterLinksApi.Key];
     private readonly ConcurrentDictionary<(ApiKey Api, ErrorCode Error), Tally> errors = new();
     private readonly RequestTraces? traces;
 
@@ -24,7 +24,7 @@ internal sealed class RequestMetrics
         meter.CreateObservableCounter("kafka.network.requestmetrics.requests", Requests, description: "Requests, by API (request) and version");
         meter.CreateObservableCounter(
             "kafka.network.requestmetrics.errors",
-            () => errors.Select(static entry => new Measurement<long>(entry.Value.Total, new("request", entry.Key.Api.ToString()), new KeyValuePair<string, object?>("error", KafkaNameOf(entry.Key.Error)))),
+            () => errors.Select(static entry => new Measurement<long>(entry.Value.Total, new("request", entry.Key.Api.DisplayName()), new KeyValuePair<string, object?>("error", KafkaNameOf(entry.Key.Error)))),
             description: "Error responses, by API (request) and error; for produce and fetch requests, partitions with an error");
         Phase("kafka.network.requestmetrics.requestqueuetimems",
             "Milliseconds that requests waited behind earlier requests on their connection, by API", static api => api.Queue);
@@ -125,7 +125,7 @@ internal sealed class RequestMetrics
         {
             if (apis[api] is { } figures)
             {
-                yield return (((ApiKey)api).ToString(), figures);
+                yield return (((ApiKey)api).DisplayName(), figures);
                 if ((ApiKey)api == ApiKey.Fetch)
                 {
                     yield return (FetchConsumer, figures);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using ActorBroker.Protocol;
 using ActorBroker.Records;
 
 namespace ActorBroker.Server.Network;
@@ -24,7 +25,7 @@ internal sealed class RequestTraces(double share)
         // Whoever looks at the spans of a thread must not take another's for the parent.
         var outer = Activity.Current;
         Activity.Current = null;
-        using (var span = Source.StartActivity(ActivityKind.Server, default(ActivityContext), TagsOf(context), trace.Links, At(phases.Received), context.ApiKey.ToString()))
+        using (var span = Source.StartActivity(ActivityKind.Server, default(ActivityContext), TagsOf(context), trace.Links, At(phases.Received), context.ApiKey.DisplayName()))
         {
             if (span is not null)
             {

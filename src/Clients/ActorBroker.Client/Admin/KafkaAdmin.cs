@@ -47,6 +47,9 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     /// <summary>Gets the bulk queries for all groups and partitions.</summary>
     public ClusterSurvey Survey => new(cluster);
 
+    /// <summary>Gets the cluster link operations.</summary>
+    internal ClusterLinkAdmin Links => new(cluster);
+
     /// <summary>Closes the connections.</summary>
     public void Dispose() => cluster.Dispose();
 
