@@ -67,8 +67,12 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
         Drop();
         if (result.IsSuccess)
         {
-            OnWritten();
-            writer.RequestFlush();
+            if (LogStartCheckpoint.TryKeepAfterAppend(replica, result.FirstOffset))
+            {
+                OnWritten();
+                writer.RequestFlush();
+            }
+
             return;
         }
 

@@ -56,6 +56,7 @@ internal readonly struct MirrorWriter(ReplicaContext replica, AppendQueue append
             replica.Log.TruncateFullyAndStartAt(request.Start);
             replica.AssignEpoch();
             leader?.RestartSessions();
+            replica.Log.Flush();
             return true;
         }
         catch (IOException e)
@@ -85,6 +86,12 @@ internal readonly struct MirrorWriter(ReplicaContext replica, AppendQueue append
             if (!result.IsSuccess)
             {
                 Reject(request, result.Status);
+                return false;
+            }
+
+            if (!LogStartCheckpoint.TryKeepAfterAppend(replica, result.FirstOffset))
+            {
+                request.Refuse(ReplicaError.Offline, replica.Partition.Failure);
                 return false;
             }
 

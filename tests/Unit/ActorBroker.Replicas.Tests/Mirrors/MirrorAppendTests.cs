@@ -46,6 +46,28 @@ public sealed class MirrorAppendTests
     }
 
     [Fact]
+    public async Task Messages_of_the_old_format_are_replicated_across_leader_changes()
+    {
+        await using var mirror = await Start(3);
+        var messages = new byte[3][];
+        for (var offset = 0; offset < messages.Length; offset++)
+        {
+            using var bytes = new PooledBytes();
+            MessageSetWriter.Append(bytes, 1, offset, CompressionCodec.None, TimestampType.CreateTime, 1000, default, "old"u8);
+            messages[offset] = bytes.Span.ToArray();
+            await mirror.Elect(offset + 1);
+            await mirror.Append(messages[offset]);
+        }
+
+        await mirror.Elect(1);
+        await mirror.Promote();
+
+        Assert.Equal(3, (await TestAppend.Send(mirror.Leader, "new")).BaseOffset.Value);
+        Assert.All(Enumerable.Range(1, 3), node => Assert.Equal(
+            messages.SelectMany(message => message), mirror.Nodes[node].Partition.Log!.ReadWhole(Offset.Zero, new(3), 1 << 20)));
+    }
+
+    [Fact]
     public async Task Known_batches_and_a_partial_last_batch_are_skipped()
     {
         await using var mirror = await Start(1);
