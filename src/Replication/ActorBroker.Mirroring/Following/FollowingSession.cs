@@ -1,0 +1,59 @@
+using ActorBroker.Client;
+using ActorBroker.Metadata;
+using ActorBroker.Mirroring.Source;
+
+namespace ActorBroker.Mirroring.Following;
+
+/// <summary>One revision of a link, with clients for both clusters. The local clients act as the link's owner.</summary>
+internal sealed class FollowingSession : IDisposable
+{
+    public FollowingSession(MirroringContext context, ClusterLink link)
+    {
+        (Context, Link, Scope) = (context, link, new LinkScope(link.Settings, context.BrokerOptions));
+        Source = new ClusterClient(SourceClientOptions.For(link.Name, link.Settings, context.Options), autoCreateTopics: false);
+        Catalog = new SourceCatalog(Source, link.SourceClusterId);
+        Local = new ClusterClient(context.LocalClientOptions(LinkOwner.Of(link)), autoCreateTopics: false);
+        LocalAdmin = new KafkaAdmin(Local.Options);
+    }
+
+    public MirroringContext Context { get; }
+
+    public ClusterLink Link { get; }
+
+    public LinkScope Scope { get; }
+
+    public ClusterClient Source { get; }
+
+    public SourceCatalog Catalog { get; }
+
+    public ClusterClient Local { get; }
+
+    public KafkaAdmin LocalAdmin { get; }
+
+    public ClusterImage Image => Context.Cluster.Image;
+
+    /// <summary>Returns the current state of a local topic; null unless it belongs to this link.</summary>
+    public MirrorTopic? FindMirror(string topic) => Image.FindMirror(topic) is { } mirror && mirror.LinkId == Link.Id ? mirror : null;
+
+    /// <exception cref="KafkaException">The controller is unavailable, or rejected the whole command.</exception>
+    public async Task<TReply> AskControllerAsync<TReply>(ControllerCommand command, CancellationToken cancellation)
+        where TReply : ControllerReply
+    {
+        var reply = await Context.AskControllerAsync(command, cancellation).ConfigureAwait(false);
+        return reply as TReply ?? throw new KafkaException(Protocol.ErrorCode.InvalidRequest, (reply as VerdictReply)?.Verdict.Message);
+    }
+
+    /// <summary>Records a change that bypasses the request handlers in the log and the audit log.</summary>
+    public void Record(string change)
+    {
+        FollowingTrace.Changed(Context.Log, Link.Name, change);
+        Context.Gateway.AuditChange(LinkOwner.Of(Link), $"ClusterLink:{Link.Name}", change);
+    }
+
+    public void Dispose()
+    {
+        Source.Dispose();
+        Local.Dispose();
+        LocalAdmin.Dispose();
+    }
+}

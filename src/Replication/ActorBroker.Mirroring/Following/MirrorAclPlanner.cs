@@ -1,0 +1,96 @@
+using System.Security.Cryptography;
+using System.Text;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+
+namespace ActorBroker.Mirroring.Following;
+
+/// <summary>Decides which of the source's ACLs a link copies, and which of its earlier copies it deletes.</summary>
+internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, LinkScope scope)
+{
+    private readonly Dictionary<AclPattern, string[]> coveredTopics = [];
+
+    /// <summary>Returns the changes in an order in which no intermediate state lacks a denial: create first, then delete.</summary>
+    public (NewAcl[] Create, Acl[] Delete) Plan(IReadOnlyList<Acl> source)
+    {
+        var wanted = Select(source).ToHashSet();
+        var local = image.Acls.ById.Select(static entry => new NewAcl(entry.Key, entry.Value with { DecimalRange = null })).ToList();
+        var create = wanted.Except(local.Select(static entry => entry.Acl)).Where(IsFollowed).OrderBy(IsAllow);
+        var delete = local.Where(entry => !wanted.Contains(entry.Acl) && entry.Id == IdOf(entry.Acl)).Select(static entry => entry.Acl);
+        return ([.. create.Select(acl => new NewAcl(IdOf(acl), acl))], [.. delete.Where(IsFollowed).OrderByDescending(IsAllow)]);
+    }
+
+    private static bool IsAllow(Acl acl) => acl.Permission == AclPermission.Allow;
+
+    private static bool IsWildcard(AclPattern pattern) => pattern is { PatternType: AclPatternType.Literal, Name: AclPattern.AnyName };
+
+    private static bool Covers(AclPattern pattern, string name) => IsWildcard(pattern)
+        || (pattern.PatternType == AclPatternType.Prefixed ? name.StartsWith(pattern.Name, StringComparison.Ordinal) : name == pattern.Name);
+
+    /// <summary>Returns the denials that restrict one of the grants. Omitting them would allow more than the source does.</summary>
+    private static IEnumerable<Acl> DenialsOf(IEnumerable<Acl> copied, IEnumerable<Acl> candidates)
+    {
+        var granted = copied.Where(IsAllow).Select(static acl => acl.Pattern).ToHashSet();
+        return candidates.Where(acl => !IsAllow(acl) && granted.Any(
+            grant => grant.Type == acl.ResourceType && (Covers(grant, acl.ResourceName) || Covers(acl.Pattern, grant.Name))));
+    }
+
+    private List<Acl> Select(IReadOnlyList<Acl> source)
+    {
+        var renamed = source.Where(static acl => acl.ResourceType == ResourceType.Topic).Select(AddPrefix).ToList();
+        var topics = renamed.SelectMany(Narrow).ToList();
+        topics.AddRange(DenialsOf(topics, renamed.Where(acl => TopicsOf(acl.Pattern) is [])));
+        if (link.Settings.Prefix != "")
+        {
+            // Groups and transactional ids have no prefix, so links in both directions would restore each other's revoked ACLs.
+            return topics;
+        }
+
+        var writers = topics.Where(static acl => IsAllow(acl) && acl.Operation is AclOperation.Write or AclOperation.All)
+            .Select(static acl => acl.Principal).ToHashSet();
+        var others = source.Where(acl => acl.ResourceType switch
+        {
+            ResourceType.Group => scope.HasGroup(acl.ResourceName),
+            ResourceType.TransactionalId =>
+                writers.Contains(acl.Principal) || writers.Contains(Acl.Everybody) || (acl.Principal == Acl.Everybody && writers.Count > 0),
+            _ => false,
+        }).ToList();
+        return [.. topics, .. others, .. DenialsOf(others, source)];
+    }
+
+    private Acl AddPrefix(Acl acl) => IsWildcard(acl.Pattern) && link.Settings.Prefix != ""
+        ? acl with { PatternType = AclPatternType.Prefixed, ResourceName = link.Settings.Prefix }
+        : acl with { ResourceName = link.Settings.Prefix + acl.ResourceName };
+
+    /// <summary>Keeps a pattern that covers only the link's topics. Any other pattern becomes one ACL for each mirror.</summary>
+    private IEnumerable<Acl> Narrow(Acl acl) => TopicsOf(acl.Pattern) is [_, ..] topics && topics.All(IsMirror)
+        ? [acl]
+        : TopicsOf(acl.Pattern).Where(IsMirror).Select(topic => acl with { PatternType = AclPatternType.Literal, ResourceName = topic });
+
+    /// <summary>Returns false once a covered topic is switched, so that locking clients out of the source does not affect it.</summary>
+    private bool IsFollowed(Acl acl) => acl.ResourceType != ResourceType.Topic
+        || !TopicsOf(acl.Pattern).Any(topic => IsMirror(topic) && !image.FindMirror(topic)!.IsReadOnly);
+
+    private bool IsMirror(string topic) => image.FindMirror(topic)?.LinkId == link.Id;
+
+    private string[] TopicsOf(AclPattern pattern)
+    {
+        if (!coveredTopics.TryGetValue(pattern, out var topics))
+        {
+            var names = pattern.PatternType == AclPatternType.Prefixed || IsWildcard(pattern) ? image.Topics.Keys : [pattern.Name];
+            topics = [.. names.Where(name => Covers(pattern, name) && image.Topics.ContainsKey(name) && !TopicName.IsInternal(name))];
+            coveredTopics.Add(pattern, topics);
+        }
+
+        return topics;
+    }
+
+    /// <summary>The id marks an ACL as this link's copy. Ids are stored, so the derivation must never change.</summary>
+    private Guid IdOf(Acl acl)
+    {
+        var text = string.Join(
+            '\0', link.Id, (int)acl.ResourceType, (int)acl.PatternType, acl.ResourceName, acl.Principal, acl.Host, (int)acl.Operation,
+            (int)acl.Permission);
+        return new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 16), bigEndian: true);
+    }
+}

@@ -1,0 +1,147 @@
+using System.Collections.Immutable;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ClusterSnapshot = ActorBroker.Client.ClusterSnapshot;
+
+namespace ActorBroker.Mirroring.Following;
+
+/// <summary>The mirrors that a link would create, and why it omits other topics that it selects.</summary>
+internal sealed record MirrorTopicPlan(List<NewMirrorTopic> Create, List<string> Warnings);
+
+/// <summary>Creates a link's mirrors, and follows their partition counts and settings. The steps return their warnings.</summary>
+internal sealed class MirrorTopicSync(FollowingSession session)
+{
+    /// <summary>Keeps a command with its settings well below the size limit of messages between nodes.</summary>
+    private const int TopicsPerRequest = 100;
+
+    private readonly ClusterLink link = session.Link;
+
+    public async Task<MirrorTopicPlan> PlanAsync(ClusterSnapshot source, CancellationToken cancellation)
+    {
+        var (image, plan) = (session.Image, new MirrorTopicPlan([], []));
+        var missing = MirrorTopicPlanner.Missing(image, link, session.Scope, source.Topics.Values).ToList();
+        var echoes = missing is []
+            ? []
+            : await session.Catalog.LoadMirrorsOfAsync(session.Context.Cluster.ClusterId, cancellation).ConfigureAwait(false);
+        var accepted = new List<FollowedTopic>();
+        foreach (var topic in missing.Where(topic => !echoes.Contains(topic.Source.Name)))
+        {
+            if ((MirrorTopicPlanner.ConflictOf(image, link, topic) ?? DenialOf(topic.Name)) is { } reason)
+            {
+                plan.Warnings.Add($"The source topic {topic.Source.Name} is not mirrored: {reason}");
+            }
+            else
+            {
+                accepted.Add(topic);
+            }
+        }
+
+        foreach (var topics in accepted.Chunk(TopicsPerRequest))
+        {
+            var settings = await session.Catalog.LoadSettingsAsync(topics, plan.Warnings, cancellation).ConfigureAwait(false);
+            plan.Create.AddRange(
+                topics.Where(topic => settings.ContainsKey(topic.Source.Name)).Select(topic => Define(topic, settings[topic.Source.Name])));
+        }
+
+        return plan;
+    }
+
+    public async Task<List<string>> SyncAsync(ClusterSnapshot source, CancellationToken cancellation)
+    {
+        var existing = MirrorTopicPlanner.Existing(session.Image, link, source.Topics).Where(IsFollowed).ToList();
+        var (create, warnings) = await PlanAsync(source, cancellation).ConfigureAwait(false);
+        await CreateAsync(create, warnings, cancellation).ConfigureAwait(false);
+        foreach (var topics in existing.Chunk(TopicsPerRequest))
+        {
+            await AddPartitionsAsync(topics, warnings, cancellation).ConfigureAwait(false);
+            await UpdateSettingsAsync(topics, warnings, cancellation).ConfigureAwait(false);
+        }
+
+        return warnings;
+    }
+
+    private async Task CreateAsync(List<NewMirrorTopic> mirrors, List<string> warnings, CancellationToken cancellation)
+    {
+        var widest = mirrors.Select(static mirror => mirror.Topic.Partitions).DefaultIfEmpty(1).Max();
+        var fitting = session.Context.BrokerOptions.Topics.MaxPartitionsPerRequest / widest;
+        foreach (var chunk in mirrors.Chunk(Math.Clamp(fitting, 1, TopicsPerRequest)))
+        {
+            var command = new CreateMirrorTopics(link.Id, [.. chunk]);
+            foreach (var topic in (await session.AskControllerAsync<CreateTopicsReply>(command, cancellation).ConfigureAwait(false)).Topics)
+            {
+                if (topic.Verdict.IsOk)
+                {
+                    session.Record($"created the mirror {topic.Name} with {topic.Partitions} partition(s)");
+                }
+                else if (session.FindMirror(topic.Name) is null)
+                {
+                    warnings.Add($"Failed to create the mirror {topic.Name}: {topic.Verdict.Message}");
+                }
+            }
+        }
+    }
+
+    private async Task AddPartitionsAsync(FollowedTopic[] topics, List<string> warnings, CancellationToken cancellation)
+    {
+        foreach (var topic in topics.Where(LacksPartitions))
+        {
+            if (!Allows(AclOperation.Alter, topic.Name))
+            {
+                warnings.Add($"Failed to add partitions to {topic.Name}: the link's owner, {link.Owner}, needs Alter on the topic.");
+                continue;
+            }
+
+            var command = new CreateMirrorPartitions(link.Id, [new(topic.Name, topic.Source.Partitions.Count, null)]);
+            var reply = await session.AskControllerAsync<CreatePartitionsReply>(command, cancellation).ConfigureAwait(false);
+            if (reply.Topics[0].Verdict.IsOk)
+            {
+                session.Record($"expanded the mirror {topic.Name} to {topic.Source.Partitions.Count} partitions");
+            }
+            else if (LacksPartitions(topic))
+            {
+                warnings.Add($"Failed to add partitions to {topic.Name}: {reply.Topics[0].Verdict.Message}");
+            }
+        }
+
+        bool LacksPartitions(FollowedTopic topic) => session.Image.FindTopic(topic.Name)?.Partitions.Count < topic.Source.Partitions.Count;
+    }
+
+    private async Task UpdateSettingsAsync(FollowedTopic[] topics, List<string> warnings, CancellationToken cancellation)
+    {
+        var settings = await session.Catalog.LoadSettingsAsync(topics, warnings, cancellation).ConfigureAwait(false);
+        var changes = new Dictionary<Client.ConfigResource, IReadOnlyList<Client.ConfigChange>>();
+        foreach (var topic in topics.Where(IsFollowed))
+        {
+            var local = session.Image.ConfigOf(ConfigResource.Topic(topic.Name));
+            if (MirrorSettings.Changes(settings.GetValueOrDefault(topic.Source.Name, []), local) is [_, ..] needed)
+            {
+                changes.Add(Client.ConfigResource.Topic(topic.Name), needed);
+            }
+        }
+
+        var results = await session.LocalAdmin.AlterConfigsAsync(changes, cancellation: cancellation).ConfigureAwait(false);
+        warnings.AddRange(results.Where(static result => !result.Succeeded).Select(result =>
+            $"Failed to update the settings of {result.Item.Name} as {link.Owner}: {result.Message ?? result.Error.ToString()}"));
+    }
+
+    private NewMirrorTopic Define(FollowedTopic topic, SourceSetting[] settings)
+    {
+        // A partition that is being reassigned lists extra replicas.
+        var sourceReplicas = topic.Source.Partitions.Min(static partition => partition.Replicas.Count);
+        var defaultReplicas = session.Context.BrokerOptions.Topics.DefaultReplicationFactor;
+        var replicas = MirrorTopicPlanner.ReplicasOf(session.Image, sourceReplicas, defaultReplicas);
+        var definition = new NewTopic(
+            topic.Name, TopicId.NewRandom(), topic.Source.Partitions.Count, replicas,
+            ImmutableSortedDictionary<int, ImmutableArray<NodeId>>.Empty, MirrorSettings.Initial(settings, sourceReplicas, replicas));
+        return new(definition, topic.Source.Name, new TopicId(topic.Source.TopicId));
+    }
+
+    private bool IsFollowed(FollowedTopic topic) => session.FindMirror(topic.Name)?.State is MirrorState.Mirroring or MirrorState.Promoting;
+
+    private string? DenialOf(string topic) => Allows(AclOperation.Write, topic)
+        && (Allows(AclOperation.Create, topic) || LinkOwner.AllowsOnCluster(session.Context, link, AclOperation.Create))
+            ? null
+            : $"the link's owner, {link.Owner}, needs Create and Write on the topic {topic}.";
+
+    private bool Allows(AclOperation operation, string topic) => LinkOwner.Allows(session.Context, link, operation, topic);
+}

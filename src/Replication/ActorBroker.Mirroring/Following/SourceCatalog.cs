@@ -1,0 +1,62 @@
+using ActorBroker.Client;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
+
+namespace ActorBroker.Mirroring.Following;
+
+/// <summary>Reads the topics and topic settings of a link's source cluster.</summary>
+internal sealed class SourceCatalog(ClusterClient source, string clusterId)
+{
+    /// <summary>Returns the brokers and all topics that the link may describe.</summary>
+    /// <exception cref="KafkaException">The source is unavailable, or is not the cluster that the link was created for.</exception>
+    public async Task<ClusterSnapshot> LoadAsync(CancellationToken cancellation)
+    {
+        // The client learns the brokers from this, so that the link outlives its bootstrap servers.
+        await source.RetryAsync(source.RefreshAsync, cancellation).ConfigureAwait(false);
+        var response = await source.AtAnyAsync<MetadataResponse>(new MetadataRequest { Topics = null }, cancellation).ConfigureAwait(false);
+        return response.ClusterId == clusterId
+            ? ClusterSnapshot.From(response)
+            : throw new KafkaException(
+                ErrorCode.InconsistentClusterId, $"the source is cluster {response.ClusterId}, not {clusterId}. Check the link's --source");
+    }
+
+    /// <summary>Returns the settings of each topic by source name, and adds a warning for each topic that it omits.</summary>
+    public async Task<Dictionary<string, SourceSetting[]>> LoadSettingsAsync(
+        IEnumerable<FollowedTopic> topics, List<string> warnings, CancellationToken cancellation)
+    {
+        var request = new DescribeConfigsRequest
+        {
+            Resources = [.. topics.Select(static topic => new DescribeConfigsRequest.DescribeConfigsResource
+            {
+                ResourceType = (sbyte)ConfigResourceType.Topic, ResourceName = topic.Source.Name, ConfigurationKeys = null,
+            })],
+        };
+        var response = await source.AtAnyAsync<DescribeConfigsResponse>(request, cancellation).ConfigureAwait(false);
+        warnings.AddRange(response.Results.Where(static result => result.ErrorCode != ErrorCode.None).Select(static result =>
+            $"Failed to read the settings of the source topic {result.ResourceName}: {result.ErrorCode.Message()}. "
+            + "The link needs DescribeConfigs on the topic to create or update its mirror."));
+        return response.Results.Where(static result => result.ErrorCode == ErrorCode.None).ToDictionary(
+            static result => result.ResourceName,
+            static result => result.Configs.Where(static config => config.Value is not null)
+                .Select(static config => new SourceSetting(config.Name, config.Value!, config.ConfigSource == (sbyte)ConfigSource.TopicConfig))
+                .ToArray());
+    }
+
+    /// <summary>Returns the source's topics that mirror the given cluster; none if the source cannot or may not report them.</summary>
+    public async Task<HashSet<string>> LoadMirrorsOfAsync(string localClusterId, CancellationToken cancellation)
+    {
+        var admin = new ClusterLinkAdmin(source);
+        try
+        {
+            var links = await admin.IsSupportedAsync(cancellation).ConfigureAwait(false)
+                ? await admin.ListAsync(cancellation).ConfigureAwait(false)
+                : [];
+            return [.. links.Where(link => link.SourceClusterId == localClusterId).SelectMany(static link => link.Topics)
+                .Where(static topic => topic.State != MirrorStateNames.Writable).Select(static topic => topic.Name)];
+        }
+        catch (KafkaException error) when (error.Error is ErrorCode.ClusterAuthorizationFailed or ErrorCode.UnsupportedVersion)
+        {
+            return [];
+        }
+    }
+}
