@@ -68,7 +68,7 @@ internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> cu
 
     public StatePartition? FindStatePartition(string topic)
     {
-        if (Image?.FindTopic(topic) is not { Partitions: [var first, ..] } found)
+        if (Image is not { } image || image.FindTopic(topic) is not { Partitions: [var first, ..] } found)
         {
             return null;
         }
@@ -79,6 +79,7 @@ internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> cu
         {
             LocalEndOffset = first.Isr.Contains(options.Node.Id) ? replica?.LogEndOffset.Value : null,
             HasRetention = replica?.Config.CleanupPolicy.HasFlag(CleanupPolicy.Delete) == true,
+            MirrorLink = image.FindMirror(found.Id) is { IsReadOnly: true } mirror ? image.FindClusterLink(mirror.LinkId)?.Name : null,
         };
     }
 

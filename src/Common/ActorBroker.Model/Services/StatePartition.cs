@@ -9,6 +9,9 @@ internal sealed record StatePartition(Guid TopicId, int PartitionCount, int Lead
 
     /// <summary>Gets whether this node has a replica whose cleanup policy includes deletion.</summary>
     public bool HasRetention { get; init; }
+
+    /// <summary>Gets the name of the cluster link that makes the topic read-only; null if the topic is writable.</summary>
+    public string? MirrorLink { get; init; }
 }
 
 internal enum ConditionalAppendStatus

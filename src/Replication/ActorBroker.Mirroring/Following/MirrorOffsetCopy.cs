@@ -108,7 +108,8 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
                 skipped.Enqueue($"Group {group.Id} keeps its offsets where it has consumed further in this cluster than at the source.");
             }
         }
-        catch (KafkaException error) when (error.Error is ErrorCode.UnknownMemberId or ErrorCode.NonEmptyGroup)
+        catch (KafkaException error)
+            when (error.Error is ErrorCode.UnknownMemberId or ErrorCode.RebalanceInProgress or ErrorCode.NonEmptyGroup)
         {
             // The coordinator decides this atomically with the commit.
             skipped.Enqueue($"Group {group.Id} has members in this cluster, so its offsets are not copied.");

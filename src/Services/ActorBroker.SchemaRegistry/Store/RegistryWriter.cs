@@ -161,6 +161,11 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
             case null:
                 await topic.CreateAsync(cancellation).ConfigureAwait(false);
                 return "it is being created";
+            case { MirrorLink: { } link }:
+                throw new RegistryRejection(
+                    RegistryCode.NotPermitted,
+                    $"The registry is read-only while the cluster link {link} mirrors {topic.Name}. Make the change at the source, "
+                    + $"or run 'actorbroker links --promote --link {link} --topic {topic.Name}'.");
             case var partition when partition.Leader != context.NodeId || SchemasTopic.TermOf(partition) != state.Term:
                 return "its leader changed";
             case { PartitionCount: > 1 }:

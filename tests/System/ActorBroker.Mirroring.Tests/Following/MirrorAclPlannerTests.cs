@@ -1,0 +1,63 @@
+using ActorBroker.Metadata;
+using ActorBroker.Mirroring.Following;
+using ActorBroker.Model;
+
+namespace ActorBroker.Mirroring.Tests.Following;
+
+public sealed class MirrorAclPlannerTests
+{
+    private static readonly ClusterLink Link = new(Guid.AllBitsSet, "east", new("source.invalid:9092", ".*") { Groups = "app-.*" }, "id");
+
+    [Theory]
+    [InlineData("Allow Topic orders, Allow Topic payroll, Allow Topic absent", "Allow Topic orders")]
+    [InlineData("Allow Topic ord+", "Allow Topic ord+")]
+    [InlineData("Allow Topic *", "Allow Topic orders")]
+    [InlineData("Allow Topic ord+, Deny Topic *", "Deny Topic orders, Allow Topic ord+")]
+    [InlineData("Allow Topic ord+, Deny Topic ordnance, Deny Topic absent", "Deny Topic ordnance, Allow Topic ord+")]
+    [InlineData("Allow Group app-1, Allow Group web, Allow Group *, Deny Group a+", "Deny Group a+, Allow Group app-1")]
+    [InlineData("Allow Topic orders, Allow TransactionalId tx+", "Allow Topic orders, Allow TransactionalId tx+")]
+    [InlineData("Allow Cluster kafka-cluster, Allow TransactionalId tx+", "")]
+    public void Only_acls_for_what_the_link_mirrors_are_copied(string source, string copied) =>
+        Assert.Equal(Parse(copied), Plan(Image("orders"), Link, source).Create.Select(entry => entry.Acl));
+
+    [Fact]
+    public void A_link_with_a_prefix_copies_topic_acls_under_it()
+    {
+        var link = Link with { Settings = Link.Settings with { Prefix = "east." } };
+
+        var (create, _) = Plan(Image("east.orders"), link, "Allow Topic *, Deny Topic orders, Allow Group app-1");
+
+        Assert.Equal(Parse("Deny Topic east.orders, Allow Topic east.+"), create.Select(entry => entry.Acl));
+    }
+
+    [Theory]
+    [InlineData(false, "Allow Topic orders")]
+    [InlineData(true, "")]
+    public void A_stored_copy_is_recognized_by_its_id_and_revoked_until_the_switch(bool isSwitched, string deleted)
+    {
+        var image = Image("orders", isSwitched ? MirrorState.Stopped : MirrorState.Mirroring)
+            .Apply(new AclCreated(new Guid("af946791-a957-d6f0-daef-d0907982a9ae"), Parse("Allow Topic orders")[0]))
+            .Apply(new AclCreated(Guid.NewGuid(), Parse("Deny Topic orders")[0]));
+
+        Assert.Equal(Parse(deleted), Plan(image, Link, "").Delete);
+    }
+
+    private static (NewAcl[] Create, Acl[] Delete) Plan(ClusterImage image, ClusterLink link, string source) =>
+        new MirrorAclPlanner(image, link, new LinkScope(link.Settings, new())).Plan(Parse(source));
+
+    private static ClusterImage Image(string mirror, MirrorState state = MirrorState.Mirroring)
+    {
+        var id = TopicId.NewRandom();
+        return ClusterImage.Empty.Apply(new TopicCreated(TopicId.NewRandom(), "payroll")).Apply(new TopicCreated(id, mirror))
+            .Apply(new MirrorTopicSet(id, Link.Id, "orders", TopicId.Zero, state, IsFailover: false));
+    }
+
+    /// <summary>A name that ends in + is a prefix.</summary>
+    private static Acl[] Parse(string acls) =>
+    [
+        .. acls.Split(", ", StringSplitOptions.RemoveEmptyEntries).Select(acl => acl.Split(' ')).Select(words => new Acl(
+            Enum.Parse<ResourceType>(words[1]), words[2].TrimEnd('+'),
+            words[2].EndsWith('+') ? AclPatternType.Prefixed : AclPatternType.Literal, "User:ann", "*", AclOperation.All,
+            Enum.Parse<AclPermission>(words[0]))),
+    ];
+}
