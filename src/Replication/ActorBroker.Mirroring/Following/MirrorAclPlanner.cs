@@ -24,8 +24,8 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
 
     private static bool IsWildcard(AclPattern pattern) => pattern is { PatternType: AclPatternType.Literal, Name: AclPattern.AnyName };
 
-    private static bool Covers(AclPattern pattern, string name) => IsWildcard(pattern)
-        || (pattern.PatternType == AclPatternType.Prefixed ? name.StartsWith(pattern.Name, StringComparison.Ordinal) : name == pattern.Name);
+    private static bool Covers(AclPattern pattern, string name) => IsWildcard(pattern) || name == pattern.Name
+        || (pattern.PatternType == AclPatternType.Prefixed && name.StartsWith(pattern.Name, StringComparison.Ordinal));
 
     /// <summary>Returns the denials that restrict one of the grants. Omitting them would allow more than the source does.</summary>
     private static IEnumerable<Acl> DenialsOf(IEnumerable<Acl> copied, IEnumerable<Acl> candidates)

@@ -45,6 +45,11 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
         var names = MirrorTopicPlanner.Existing(session.Image, session.Link, source.Topics)
             .Where(topic => finalTopics?.Contains(topic.Name) != false)
             .ToLookup(static topic => topic.Source.Name, static topic => topic.Name);
+        if (finalTopics?.Except(names.SelectMany(static local => local)).FirstOrDefault() is { } missing)
+        {
+            Fail(missing, new(ErrorCode.UnknownTopicOrPartition, "the source does not list the topic"));
+        }
+
         var groups = names.Count == 0
             ? []
             : await SourceGroups.LoadAsync(session, source, IsFinal ? names.Contains : null, Fail, cancellation).ConfigureAwait(false);
@@ -123,7 +128,8 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
     /// <returns>False if the group keeps some local offsets.</returns>
     private async Task<bool> TryCommitAsync(BrokerConnection coordinator, GroupPositions group, CancellationToken cancellation)
     {
-        var wanted = group.Offsets.Where(one => startOffsets.ContainsKey(one.Partition) && endOffsets.ContainsKey(one.Partition)).ToDictionary(
+        var available = group.Offsets.Where(one => startOffsets.ContainsKey(one.Partition) && endOffsets.ContainsKey(one.Partition));
+        var wanted = available.ToDictionary(
             static one => one.Partition, one => MirrorOffsetRules.Translate(one, startOffsets[one.Partition], endOffsets[one.Partition]));
         var local = await SourceGroups.FetchAsync(coordinator, group.Id, group.IsShare, cancellation).ConfigureAwait(false);
         var ahead = local.Where(one => wanted.TryGetValue(one.Partition, out var next) && one.Offset > next.Offset).ToList();
@@ -131,7 +137,8 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
             && (await GroupDescriber.DescribeAsync(coordinator, group.Id, cancellation).ConfigureAwait(false)).ProtocolType != "";
         var kept = ahead.FindAll(one => session.FindMirror(one.Partition.Topic) is { } mirror
             && MirrorOffsetRules.IsLocalProgress(one, mirror.PartitionOf(one.Partition.Partition), hadMembers));
-        var equal = local.Where(one => wanted.GetValueOrDefault(one.Partition) == new OffsetAndMetadata(one.Offset, -1, one.Metadata ?? ""));
+        var equal = local.Where(
+            one => wanted.GetValueOrDefault(one.Partition) == new OffsetAndMetadata(one.Offset, -1, one.Metadata ?? ""));
 
         // The state is checked again on every attempt, because a switch may have completed since the source was read.
         var changes = wanted.ExceptBy(kept.Concat(equal).Select(static one => one.Partition), static entry => entry.Key)
@@ -156,8 +163,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
         return kept is [];
     }
 
-    private bool Accepts(TopicPartition partition) =>
-        MirrorOffsetRules.Accepts(session.FindMirror(partition.Topic), partition.Partition, IsFinal);
+    private bool Accepts(TopicPartition partition) => MirrorOffsetRules.Accepts(session.FindMirror(partition.Topic), partition.Partition);
 
     private void Fail(string subject, KafkaException error)
     {

@@ -7,9 +7,9 @@ namespace ActorBroker.Mirroring.Following;
 internal static class MirrorOffsetRules
 {
     /// <summary>Returns whether a partition accepts copied offsets. The source's offsets mean nothing once the logs diverge.</summary>
-    public static bool Accepts(MirrorTopic? mirror, int partition, bool isFinal) =>
+    public static bool Accepts(MirrorTopic? mirror, int partition) =>
         mirror?.PartitionOf(partition).StopReason is MirrorStopReason.None or MirrorStopReason.RetentionGap or MirrorStopReason.InvalidBatch
-        && (mirror.State is MirrorState.Mirroring or MirrorState.Promoting || (isFinal && mirror.State == MirrorState.Sealing));
+        && mirror.State is MirrorState.Mirroring or MirrorState.Promoting;
 
     /// <summary>Limits an offset to the mirror's log, and drops its leader epoch, which is valid only at the source.</summary>
     public static OffsetAndMetadata Translate(CommittedOffset source, long startOffset, long endOffset) =>

@@ -38,7 +38,8 @@ internal sealed class SourceCatalog(ClusterClient source, string clusterId)
         return response.Results.Where(static result => result.ErrorCode == ErrorCode.None).ToDictionary(
             static result => result.ResourceName,
             static result => result.Configs.Where(static config => config.Value is not null)
-                .Select(static config => new SourceSetting(config.Name, config.Value!, config.ConfigSource == (sbyte)ConfigSource.TopicConfig))
+                .Select(static config => new SourceSetting(
+                    config.Name, config.Value!, config.ConfigSource == (sbyte)ConfigSource.TopicConfig))
                 .ToArray());
     }
 

@@ -57,8 +57,8 @@ internal static class SourceGroups
                 var switched = offsets.Select(static one => one.Partition).Where(one => mustBeStable?.Invoke(one.Topic) == true).ToList();
                 if (!isShare && switched is not [])
                 {
-                    offsets = Committed(await GroupOffsets.FetchAsync(connection, group.GroupId, switched, requireStable: true, cancellation)
-                        .ConfigureAwait(false));
+                    var stable = GroupOffsets.FetchAsync(connection, group.GroupId, switched, requireStable: true, cancellation);
+                    offsets = Committed(await stable.ConfigureAwait(false));
                 }
 
                 groups[group.GroupId] = new(group.GroupId, isShare, offsets);
@@ -95,7 +95,8 @@ internal static class SourceGroups
         BrokerConnection coordinator, string group, CancellationToken cancellation)
     {
         var request = new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = group, Topics = null }] };
-        var result = (await coordinator.SendAsync<DescribeShareGroupOffsetsResponse>(request, cancellation).ConfigureAwait(false)).Groups[0];
+        var response = await coordinator.SendAsync<DescribeShareGroupOffsetsResponse>(request, cancellation).ConfigureAwait(false);
+        var result = response.Groups.Single();
         KafkaException.ThrowIf(result.ErrorCode, result.ErrorMessage);
         return [.. result.Topics.SelectMany(static topic => topic.Partitions.Select(partition =>
             new CommittedOffset(new(topic.TopicName, partition.PartitionIndex), partition.StartOffset, -1, null, partition.ErrorCode)))];
