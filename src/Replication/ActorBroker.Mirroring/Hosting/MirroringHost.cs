@@ -1,4 +1,5 @@
 using ActorBroker.Mirroring.Fetching;
+using ActorBroker.Mirroring.Following;
 using ActorBroker.Model.Metrics;
 
 namespace ActorBroker.Mirroring.Hosting;
@@ -15,11 +16,15 @@ internal sealed class MirroringHost : IAsyncDisposable
         Fetchers = new MirrorFetchers(context);
         new MirroringMetrics(context.Cluster, Fetchers).Declare(meters);
         Run("fetching", Fetchers.RunAsync);
+        Following = new LinkFollowing(context, Fetchers);
+        Run("following", Following.RunAsync);
     }
 
     public MirroringContext Context { get; }
 
     public MirrorFetchers Fetchers { get; }
+
+    public LinkFollowing Following { get; }
 
     public async ValueTask DisposeAsync()
     {
