@@ -46,6 +46,7 @@ internal static class ImageTranslation
 
     public static ClusterImage ToKafka(ClusterImage image, ExportTarget target, List<string> notes)
     {
+        image = WithoutLinks(image, notes);
         var configs = image.Configs;
         foreach (var (resource, settings) in image.Configs.Where(resource => resource.Value.Keys.Any(target.UnknownSettings.Contains)))
         {
@@ -76,13 +77,33 @@ internal static class ImageTranslation
             }
         }
 
-        var levels = Feature.All.Where(static feature => feature.Name != QuorumVersion)
+        var levels = Feature.All.Where(static feature => feature.Name != QuorumVersion && feature != Feature.MirrorVersion)
             .ToImmutableSortedDictionary(static feature => feature.Name, image.LevelOf)
             .SetItem(MetadataVersion, target.MetadataVersion)
             .SetItem(Feature.ShareVersion.Name, ShareLevel(image, target));
         notes.AddRange(levels.Where(level => level.Value < image.Features.GetValueOrDefault(level.Key))
             .Select(level => $"{level.Key} is lowered to {level.Value} for Kafka {target.Version}{UpgradeHint}"));
         return image with { IsFirstReleaseShutOut = false, Configs = configs, Features = levels };
+    }
+
+    /// <summary>A mirror that was not switched may have open transactions, and producer ids that Kafka would assign again.</summary>
+    private static ClusterImage WithoutLinks(ClusterImage image, List<string> notes)
+    {
+        if (image.Mirrors.Values.FirstOrDefault(static mirror => mirror.IsReadOnly) is { } active)
+        {
+            throw new MigrationException(
+                $"topic {image.TopicNames[active.Id]} is a mirror, which Kafka does not support: start the cluster, and run "
+                + $"actorbroker links --link {image.ClusterLinks[active.LinkId].Name} with --promote or --failover first");
+        }
+
+        notes.AddRange(image.ClusterLinks.Values.Select(static link => $"cluster link {link.Name} is omitted: Kafka has no cluster links"));
+        return image with
+        {
+            ClusterLinks = image.ClusterLinks.Clear(),
+            Mirrors = image.Mirrors.Clear(),
+            HasDeletedLinks = false,
+            ProducerIdFloor = 0,
+        };
     }
 
     private static string Describe(Acl acl) => $"ACL of {acl.Principal} on {acl.ResourceType} {acl.ResourceName}";

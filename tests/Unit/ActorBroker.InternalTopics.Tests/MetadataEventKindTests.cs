@@ -13,6 +13,7 @@ public sealed class MetadataEventKindTests
     private static readonly NodeId One = new(1);
     private static readonly BrokerEpoch Epoch = new(1);
     private static readonly Guid Rule = Guid.NewGuid();
+    private static readonly ClusterLink Link = new(Guid.NewGuid(), "east", new("source:9092", ".*"), "id");
 
     /// <summary>One of each kind; each changes what <see cref="Before"/> says.</summary>
     private static readonly MetadataEvent[] Examples =
@@ -37,6 +38,11 @@ public sealed class MetadataEventKindTests
         new DelegationTokenRemoved("old"),
         new AclCreated(Guid.NewGuid(), new Acl(ResourceType.Topic, "orders", AclPatternType.Prefixed, "User:alice", "*", AclOperation.Read, AclPermission.Allow)),
         new AclDeleted(Rule),
+        new ClusterLinkSet(Link with { IsSwitched = true }),
+        new ClusterLinkRemoved(Link.Id),
+        new MirrorTopicSet(Orders, Link.Id, "orders", TopicId.NewRandom(), MirrorState.Sealing, IsFailover: true),
+        new MirrorPartitionSet(Orders, 0, MirrorPartition.Initial),
+        new ProducerIdFloorRaised(7),
     ];
 
     private static readonly ClusterImage Before = ((MetadataEvent[])
@@ -49,6 +55,9 @@ public sealed class MetadataEventKindTests
         new ScramCredentialSet("bob", ScramMechanism.Sha256, new ScramCredential([1], [2], [3], 4096)),
         new DelegationTokenSet(TokenOf("old")),
         new AclCreated(Rule, new Acl(ResourceType.Cluster, "kafka-cluster", AclPatternType.Literal, "User:*", "*", AclOperation.Alter, AclPermission.Deny)),
+        new ClusterLinkSet(Link),
+        new MirrorTopicSet(Orders, Link.Id, "orders", TopicId.Zero, MirrorState.Mirroring, IsFailover: false),
+        new MirrorPartitionSet(Orders, 0, new() { SkipTo = 4 }),
     ]).Aggregate(ClusterImage.Empty, static (image, change) => image.Apply(change));
 
     public static TheoryData<string> Kinds => [.. typeof(MetadataEvent).Assembly.GetTypes().Where(static type => type.IsSubclassOf(typeof(MetadataEvent))).Select(static type => type.Name)];
@@ -99,7 +108,8 @@ public sealed class MetadataEventKindTests
     private static DelegationToken TokenOf(string id) => new(id, "User:alice", "User:bob", ["User:carol"], IssuedMs: 1, MaxMs: 3, ExpiresMs: 2);
 
     /// <summary>Everything that an image says, whatever parts it has; but not how many events made it.</summary>
-    private static string Text(ClusterImage image) => Text((object)(image with { Version = 0 }));
+    private static string Text(ClusterImage image) =>
+        Text(new object[] { image with { Version = 0 }, image.ClusterLinks, image.Mirrors, image.ProducerIdFloor, image.HasDeletedLinks });
 
     private static string Text(object? value) => value switch
     {

@@ -115,6 +115,32 @@ public sealed class KafkaVersionTests : IDisposable
         Assert.Contains(host, Assert.Single(notes));
     }
 
+    [Fact]
+    public void An_export_rejects_a_mirror() => Assert.Contains("--link east with --promote", Assert.Throws<MigrationException>(() =>
+        ImageTranslation.ToKafka(WithMirror(MirrorState.Mirroring), ExportTarget.Latest, [])).Message);
+
+    [Fact]
+    public void An_export_after_the_switch_has_no_trace_of_the_link()
+    {
+        var notes = new List<string>();
+
+        var exported = ImageTranslation.ToKafka(WithMirror(MirrorState.Stopped), ExportTarget.Latest, notes);
+
+        Assert.Contains("cluster link east", Assert.Single(notes));
+        Assert.DoesNotContain("mirror.version", exported.Features.Keys);
+        Assert.Empty(MirrorEvents.Kinds.SelectMany(kind => kind.Difference(ClusterImage.Empty, exported)));
+    }
+
+    private ClusterImage WithMirror(MirrorState state)
+    {
+        var (image, link) = (Read(kafka.Source).Image, Guid.NewGuid());
+        return image.Apply(new FeatureLevelSet("mirror.version", 1))
+            .Apply(new ClusterLinkRemoved(Guid.Empty))
+            .Apply(new ClusterLinkSet(new(link, "east", new("source:9092", ".*"), "id")))
+            .Apply(new MirrorTopicSet(image.TopicNames.Keys.First(), link, "t", default, state, IsFailover: false))
+            .Apply(new ProducerIdFloorRaised(7));
+    }
+
     private ClusterImage WithAclHost(string host)
     {
         var image = Read(kafka.Source).Image;

@@ -25,7 +25,11 @@ public sealed class KafkaSchemaTests
     internal const string Current = "kafka-4.3";
     internal const string Before = "kafka";
 
-    public static TheoryData<string> Names => SchemaFiles.Names;
+    /// <summary>Record types from this one on exist only in ActorBroker.</summary>
+    private const int FirstExtensionType = 10000;
+
+    public static TheoryData<string> Names =>
+        new(SchemaFiles.Messages.Where(message => message.RecordType is not >= FirstExtensionType).Select(message => message.Name));
 
     public static TheoryData<string> NamesWithOldVersions =>
         new(SchemaFiles.Messages.Where(message => message.ApiKey is not null && message.Versions.First == 0).Select(message => message.Name));

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.GroupRecords;
@@ -37,6 +38,7 @@ internal static class InternalRecordText
             "__transaction_state" => RecordKind.Transactions,
             "__share_group_state" => RecordKind.ShareStates,
             "__cluster_metadata" => RecordKind.Metadata,
+            _ when directory == "cluster-image" => RecordKind.Metadata,
             "__remote_log_metadata" => RecordKind.RemoteSegments,
             _ => RecordKind.Text,
         };
@@ -98,6 +100,14 @@ internal static class InternalRecordText
         }
 
         record.Read(ref reader, version);
+        if (record is ClusterLinkRecord link)
+        {
+            foreach (var secret in link.Properties.Where(static property => !ClusterLinkProperties.IsPublic(property.Name)))
+            {
+                secret.Value = ClusterLinkProperties.Hidden;
+            }
+        }
+
         return JsonSerializer.Serialize(new { Type = ConstantName(record.GetType().Name), Version = version, Data = (object)record }, Options);
     }
 

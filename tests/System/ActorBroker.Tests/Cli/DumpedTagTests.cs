@@ -23,6 +23,22 @@ public sealed class DumpedTagTests
         Assert.Equal(isSet, GroupText(metadata).Contains("DescriptionTopologyEpoch"));
     }
 
+    [Theory]
+    [InlineData("__cluster_metadata-0/0.log")]
+    [InlineData("cluster-image/0-0.checkpoint")]
+    public void The_secrets_of_a_link_are_hidden(string file)
+    {
+        var link = new ClusterLinkRecord
+        {
+            Properties = [new() { Name = "sasl.mechanism", Value = "PLAIN" }, new() { Name = "sasl.jaas.config", Value = "hunter2" }],
+        };
+
+        var text = InternalRecordText.Decode(InternalRecordText.KindOf(file), null, [1, 0x90, 0x4e, 0, .. Encode(link)]).Value;
+
+        Assert.Contains("PLAIN", text);
+        Assert.DoesNotContain("hunter2", text);
+    }
+
     private static string GroupText(IRecordValue value) =>
         InternalRecordText.Decode(RecordKind.Groups, [0, (byte)value.RecordType, 0, 0], [0, 0, .. Encode(value)]).Value!;
 

@@ -120,6 +120,20 @@ public sealed class ForwardingTests : ClusterNodeTests
         Assert.Equal([11, 99], epochs);
     }
 
+    [Theory]
+    [InlineData(500, 500)]
+    [InlineData(1000, 9000)]
+    public async Task Cached_producer_ids_below_the_floor_are_skipped(long floor, long expected)
+    {
+        var blocks = 0;
+        Node.Controller = _ => new ProducerIdBlock(9000 * blocks++, 1000);
+        Assert.Equal(0, (await InitProducerId()).ProducerId);
+
+        Node.Apply(new ProducerIdFloorRaised(floor));
+
+        Assert.Equal(expected, (await InitProducerId()).ProducerId);
+    }
+
     [Fact]
     public async Task Without_producer_ids_producers_try_again()
     {
