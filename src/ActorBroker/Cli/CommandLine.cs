@@ -31,7 +31,7 @@ internal static class CommandLine
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
         "verify-share-consumer",
-        "schemas", "connectors", "connect", "sql", "backup", "restore", "completion",
+        "schemas", "connectors", "connect", "sql", "backup", "restore", "links", "completion",
     ];
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
@@ -136,6 +136,7 @@ internal static class CommandLine
         "sql" => SqlShellCommand.Build(context),
         "backup" => BackupCommand.Build(context),
         "restore" => RestoreCommand.Build(context),
+        "links" => Links.LinksCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),
         _ => null,
     };

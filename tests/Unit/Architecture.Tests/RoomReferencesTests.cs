@@ -74,7 +74,7 @@ public sealed class RoomReferencesTests
         ["Testing"] = ["Model", "Network", "Protocol", "Metadata", "Membership", "Engine", "Storage", "Server", "Configuration", "Node", "Client", "Services", "Akka"],
         ["Testing.Xunit"] = ["Testing"],
         ["Testing.Xunit3"] = ["Testing"],
-        [""] = ["Sql", "Sql.Engine", "Sql.Language", "Streams",
+        [""] = ["Hocon", "Sql", "Sql.Engine", "Sql.Language", "Streams",
             "Connect", "Connectors.Postgres", "Connectors.Jdbc", "Connectors.Queues", "Connectors.Storage",
             "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
             "Client.Serdes", "Schemas", "Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],

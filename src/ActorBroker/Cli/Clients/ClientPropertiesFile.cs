@@ -20,13 +20,14 @@ internal sealed class ClientPropertiesFile
     private const int MaxWarnings = 100;
 
     private readonly string? path;
+    private readonly string option;
     private readonly Dictionary<string, Property> properties = [];
     private readonly List<Property> registryProperties = [];
     private readonly ConfigProviders providers;
 
-    private ClientPropertiesFile(string? path, IEnumerable<Property> given, IReadOnlySet<string> others)
+    private ClientPropertiesFile(string? path, IEnumerable<Property> given, IReadOnlySet<string> others, string option)
     {
-        this.path = path;
+        (this.path, this.option) = (path, option);
         List<Property> all = [.. path is null ? [] : PropertiesFile.Read(path), .. given];
         providers = new ConfigProviders(all, Environment.GetEnvironmentVariables());
         foreach (var property in all.GroupBy(static one => one.Name).Select(static group => group.Last()))
@@ -54,14 +55,17 @@ internal sealed class ClientPropertiesFile
 
     /// <exception cref="CommandException">The file has an unknown name.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static ClientPropertiesFile Read(string path) => new(path, [], new HashSet<string>());
+    public static ClientPropertiesFile Read(string path) => Read(path, [], new HashSet<string>());
 
     /// <param name="path">Null for no file.</param>
     /// <param name="given">Properties that count more than those of the file.</param>
     /// <param name="others">Names of settings that the command has a use for, beside those for connecting and logging in.</param>
+    /// <param name="option">The option that specified <paramref name="given"/>, for error messages.</param>
     /// <exception cref="CommandException">A name is unknown.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static ClientPropertiesFile Read(string? path, IEnumerable<Property> given, IReadOnlySet<string> others) => new(path, given, others);
+    public static ClientPropertiesFile Read(
+        string? path, IEnumerable<Property> given, IReadOnlySet<string> others, string option = PropertyOption) =>
+        new(path, given, others, option);
 
     /// <summary>Puts the values, by their names, in the place of others.</summary>
     public void CopyTo(Dictionary<string, string> values)
@@ -87,7 +91,7 @@ internal sealed class ClientPropertiesFile
         CommandException.Usage($"{Label(property)} {TextInput.Excerpt(problem, 800)} {property.Pitfall}".TrimEnd());
 
     private string Label(Property property) =>
-        $"{(property.Line == NoLine ? PropertyOption : $"{path}, line {property.Line}")}: {TextInput.Excerpt(property.Name)}";
+        $"{(property.Line == NoLine ? option : $"{path}, line {property.Line}")}: {TextInput.Excerpt(property.Name)}";
 
     private void Add(Property property)
     {

@@ -101,6 +101,8 @@ internal sealed class BundleCommand(CommandContext context)
         await Add("groups", async () => await admin.DescribeGroupsAsync((await admin.ListGroupsAsync(cancellation: cancellation)).Select(static group => group.GroupId), cancellation));
         await Add("transactions", async () => await admin.Transactions.ListAsync(cancellation: cancellation));
         await Add("configs", async () => await ConfigsAsync(admin, cancellation));
+        await Add("links", async () =>
+            await admin.Links.IsSupportedAsync(cancellation) ? await admin.Links.DescribeAsync(null, cancellation) : []);
 
         Task Add(string name, Func<Task<object>> collect) => bundle.AddAsync($"{name}.json", async () => CommandContext.ToJson(await collect()), cancellation);
     }

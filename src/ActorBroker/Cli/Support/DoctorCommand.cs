@@ -112,6 +112,7 @@ internal sealed class DoctorCommand(CommandContext context)
         found.AddRange(health.Replicas());
         found.AddRange(await health.UpgradeAsync(cancellation));
         found.AddRange(await health.SettingsAsync(cancellation));
+        found.AddRange(await ClusterLinkHealth.RunAsync(admin, cancellation));
         if (directories.Count == 0)
         {
             return;
