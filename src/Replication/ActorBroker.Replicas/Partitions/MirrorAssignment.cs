@@ -14,7 +14,10 @@ internal sealed record MirrorAssignment(string? Link, MirrorTopic Topic, MirrorP
 
     /// <summary>Returns null for a topic that has never been a mirror.</summary>
     public static MirrorAssignment? From(ClusterImage image, TopicId topic, int index) => image.FindMirror(topic) is { } mirror
-        ? new(mirror.IsReadOnly ? image.FindClusterLink(mirror.LinkId)?.Name ?? $"{mirror.LinkId}" : null, mirror, mirror.PartitionOf(index))
+        ? new(
+            mirror.IsReadOnly ? image.FindClusterLink(mirror.LinkId)?.Name ?? $"{mirror.LinkId}" : null,
+            mirror,
+            mirror.PartitionOf(index))
         : null;
 
     /// <summary>Returns the response to a local write, or null if the partition accepts it.</summary>

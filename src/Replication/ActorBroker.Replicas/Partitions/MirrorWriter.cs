@@ -17,7 +17,8 @@ internal readonly struct MirrorWriter(ReplicaContext replica, AppendQueue append
         {
             // Accepting it would turn the records of a failed append into a gap.
             request.Refuse(
-                ReplicaError.OffsetOutOfRange, $"The batches were fetched from offset {request.FetchOffset}, but the log ends at {LogEnd}.");
+                ReplicaError.OffsetOutOfRange,
+                $"The batches were fetched from offset {request.FetchOffset}, but the log ends at {LogEnd}.");
         }
         else if (TryWrite(MirroredBatches.SkipBelow(request.Batches, LogEnd), request))
         {

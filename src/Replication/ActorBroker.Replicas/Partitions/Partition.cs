@@ -24,7 +24,8 @@ public sealed partial class Partition
     private volatile PartitionStanding standing;
     private volatile IActorRef region = ActorRefs.Nobody;
 
-    internal Partition(TopicPartition id, TopicId topicId, PartitionImage image, TopicConfig config, NodeId self, MirrorAssignment? mirror = null)
+    internal Partition(
+        TopicPartition id, TopicId topicId, PartitionImage image, TopicConfig config, NodeId self, MirrorAssignment? mirror = null)
     {
         Id = id;
         TopicId = topicId;

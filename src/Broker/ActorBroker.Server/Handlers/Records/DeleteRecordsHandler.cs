@@ -9,7 +9,8 @@ namespace ActorBroker.Server.Handlers;
 
 /// <summary>
 /// DeleteRecords, versions 0 to 2: moves log start offsets up (KIP-107); -1 means up to the high watermark. Errors:
-/// OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION for internal topics, NOT_LEADER_OR_FOLLOWER, POLICY_VIOLATION for compacted topics and mirrors, KAFKA_STORAGE_ERROR,
+/// OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION for internal topics, NOT_LEADER_OR_FOLLOWER,
+/// POLICY_VIOLATION for compacted topics and mirrors, KAFKA_STORAGE_ERROR,
 /// REQUEST_TIMED_OUT if an in-sync replica does not confirm the new offset in time.
 /// </summary>
 public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<DeleteRecordsRequest>(DeleteRecordsRequest.MinVersion, DeleteRecordsRequest.MaxVersion)
