@@ -1,4 +1,3 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
@@ -6,6 +5,8 @@ using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
 using Microsoft.Extensions.Logging;
+using ClientOptions = ActorBroker.Client.ClientOptions;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring;
 

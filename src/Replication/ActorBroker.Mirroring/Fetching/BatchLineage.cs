@@ -8,8 +8,14 @@ internal static class BatchLineage
     private const int MaxDecompressedBytes = 128 << 20;
 
     /// <returns>Null if compaction left nothing to compare.</returns>
-    public static bool? IsSame(RecordBatchView source, RecordBatchView local)
+    public static bool? IsSame(BatchEntry sourceEntry, BatchEntry localEntry)
     {
+        if (!sourceEntry.TryGetBatch(out var source, out _) || !localEntry.TryGetBatch(out var local, out _))
+        {
+            // A message set from before Kafka 0.11 has no header that survives compaction.
+            return HaveSameRecords(sourceEntry, localEntry);
+        }
+
         if (local.BaseOffset > source.LastOffset)
         {
             return null;
@@ -24,10 +30,10 @@ internal static class BatchLineage
 
         return source.RecordCount == 0 || local.RecordCount == 0 ? null
             : source.Crc == local.Crc ? true
-            : HaveSameRecords(source, local);
+            : HaveSameRecords(sourceEntry, localEntry);
     }
 
-    private static bool? HaveSameRecords(RecordBatchView source, RecordBatchView local)
+    private static bool? HaveSameRecords(BatchEntry source, BatchEntry local)
     {
         var sourceProblem = BatchRecords.TryOpen(source, MaxDecompressedBytes, out var theirs);
         var localProblem = BatchRecords.TryOpen(local, MaxDecompressedBytes, out var ours);

@@ -1,9 +1,11 @@
 using ActorBroker.Client;
-using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using static ActorBroker.Mirroring.Fetching.CursorStep;
+using AclOperation = ActorBroker.Metadata.AclOperation;
+using ClusterLink = ActorBroker.Metadata.ClusterLink;
+using MirrorStopReason = ActorBroker.Metadata.MirrorStopReason;
 
 namespace ActorBroker.Mirroring.Fetching;
 
@@ -171,12 +173,13 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
         var mirror = member.Assignment;
         var topic = snapshot.Topics.GetValueOrDefault(mirror.SourceName);
         var finding = CheckCluster(snapshot.ClusterId) ?? CheckTopic(mirror, topic);
-        if (finding is null && snapshot.LeaderOf(mirror.SourceName, member.Id.Partition) is { } leader)
+        var denial = CheckOwner(member.Topic);
+        if (finding is null && denial is null && snapshot.LeaderOf(mirror.SourceName, member.Id.Partition) is { } leader)
         {
             return leader;
         }
 
-        var message = finding?.Message ?? snapshot.FatalErrorOf(mirror.SourceName)?.Message
+        var message = finding?.Message ?? denial ?? snapshot.FatalErrorOf(mirror.SourceName)?.Message
             ?? $"Partition {mirror.SourceName}-{member.Id.Partition} has no leader at the source.";
         member.Route(null, -1);
         member.OnError(null, message);
@@ -188,6 +191,11 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
         OnFailure(message);
         return null;
     }
+
+    private string? CheckOwner(string topic) =>
+        context.Cluster.Image.FindClusterLink(link.Id) is { } latest && !LinkOwner.Allows(context, latest, AclOperation.Write, topic)
+            ? $"The link's owner {latest.Owner} may not write to topic {topic}. Grant it the Write operation."
+            : null;
 
     private FetchConnection Choose(BrokerAddress leader, Dictionary<FetchConnection, List<PartitionFetcher>> loads, ClientOptions options)
     {

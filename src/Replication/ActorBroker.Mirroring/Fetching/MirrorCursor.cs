@@ -98,7 +98,7 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
         var at = 0;
         while (FetchOffset < end)
         {
-            if (!RecordBatchView.TryRead(records[at..], out var batch, out var problem))
+            if (!BatchEntry.TryRead(records[at..], out var batch, out var problem))
             {
                 if (problem != BatchProblem.Truncated)
                 {
@@ -111,19 +111,19 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
                 return More;
             }
 
-            if (batch.BaseOffset >= end)
+            if (batch.OffsetField >= end)
             {
                 break;
             }
 
-            var isSame = batch.NextOffset > end ? false : IsInLog(batch);
+            var isSame = batch.LastOffset >= end ? false : IsInLog(batch);
             if (isSame == false)
             {
                 return Diverged(nowMs);
             }
 
-            matchedTo = isSame == true ? batch.NextOffset : matchedTo;
-            FetchOffset = Math.Max(FetchOffset, batch.NextOffset);
+            matchedTo = isSame == true ? batch.LastOffset + 1 : matchedTo;
+            FetchOffset = Math.Max(FetchOffset, batch.LastOffset + 1);
             at += batch.SizeInBytes;
         }
 
@@ -137,8 +137,8 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
         return Copy(records, at, nowMs);
     }
 
-    private bool? IsInLog(RecordBatchView batch) =>
-        RecordBatchView.TryRead(log.ReadBatch(Math.Max(batch.BaseOffset, log.StartOffset)).Span, out var local, out _)
+    private bool? IsInLog(BatchEntry batch) =>
+        BatchEntry.TryRead(log.ReadBatch(Math.Max(batch.OffsetField, log.StartOffset)).Span, out var local, out _)
             ? BatchLineage.IsSame(batch, local)
             : null;
 
@@ -146,15 +146,16 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
     {
         var (at, next, timestampMs) = (first, end, RecordBatch.NoTimestamp);
         BatchProblem problem;
-        while (RecordBatchView.TryRead(records[at..], out var batch, out problem))
+        while (BatchEntry.TryRead(records[at..], out var batch, out problem))
         {
             // Only the first batch of an empty log may start early: the source's log start can be inside a batch.
-            if (at == first && batch.BaseOffset < end && log.StartOffset < end)
+            if (at == first && batch.OffsetField < end && log.StartOffset < end)
             {
                 return Diverged(nowMs);
             }
 
-            (at, next, timestampMs) = (at + batch.SizeInBytes, batch.NextOffset, batch.MaxTimestamp);
+            (at, next) = (at + batch.SizeInBytes, batch.LastOffset + 1);
+            timestampMs = batch.TryGetBatch(out var header, out _) ? header.MaxTimestamp : RecordBatch.NoTimestamp;
         }
 
         if (at == first)
@@ -187,9 +188,7 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
 
     private CursorStep Invalid(BatchProblem problem, long nowMs)
     {
-        var message = problem == BatchProblem.UnsupportedMagic
-            ? $"The source stores offset {FetchOffset} in a message format from before Kafka 0.11, which cannot be mirrored."
-            : $"The source returned a corrupt batch at offset {FetchOffset}: {problem}.";
+        var message = $"The source returned a corrupt batch at offset {FetchOffset}: {problem}.";
         return Suspect(new StopMirror(MirrorStopReason.InvalidBatch, FetchOffset, message), nowMs);
     }
 }

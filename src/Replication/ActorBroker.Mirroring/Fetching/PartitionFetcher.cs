@@ -28,6 +28,8 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
 
     public TopicIdPartition Id => id;
 
+    public string Topic => topic;
+
     public FetchAssignment Assignment { get; private set; } = initial;
 
     /// <summary>Gets the connection that fetches the partition; null while its source leader is unknown.</summary>

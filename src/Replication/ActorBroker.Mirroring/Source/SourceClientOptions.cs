@@ -1,7 +1,7 @@
 using System.Globalization;
 using ActorBroker.Client;
-using ActorBroker.Metadata;
 using ActorBroker.Model.Options;
+using ClusterLinkSettings = ActorBroker.Metadata.ClusterLinkSettings;
 
 namespace ActorBroker.Mirroring.Source;
 
