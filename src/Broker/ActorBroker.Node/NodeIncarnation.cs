@@ -270,8 +270,8 @@ internal sealed class NodeIncarnation : IDisposable
         await using var mirroring = new NodeMirroring(node, new NodeGateway(options, () => GatewayTarget), environment.Loggers);
         var handlers = ServedApis.Create(node.Broker, node.Groups, node.Transactions, node.Shares, clientMetrics: clients ?? receiver);
         await using var host = new ListenerHost(
-            options.Listeners, options.Network, options.Limits, environment.BeforeHandlers?.Invoke(handlers) ?? handlers, environment.Loggers,
-            live: node.Broker.Live,
+            options.Listeners, options.Network, options.Limits, mirroring.AddHandler(environment.BeforeHandlers?.Invoke(handlers) ?? handlers),
+            environment.Loggers, live: node.Broker.Live,
             rules: new ClientRules
             {
                 Authorizer = access.Authorizer,

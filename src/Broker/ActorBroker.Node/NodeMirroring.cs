@@ -3,6 +3,9 @@ using ActorBroker.Metadata;
 using ActorBroker.Mirroring;
 using ActorBroker.Mirroring.Hosting;
 using ActorBroker.Model.Services;
+using ActorBroker.Protocol;
+using ActorBroker.Server.Handlers;
+using ActorBroker.Server.Network;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Node;
@@ -29,12 +32,28 @@ internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, ILogge
         }
     });
 
+    /// <summary>Returns the handlers together with that of the ClusterLinks API.</summary>
+    public HandlerTable AddHandler(HandlerTable table) => new(table.Handlers) { Unlisted = new ClusterLinksHandler(node.Broker, RunAsync) };
+
     public ValueTask DisposeAsync()
     {
         lock (gate)
         {
             (var running, host, isDisposed) = (host, null, true);
             return running?.DisposeAsync() ?? ValueTask.CompletedTask;
+        }
+    }
+
+    private async Task<ClusterLinksResponse> RunAsync(
+        ClusterLinksRequest request, CallerIdentity caller, Func<AclOperation, string, bool> allowsOnTopic)
+    {
+        try
+        {
+            return await Host.Admin.HandleAsync(request, caller, allowsOnTopic).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException && Volatile.Read(ref isDisposed))
+        {
+            return new ClusterLinksResponse { ErrorCode = ErrorCode.RequestTimedOut, ErrorMessage = "The broker is stopping." };
         }
     }
 

@@ -1,5 +1,7 @@
+using ActorBroker.Mirroring.Admin;
 using ActorBroker.Mirroring.Fetching;
 using ActorBroker.Mirroring.Following;
+using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model.Metrics;
 
 namespace ActorBroker.Mirroring.Hosting;
@@ -9,6 +11,7 @@ internal sealed class MirroringHost : IAsyncDisposable
 {
     private readonly CancellationTokenSource stopping = new();
     private readonly List<Task> tasks = [];
+    private readonly MirrorSurvey survey;
 
     public MirroringHost(MirroringContext context, NodeMeters meters)
     {
@@ -18,7 +21,13 @@ internal sealed class MirroringHost : IAsyncDisposable
         Run("fetching", Fetchers.RunAsync);
         Following = new LinkFollowing(context, Fetchers);
         Run("following", Following.RunAsync);
+        survey = new MirrorSurvey(context, Fetchers, Following);
+        Admin = new ClusterLinkService(context, survey, Following, stopping.Token);
+        Run("promoting", new MirrorPromoter(context, survey, Following).RunAsync);
+        Run("sealing", new MirrorSealer(context).RunAsync);
     }
+
+    public ClusterLinkService Admin { get; }
 
     public MirroringContext Context { get; }
 
@@ -30,6 +39,7 @@ internal sealed class MirroringHost : IAsyncDisposable
     {
         await stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        survey.Dispose();
         stopping.Dispose();
     }
 

@@ -1,0 +1,167 @@
+using ActorBroker.Client;
+using ActorBroker.Metadata;
+using ActorBroker.Mirroring.Switching;
+using ActorBroker.Model;
+using ActorBroker.Protocol;
+using static ActorBroker.Mirroring.Admin.ClusterLinkCall;
+using AclOperation = ActorBroker.Metadata.AclOperation;
+
+namespace ActorBroker.Mirroring.Admin;
+
+/// <summary>Pauses and resumes links and topics, cancels pending switches, and resolves stopped partitions.</summary>
+internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey survey)
+{
+    public async Task<ClusterLinkResult> PauseAsync(ClusterLinkCall call)
+    {
+        var image = context.Cluster.Image;
+        var (link, topics) = (call.LinkIn(image), call.TopicsIn(image).FindAll(static topic => topic.Mirror.AcceptsMirrorAppends));
+        if (topics.Find(static topic => topic.State == MirrorState.Promoting) is { } promoting)
+        {
+            throw Rejected($"Topic '{promoting.Name}' is being promoted. Cancel that first: actorbroker links --resume --link {link.Name}");
+        }
+
+        MirrorCommand command = call.IsForWholeLink
+            ? new AlterClusterLink(link with { IsPaused = true })
+            : new AlterMirrors(link.Id, [.. topics.Select(static topic => topic.MoveTo(MirrorState.Paused))]);
+        await context.ApplyAsync(command with { ValidateOnly = call.Request.DryRun }, call.Cancellation).ConfigureAwait(false);
+        return new([.. topics.Select(static topic => topic.Name)], [], [], []);
+    }
+
+    public Task<ClusterLinkResult> ResumeAsync(ClusterLinkCall call) =>
+        call.Request is { Resolution: ClusterLinkResolution.Retry, Partition: null } ? ContinueAsync(call) : ResolveAsync(call);
+
+    private static IEnumerable<TopicPartition> StoppedPartitionsOf(MirrorView topic) =>
+        topic.Partitions.Where(id => topic.Mirror.AcceptsMirrorAppends && topic.StateOf(id).StopReason != MirrorStopReason.None);
+
+    private static MirrorPartitionChange Restart(MirrorView topic, TopicPartition id) =>
+        new(id.Partition, topic.StateOf(id), MirrorPartition.Initial);
+
+    private static bool Resolves(ClusterLinkResolution resolution, MirrorStopReason reason) => (resolution, reason)
+        is (ClusterLinkResolution.Retry, _)
+        or (ClusterLinkResolution.SkipGap, MirrorStopReason.RetentionGap)
+        or (ClusterLinkResolution.Truncate,
+            MirrorStopReason.SourceTruncated or MirrorStopReason.TopicRecreated or MirrorStopReason.TopicDeleted);
+
+    private async Task<ClusterLinkResult> ContinueAsync(ClusterLinkCall call)
+    {
+        var image = context.Cluster.Image;
+        var link = call.LinkIn(image);
+        var topics = call.TopicsIn(image).FindAll(static topic => topic.State is not (MirrorState.Sealing or MirrorState.Stopped));
+        if (link.IsPaused && !call.IsForWholeLink)
+        {
+            throw Rejected($"The whole link is paused. Resume it with: actorbroker links --resume --link {link.Name}");
+        }
+
+        if (!call.Request.DryRun)
+        {
+            var changes = topics.Select(static topic => topic.State == MirrorState.Fenced
+                ? topic.MoveTo(MirrorState.Stopped)
+                : topic.MoveTo(MirrorState.Mirroring)
+                    with { Partitions = [.. StoppedPartitionsOf(topic).Select(id => Restart(topic, id))] });
+            await context.ApplyAsync(link, changes, call.Cancellation).ConfigureAwait(false);
+            if (call.IsForWholeLink)
+            {
+                // The reverse of a link with a prefix cannot name new topics, so it stays switched.
+                var follows = topics.Exists(
+                    topic => topic.Mirror.AcceptsMirrorAppends && topic.Name == link.Settings.Prefix + topic.Mirror.SourceName);
+                var resumed = link with { IsPaused = false, IsSwitched = link.IsSwitched && !follows };
+                await context.ApplyAsync(new AlterClusterLink(resumed), call.Cancellation).ConfigureAwait(false);
+            }
+        }
+
+        var cancelled = topics.Select(static topic => topic.State switch
+        {
+            MirrorState.Promoting => $"This cancels the promotion of '{topic.Name}'.",
+            MirrorState.Fenced => $"This cancels the reversal of '{topic.Name}', which accepts producers again. "
+                + "Resume the link on the other cluster too, and check that the topic is not writable there.",
+            _ => null,
+        });
+        return new(
+            [.. topics.Select(static topic => topic.Name)],
+            [.. topics.SelectMany(StoppedPartitionsOf)
+                .Select(static id => new MirrorPartitionOutcome(id.Topic, id.Partition, null, null, 0, 0))],
+            [], [.. cancelled.OfType<string>()]);
+    }
+
+    private async Task<ClusterLinkResult> ResolveAsync(ClusterLinkCall call)
+    {
+        var (image, resolution) = (context.Cluster.Image, call.Request.Resolution);
+        var link = call.LinkIn(image);
+        using var source = new SourceProbe(context, link);
+        var status = await survey.GatherAsync(link, call.Cancellation).ConfigureAwait(false);
+        var (changes, outcomes) = (new List<MirrorChange>(), new List<MirrorPartitionOutcome>());
+        var problem = "None of the selected partitions is stopped.";
+        foreach (var topic in call.TopicsIn(image))
+        {
+            var isResolved = StoppedPartitionsOf(topic).Where(id => (call.Request.Partition ?? id.Partition) == id.Partition)
+                .ToLookup(id => Resolves(resolution, topic.StateOf(id).StopReason));
+            foreach (var id in isResolved[false].Take(1))
+            {
+                problem = $"{id} stopped for another reason. Run: {ClusterLinkDescriber.RemedyOf(link, id, topic.StateOf(id).StopReason)}";
+            }
+
+            if (isResolved.Contains(true))
+            {
+                var change = await PlanAsync(call, source, topic, [.. isResolved[true]]).ConfigureAwait(false);
+                changes.Add(change);
+                outcomes.AddRange(change.Partitions.Select(edit => OutcomeOf(topic, edit, status)));
+            }
+        }
+
+        var command = changes.Count > 0 ? new AlterMirrors(link.Id, [.. changes]) : throw Rejected(problem);
+        await context.ApplyAsync(command with { ValidateOnly = call.Request.DryRun }, call.Cancellation).ConfigureAwait(false);
+        return new(
+            [.. outcomes.Select(static outcome => outcome.Topic).Distinct()], outcomes, [],
+            resolution == ClusterLinkResolution.SkipGap ? ["The local records before the gap are deleted, as on the source."] : []);
+    }
+
+    private static MirrorPartitionOutcome OutcomeOf(MirrorView topic, MirrorPartitionChange edit, ClusterLinkStatus status)
+    {
+        var end = status.Leaders.GetValueOrDefault(new(topic.Name, edit.Index))?.EndOffset;
+        var lost = edit.TruncateTo is { } to ? ClusterLinkDescriber.Excess(end, to) : ClusterLinkDescriber.Excess(edit.Value.SkipTo, end);
+        return new(topic.Name, edit.Index, edit.TruncateTo ?? end, null, lost, 0);
+    }
+
+    private static async Task<MirrorChange> PlanAsync(ClusterLinkCall call, SourceProbe source, MirrorView topic, TopicPartition[] stopped)
+    {
+        var change = topic.MoveTo(topic.State);
+        if (call.Request.Resolution == ClusterLinkResolution.Retry)
+        {
+            return change with { Partitions = [.. stopped.Select(id => Restart(topic, id))] };
+        }
+
+        call.Demand(AclOperation.Delete, topic.Name);
+        if (call.Request.Resolution == ClusterLinkResolution.SkipGap)
+        {
+            // Retention may have widened the gap since the partition stopped.
+            var starts = await source.ListOffsetsAsync([topic], OffsetSpec.Earliest, call.Cancellation).ConfigureAwait(false);
+            var skips = stopped.Select(id => Restart(topic, id) with
+            {
+                Value = new MirrorPartition { SkipTo = Math.Max(topic.StateOf(id).StopOffset, starts.GetValueOrDefault(id)) },
+            });
+            return change with { Partitions = [.. skips] };
+        }
+
+        return stopped.All(id => topic.StateOf(id).StopReason == MirrorStopReason.SourceTruncated)
+            ? change with { Partitions = [.. stopped.Select(id => Restart(topic, id) with { TruncateTo = topic.StateOf(id).StopOffset })] }
+            : await PlanRecreationAsync(call, source, topic).ConfigureAwait(false);
+    }
+
+    private static async Task<MirrorChange> PlanRecreationAsync(ClusterLinkCall call, SourceProbe source, MirrorView topic)
+    {
+        var name = topic.Mirror.SourceName;
+        var found = await source.QueryAsync(token => source.Admin.DescribeTopicsAsync([name], token), call.Cancellation)
+            .ConfigureAwait(false);
+        var problem = found[0].Error != ErrorCode.None ? $"is not available ({found[0].Error.KafkaName()}). Fail over to keep its records"
+            : found[0].Partitions.Count < topic.Topic.Partitions.Count
+                ? $"has fewer partitions than before. Delete '{topic.Name}' here, and the link creates it again"
+            : call.Request.Partition is not null && topic.Topic.Partitions.Count > 1
+                ? "was recreated, so all of its partitions must be truncated. Leave out --partition"
+            : null;
+        return problem is not null ? throw Rejected($"Source topic '{name}' {problem}.") : topic.MoveTo(topic.State) with
+        {
+            SourceId = new TopicId(found[0].TopicId),
+            Partitions = [.. topic.Partitions.Select(id => Restart(topic, id) with { TruncateTo = 0 })],
+        };
+    }
+}

@@ -1,0 +1,67 @@
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+
+namespace ActorBroker.Mirroring.Switching;
+
+/// <summary>The pure decisions of promote and failover. They depend only on metadata and observations, so any broker can resume.</summary>
+internal static class SwitchRules
+{
+    private const long ProducerIdRange = 1L << 40;
+
+    /// <summary>Returns what keeps a topic from being promoted without loss; empty if nothing does.</summary>
+    /// <param name="sourceEnds">The source's high watermarks, by local topic name.</param>
+    public static IEnumerable<string> Blockers(
+        MirrorView topic, IReadOnlyDictionary<TopicPartition, MirrorLeaderStatus> leaders,
+        IReadOnlyDictionary<TopicPartition, long> sourceEnds)
+    {
+        if (sourceEnds.ContainsKey(new(topic.Name, topic.Topic.Partitions.Count)))
+        {
+            yield return $"{topic.Name} has new partitions on the source.";
+        }
+
+        foreach (var partition in topic.Partitions)
+        {
+            var sourceEnd = sourceEnds.GetValueOrDefault(partition, -1);
+            if (BlockerOf(topic.StateOf(partition), leaders.GetValueOrDefault(partition), sourceEnd) is { } blocker)
+            {
+                yield return $"{partition} {blocker}";
+            }
+        }
+    }
+
+    /// <summary>Returns the change that stops fetching and records the source's last known ends. It cannot be undone.</summary>
+    public static MirrorChange Seal(MirrorView topic, bool isFailover, Func<TopicPartition, long?> sourceEndOf) =>
+        topic.MoveTo(MirrorState.Sealing) with
+        {
+            IsFailover = isFailover,
+            Partitions =
+            [
+                .. topic.Partitions.Select(partition => new MirrorPartitionChange(
+                    partition.Partition, topic.StateOf(partition),
+                    topic.StateOf(partition) with { SwitchOffset = -1, SourceEndOffset = sourceEndOf(partition) ?? -1 })),
+            ],
+        };
+
+    /// <summary>Returns whether all partitions are sealed, so that the topic can accept producers.</summary>
+    public static bool CanOpen(MirrorView topic) =>
+        topic.State == MirrorState.Sealing && topic.Partitions.All(partition => topic.StateOf(partition).SwitchOffset >= 0);
+
+    /// <summary>Returns the start of the next range of producer ids, which the source does not reach even if it keeps running.</summary>
+    public static long ProducerIdFloorAbove(long highestSourceId) =>
+        // A client can put any id in a batch, and must not use up the cluster's ids that way.
+        ((Math.Clamp(highestSourceId, 0, long.MaxValue / 2) / ProducerIdRange) + 1) * ProducerIdRange;
+
+    private static string? BlockerOf(MirrorPartition state, MirrorLeaderStatus? leader, long sourceEnd) => leader switch
+    {
+        _ when state.StopReason != MirrorStopReason.None => $"is stopped: {state.StopMessage}",
+        null => "has no responding leader.",
+        _ when sourceEnd < 0 => "is not available on the source.",
+        _ when leader.EndOffset < sourceEnd => $"has a lag of {sourceEnd - leader.EndOffset}.",
+        { IsVerified: false } => $"is being compared with the source. {leader.Error}".TrimEnd(),
+        _ when leader.EndOffset + leader.UncommittedRecords > sourceEnd => "is still changing on the source. Stop its producers.",
+
+        // The source may have acknowledged the commit without having written the marker yet.
+        { OpenTransactions: > 0 } => "has an open transaction. Wait until it ends on the source, or abort it with --failover.",
+        _ => null,
+    };
+}
