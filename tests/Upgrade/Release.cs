@@ -5,12 +5,14 @@ namespace ActorBroker.Upgrade;
 /// <summary>A released version: one line of <c>tests/Upgrade/versions</c>.</summary>
 /// <param name="Level">The <c>metadata.version</c> of its new clusters.</param>
 /// <param name="HasCommitLog">Whether it writes a commit log. Its fixture then has an unreplayed one.</param>
-internal sealed record Release(string Name, short Level, bool HasCommitLog)
+/// <param name="HasLinks">Whether its new clusters have <c>mirror.version</c> 1.</param>
+internal sealed record Release(string Name, short Level, bool HasCommitLog, bool HasLinks)
 {
     public static IReadOnlyList<Release> All { get; } =
     [
         .. File.ReadLines("tests/Upgrade/versions").Where(static line => !line.StartsWith('#')).Select(static line => line.Split(' '))
-            .Select(static words => new Release(words[0], short.Parse(words[2], CultureInfo.InvariantCulture), words.Contains("commit-log"))),
+            .Select(static words => new Release(
+                words[0], short.Parse(words[2], CultureInfo.InvariantCulture), words.Contains("commit-log"), words.Contains("links"))),
     ];
 
     public string Fixture => $"tests/Upgrade/kept/{Name}.tar.gz";

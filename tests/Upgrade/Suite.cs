@@ -17,6 +17,7 @@ internal sealed class Suite(string program, string work, CheckReport report)
 
     private const string ShareFeature = "share.version";
     private const short NewestShareLevel = 2;
+    private const string MirrorFeature = "mirror.version";
 
     /// <summary>Whatever is another after so long stays so.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
@@ -33,6 +34,11 @@ internal sealed class Suite(string program, string work, CheckReport report)
             await RaiseAsync(nodes, release);
             nodes.Replace(1, program);
             await AddAsync($"{release.Name} {name}: and after a restart", nodes, view);
+            if (release == Release.All[^1] && count > 1)
+            {
+                await CheckLinkAsync(nodes);
+            }
+
             nodes.Stop();
         }
     }
@@ -48,6 +54,12 @@ internal sealed class Suite(string program, string work, CheckReport report)
 
         Roll(nodes, load, "later", program, 1, 2);
         Raise(nodes, Feature, Newest); // too early: it is refused, or an earlier version says yes to what it does not know, and nothing comes of it
+        if (release is { Level: Newest, HasLinks: false })
+        {
+            var (isDone, output) = Raise(nodes, MirrorFeature, 1);
+            report.Add($"{MirrorFeature} is not raised while an earlier version runs", !isDone, output);
+        }
+
         Roll(nodes, load, "later", program, 3);
         await LevelIsAsync(nodes, release.Level);
         Roll(nodes, load, "earlier", earlier, 3, 2, 1);
@@ -109,6 +121,11 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private async Task RaiseAsync(Nodes nodes, Release release)
     {
         await LevelIsAsync(nodes, release.Level);
+        if (!release.HasLinks)
+        {
+            EnableLinks(nodes);
+        }
+
         if (release.Level == Newest)
         {
             return;
@@ -123,9 +140,46 @@ internal sealed class Suite(string program, string work, CheckReport report)
         await LevelIsAsync(nodes, Newest);
     }
 
-    private (bool IsDone, string Output) Raise(Nodes nodes, string feature, short level)
+    private void EnableLinks(Nodes nodes)
     {
-        var start = new ProcessStartInfo(program, ["features", "--upgrade", "--feature", $"{feature}={level}", "--bootstrap-server", nodes.Bootstrap]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var (isCreated, rejection) = CreateLink(nodes, source: nodes);
+        report.Add($"links wait for {MirrorFeature}", !isCreated && rejection.Contains(MirrorFeature, StringComparison.Ordinal), rejection);
+        var (isDone, output) = Raise(nodes, MirrorFeature, 1);
+        report.Add($"{MirrorFeature} is raised", isDone, output);
+    }
+
+    /// <summary>An upgraded cluster mirrors a new one, retains the link through a restart, and can no longer lower the level.</summary>
+    private async Task CheckLinkAsync(Nodes nodes)
+    {
+        var source = new Nodes(Path.Combine(work, "source"), 1, Nodes.FreePort());
+        await source.StartAsync(program);
+        Run(source, "topics", "--create", "--topic", "linked");
+        var (isDone, output) = CreateLink(nodes, source);
+        report.Add("a link is created after the upgrade", isDone, output);
+        await Nodes.Await("the mirror exists", () => Task.FromResult(Run(nodes, "topics", "--describe", "--topic", "linked").IsDone));
+        source.Stop();
+        nodes.Stop();
+        await nodes.StartAsync(program, KeptData.Settings);
+
+        output = Run(nodes, "topics", "--alter", "--topic", "linked", "--partitions", "9").Output;
+        report.Add("the topic is still a mirror after a restart", output.Contains("link 'upgraded'", StringComparison.Ordinal), output);
+        output = Run(nodes, "features", "--disable", "--feature", MirrorFeature).Output;
+        report.Add($"{MirrorFeature} stays raised", output.Contains("cannot be downgraded", StringComparison.Ordinal), output);
+    }
+
+    private (bool IsDone, string Output) CreateLink(Nodes nodes, Nodes source) =>
+        Run(nodes, "links", "--create", "--link", "upgraded", "--source", source.Bootstrap, "--topics", "linked");
+
+    private (bool IsDone, string Output) Raise(Nodes nodes, string feature, short level) =>
+        Run(nodes, "features", "--upgrade", "--feature", $"{feature}={level}");
+
+    private (bool IsDone, string Output) Run(Nodes nodes, params string[] arguments)
+    {
+        var start = new ProcessStartInfo(program, [.. arguments, "--bootstrap-server", nodes.Bootstrap])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         using var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
         var output = process.StandardOutput.ReadToEnd() + process.StandardError.ReadToEnd();
         process.WaitForExit();

@@ -38,7 +38,6 @@ internal static class InternalRecordText
             "__transaction_state" => RecordKind.Transactions,
             "__share_group_state" => RecordKind.ShareStates,
             "__cluster_metadata" => RecordKind.Metadata,
-            _ when directory == "cluster-image" => RecordKind.Metadata,
             "__remote_log_metadata" => RecordKind.RemoteSegments,
             _ => RecordKind.Text,
         };

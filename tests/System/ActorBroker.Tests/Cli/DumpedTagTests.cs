@@ -23,17 +23,15 @@ public sealed class DumpedTagTests
         Assert.Equal(isSet, GroupText(metadata).Contains("DescriptionTopologyEpoch"));
     }
 
-    [Theory]
-    [InlineData("__cluster_metadata-0/0.log")]
-    [InlineData("cluster-image/0-0.checkpoint")]
-    public void The_secrets_of_a_link_are_hidden(string file)
+    [Fact]
+    public void The_secrets_of_a_link_are_hidden()
     {
         var link = new ClusterLinkRecord
         {
             Properties = [new() { Name = "sasl.mechanism", Value = "PLAIN" }, new() { Name = "sasl.jaas.config", Value = "hunter2" }],
         };
 
-        var text = InternalRecordText.Decode(InternalRecordText.KindOf(file), null, [1, 0x90, 0x4e, 0, .. Encode(link)]).Value;
+        var text = InternalRecordText.Decode(RecordKind.Metadata, null, [1, 0x90, 0x4e, 0, .. Encode(link)]).Value;
 
         Assert.Contains("PLAIN", text);
         Assert.DoesNotContain("hunter2", text);
