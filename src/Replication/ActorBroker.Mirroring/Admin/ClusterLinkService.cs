@@ -49,6 +49,13 @@ internal sealed class ClusterLinkService(MirroringContext context, MirrorSurvey 
         {
             (response.ErrorCode, response.ErrorMessage) = (error.Error, SourceProbe.ReasonOf(error));
         }
+        catch (Exception error) when (!stopping.IsCancellationRequested)
+        {
+            // Closing the connection instead would make the client retry until its timeout, without a reason.
+            SwitchTrace.RequestFailed(context.Log, error, request.Action);
+            response.ErrorCode = ErrorCode.UnknownServerError;
+            response.ErrorMessage = $"{request.Action} failed with {error.GetType().Name}. See the log of broker {context.Self}.";
+        }
 
         return response;
     }

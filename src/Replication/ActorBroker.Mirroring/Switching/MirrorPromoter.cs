@@ -29,7 +29,9 @@ internal sealed class MirrorPromoter(MirroringContext context, MirrorSurvey surv
                     running.Add(link.Id, PromoteAsync(link, stop.Token));
                 }
 
-                foreach (var id in survey.PromotionWarnings.Keys.Where(id => image.FindClusterLink(id) is null))
+                // The warnings are outdated once the link is deleted or reversed.
+                foreach (var id in survey.PromotionWarnings.Keys.Where(id => image.FindClusterLink(id) is null
+                    || image.MirrorsOf(id).All(static mirror => mirror.State == MirrorState.Mirroring)))
                 {
                     survey.PromotionWarnings.TryRemove(id, out _);
                 }

@@ -12,7 +12,8 @@ internal sealed class SourceProbe(MirroringContext context, ClusterLink link) : 
     public KafkaAdmin Admin { get; } = Connect(context, link);
 
     /// <summary>Returns the message of an error without the name of its code, which the receiving client adds.</summary>
-    public static string ReasonOf(KafkaException error) => error.Message[$"{error.Error.KafkaName()}: ".Length..];
+    public static string ReasonOf(KafkaException error) =>
+        error is KafkaAuthenticationException ? error.Message : error.Message[$"{error.Error.KafkaName()}: ".Length..];
 
     public void Dispose() => Admin.Dispose();
 
@@ -59,7 +60,7 @@ internal sealed class SourceProbe(MirroringContext context, ClusterLink link) : 
             var limits = context.Options with { RequestTimeoutMs = context.Options.StatusTimeoutMs };
             return new(SourceClientOptions.For(link.Name, link.Settings, limits));
         }
-        catch (ArgumentException error)
+        catch (Exception error) when (error is ArgumentException or FormatException)
         {
             throw new KafkaException(ErrorCode.InvalidConfig, $"The source settings of link '{link.Name}' are invalid: {error.Message}");
         }

@@ -16,4 +16,7 @@ internal static partial class SwitchTrace
 
     [LoggerMessage(8503, LogLevel.Warning, "Link {Link}: reversing discards offsets {From} to {To} of {Topic}-{Partition}")]
     public static partial void Discarding(ILogger logger, string link, long? from, long? to, string topic, int partition);
+
+    [LoggerMessage(8504, LogLevel.Error, "The cluster link request {Action} failed")]
+    public static partial void RequestFailed(ILogger logger, Exception exception, ClusterLinkAction action);
 }
