@@ -38,9 +38,17 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
     private List<Acl> Select(IReadOnlyList<Acl> source)
     {
         var renamed = source.Where(static acl => acl.ResourceType == ResourceType.Topic).Select(AddPrefix).ToList();
-        var topics = renamed.SelectMany(Narrow).ToList();
+        var reversed = image.MirrorsOf(link.Id).Where(mirror => !IsMirror(image.TopicNames[mirror.Id])).ToList();
+        List<Acl> topics =
+        [
+            .. renamed.SelectMany(Narrow),
+            .. from mirror in reversed
+               from acl in source
+               where acl.ResourceType == ResourceType.Topic && Covers(acl.Pattern, mirror.SourceName)
+               select acl with { PatternType = AclPatternType.Literal, ResourceName = image.TopicNames[mirror.Id] },
+        ];
         topics.AddRange(DenialsOf(topics, renamed.Where(acl => TopicsOf(acl.Pattern) is [])));
-        if (link.Settings.Prefix != "")
+        if (link.Settings.Prefix != "" || reversed is not [])
         {
             // Groups and transactional ids have no prefix, so links in both directions would restore each other's revoked ACLs.
             return topics;
@@ -69,9 +77,11 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
 
     /// <summary>Returns false once a covered topic is switched, so that locking clients out of the source does not affect it.</summary>
     private bool IsFollowed(Acl acl) => acl.ResourceType != ResourceType.Topic
-        || !TopicsOf(acl.Pattern).Any(topic => IsMirror(topic) && !image.FindMirror(topic)!.IsReadOnly);
+        || !TopicsOf(acl.Pattern).Any(topic => image.FindMirror(topic) is { IsReadOnly: false } mirror && mirror.LinkId == link.Id);
 
-    private bool IsMirror(string topic) => image.FindMirror(topic)?.LinkId == link.Id;
+    /// <summary>Excludes the topics of a reversed link whose source names have a prefix: the source's patterns do not fit them.</summary>
+    private bool IsMirror(string topic) =>
+        image.FindMirror(topic) is { } mirror && mirror.LinkId == link.Id && topic == link.Settings.Prefix + mirror.SourceName;
 
     private string[] TopicsOf(AclPattern pattern)
     {

@@ -5,9 +5,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Mirroring.Following;
 
-/// <param name="Groups">The number of groups whose offsets now match the source.</param>
-/// <param name="Skipped">One message for each other group.</param>
-internal sealed record OffsetCopyReport(int Groups, IReadOnlyList<string> Skipped);
+/// <param name="Skipped">Why the offsets of some groups were not copied.</param>
+internal sealed record OffsetCopyReport(IReadOnlyList<string> Skipped);
 
 /// <summary>One pass that copies group offsets from a link's source.</summary>
 /// <param name="finalTopics">The local topics of a switch, for which any failure throws; null for a periodic pass.</param>
@@ -17,7 +16,6 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
     private Dictionary<TopicPartition, long> startOffsets = [];
     private Dictionary<TopicPartition, long> endOffsets = [];
     private KafkaException? failure;
-    private int copied;
 
     private bool IsFinal => finalTopics is not null;
 
@@ -25,7 +23,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
     {
         if (session.Link.Settings.Groups == "")
         {
-            return new(0, []);
+            return new([]);
         }
 
         var groups = await LoadGroupsAsync(cancellation).ConfigureAwait(false);
@@ -35,7 +33,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
         endOffsets = await ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation).ConfigureAwait(false);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = SourceGroups.MaxConcurrentGroups, CancellationToken = cancellation };
         await Parallel.ForEachAsync(groups, parallel, CopyAsync).ConfigureAwait(false);
-        return IsFinal && failure is not null ? throw failure : new(copied, [.. skipped.Distinct().Order(StringComparer.Ordinal)]);
+        return IsFinal && failure is not null ? throw failure : new([.. skipped.Distinct().Order(StringComparer.Ordinal)]);
     }
 
     /// <summary>Returns the source's groups with their offsets for the mirrors, by local topic name.</summary>
@@ -104,11 +102,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
             var isCopied = await session.Local.AtCoordinatorAsync(
                 group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(coordinator, group, token), cancellation)
                 .ConfigureAwait(false);
-            if (isCopied)
-            {
-                Interlocked.Increment(ref copied);
-            }
-            else
+            if (!isCopied)
             {
                 skipped.Enqueue($"Group {group.Id} keeps its offsets where it has consumed further in this cluster than at the source.");
             }

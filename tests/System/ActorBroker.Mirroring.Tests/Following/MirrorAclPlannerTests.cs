@@ -21,6 +21,10 @@ public sealed class MirrorAclPlannerTests
         Assert.Equal(Parse(copied), Plan(Image("orders"), Link, source).Create.Select(entry => entry.Acl));
 
     [Fact]
+    public void A_reversed_topic_gets_the_acls_of_its_source_rather_than_its_namesake() => Assert.Equal(
+        Parse("Deny Topic sales"), Plan(Image("sales"), Link, "Allow Topic sales, Deny Topic ord+").Create.Select(entry => entry.Acl));
+
+    [Fact]
     public void A_link_with_a_prefix_copies_topic_acls_under_it()
     {
         var link = Link with { Settings = Link.Settings with { Prefix = "east." } };

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Protocol;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Mirroring.Tests.Following;
@@ -74,6 +75,24 @@ public sealed class OffsetFollowingTests
         await Eventually.Holds(async () => (await clusters.Target.Admin.ListGroupOffsetsAsync("app")).Count == 2);
 
         Assert.Equal(5, (await clusters.Target.Admin.ListGroupOffsetsAsync("app", [Orders]))[0].Offset);
+    }
+
+    [Fact]
+    public async Task A_promotion_waits_until_the_offsets_can_be_read()
+    {
+        await using var clusters = await StartAsync();
+        await CommitAsync(clusters.Source, "app", new(5));
+        clusters.Source.Faults.CloseConnection(ApiKey.OffsetFetch, int.MaxValue);
+        await clusters.LinkAsync();
+        await clusters.CaughtUpAsync("orders");
+
+        var promotion = clusters.PromoteTopicsAsync();
+        await clusters.WarnsAsync("retried: NETWORK_EXCEPTION: Failed to copy the offsets");
+        Assert.True(clusters.Image.FindMirror("orders")!.IsReadOnly);
+        clusters.Source.Faults.Clear();
+        await promotion;
+
+        Assert.Equal(5, await OffsetOfAsync(clusters, "app"));
     }
 
     [Fact]
