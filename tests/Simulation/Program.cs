@@ -4,23 +4,25 @@ using Simulation;
 
 // Clusters of the pure cores with faults, one for each seed: see run. A failing seed is printed with the command that replays it.
 var options = new Dictionary<string, long> { ["seeds"] = 200, ["steps"] = 20_000, ["first"] = 1, ["seed"] = -1, ["fine"] = 0, ["drill"] = 0, ["until-failure"] = 0 };
-options["registry"] = 0;
+options["registry"] = options["mirroring"] = 0;
 for (var i = 0; i < args.Length; i += 2)
 {
     var name = args[i].TrimStart('-');
     if (!options.ContainsKey(name) || i + 1 == args.Length || !long.TryParse(args[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var value))
     {
-        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --registry 1 to run only the schema registry, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas, with --drill 1 its drill");
+        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --registry 1 to run only the schema registry, --mirroring 1 to run only mirroring, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas, with --drill 1 its drill");
         return 2;
     }
 
     options[name] = value;
 }
 
+var runsAll = options["registry"] == 0 && options["mirroring"] == 0;
 if (options["seed"] >= 0)
 {
+    new MirrorWorld((int)options["seed"], options["mirroring"] > 0 ? Console.WriteLine : null).Run();
     new RegistryWorld((int)options["seed"], options["registry"] > 0 ? Console.WriteLine : null).Run();
-    if (options["registry"] > 0)
+    if (!runsAll)
     {
         return 0;
     }
@@ -42,7 +44,7 @@ if (options["seed"] >= 0)
 
 var clock = Stopwatch.StartNew();
 long passed = 0, failed = 0, steps = 0, acknowledged = 0, offsets = 0, committed = 0, overtaken = 0, shared = 0;
-long schemaChanges = 0, fencedChanges = 0;
+long schemaChanges = 0, fencedChanges = 0, mirrored = 0, mirrorStops = 0;
 var pauses = new SortedDictionary<DrillFault, long[]>();
 var gate = new Lock();
 // The pool takes work that lasts for work that waits, and would add one thread after the other.
@@ -51,12 +53,22 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
 {
     var world = new World(Shape.Of((int)seed));
     var registry = new RegistryWorld((int)seed);
+    var mirror = new MirrorWorld((int)seed);
     World? drill = null;
     string? problem = null;
     try
     {
-        registry.Run();
-        if (options["registry"] == 0)
+        if (runsAll || options["registry"] > 0)
+        {
+            registry.Run();
+        }
+
+        if (runsAll || options["mirroring"] > 0)
+        {
+            mirror.Run();
+        }
+
+        if (runsAll)
         {
             world.Run(options["steps"]);
             // A drill takes longer than a run with random faults. The stride is coprime with the number of faults.
@@ -74,6 +86,7 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
         (passed, failed) = problem is null ? (passed + 1, failed) : (passed, failed + 1);
         steps += world.Steps;
         (schemaChanges, fencedChanges) = (schemaChanges + registry.Committed, fencedChanges + registry.Fenced);
+        (mirrored, mirrorStops) = (mirrored + mirror.Copied, mirrorStops + mirror.Stops);
         acknowledged += world.Checks.Acknowledged;
         offsets += world.GroupLaws.Acknowledged;
         committed += world.TransactionLaws.Committed;
@@ -111,5 +124,6 @@ foreach (var (fault, longest) in pauses)
 Console.WriteLine($"{steps:N0} steps in {clock.Elapsed.TotalSeconds:F0} s, {acknowledged:N0} records and {offsets:N0} offsets acknowledged, {committed:N0} transactions committed, {shared:N0} records of share groups done");
 Console.WriteLine($"{overtaken:N0} transactions were ended by what was meant for another one, as only transaction.version 0 and 1 allow");
 Console.WriteLine($"{schemaChanges:N0} changes of the schema registry committed, {fencedChanges:N0} stale ones rejected");
+Console.WriteLine($"{mirrored:N0} batches mirrored, {mirrorStops:N0} truncations and gaps detected");
 Console.WriteLine($"{passed} passed, {failed} failed");
 return failed == 0 ? 0 : 1;
