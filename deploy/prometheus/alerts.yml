@@ -119,6 +119,20 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "A connector's tasks keep failing: see actorbroker connectors --describe" }
 
+      # By link and not by node, so that a leader change does not restart these alerts.
+      - alert: MirrorPartitionsStopped
+        expr: sum by (job, link) (actorbroker_mirroring_partitions_stopped) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Mirror partitions have stopped: actorbroker links --describe shows the reason and the fix" }
+
+      # Set the threshold to the data loss that a failover may cause. Paused mirrors do not count.
+      - alert: MirrorLagHigh
+        expr: max by (job, link) (actorbroker_mirroring_lag_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A cluster link is more than a minute behind its source, or cannot reach it" }
+
       - alert: FilesUsedUp
         expr: process_open_fds > 0.85 * process_max_fds
         for: 5m

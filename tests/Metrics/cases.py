@@ -8,6 +8,8 @@ import re
 import sys
 
 NODE = 'job="kafka",instance="node-1:9404"'
+LINK = NODE + ',link="east"'
+MOVED_LINK = LINK.replace("node-1", "node-2")
 PRODUCE = NODE + ',request="Produce",quantile="0.99"'
 # A rule's name; the series that make it speak; those that do not; the labels of the alert but its severity. Values are of one minute each, for an hour.
 CASES = {
@@ -42,6 +44,12 @@ CASES = {
     "ConnectorTasksFailed": (
         {f'kafka_connect_worker_connector_failed_task_count{{{NODE},connector="orders"}}': "1x56 0 1x2"},
         {f'kafka_connect_worker_connector_failed_task_count{{{NODE},connector="orders"}}': "0x55 8 0x3"}, "connector"),
+    "MirrorPartitionsStopped": (
+        {f"actorbroker_mirroring_partitions_stopped{{{LINK}}}": "0x55 2x4"},
+        {f"actorbroker_mirroring_partitions_stopped{{{LINK}}}": "2x55 0x4"}, "link"),
+    "MirrorLagHigh": (
+        {f"actorbroker_mirroring_lag_seconds{{{LINK}}}": "90x56 0x3", f"actorbroker_mirroring_lag_seconds{{{MOVED_LINK}}}": "0x56 90x3"},
+        {f"actorbroker_mirroring_lag_seconds{{{LINK}}}": "1x56 90x3"}, "link"),
     "FilesUsedUp": (
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "1024x60"},
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "65536x60"}, "node"),
@@ -50,7 +58,8 @@ CASES = {
 
 def labels_of(kind):
     """The labels that the rule's expression leaves."""
-    known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"'}
+    known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
+             "link": 'job="kafka",link="east"'}
     text = known.get(kind, f"{NODE},{kind}")
     return dict(re.findall(r'(\w+)="([^"]*)"', text))
 

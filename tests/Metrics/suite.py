@@ -86,7 +86,8 @@ class Suite:
     def start_prometheus(self, nodes):
         with open(RULES, encoding="utf-8") as file:
             text = file.read()
-        for name in OF_A_LOST_NODE:
+        text = text.replace("lag_seconds) > 60", "lag_seconds) > 3")
+        for name in (*OF_A_LOST_NODE, "MirrorLagHigh", "MirrorPartitionsStopped"):
             text = re.sub(rf"(alert: {name}\n.*\n\s+for:) \w+", r"\1 1s", text)
         with open(os.path.join(self.work, "alerts.yml"), "w", encoding="utf-8") as file:
             file.write(text)
@@ -134,6 +135,8 @@ class Suite:
             self.eventually("the others tell how long the failover took", lambda: self.query("sum(actorbroker_failover_commit_count) > 0 and sum(actorbroker_failover_takeover_count) > 0"))
             cluster.restart(3)
             self.eventually("no alert when it is back", lambda: not self.firing() and len(self.query('up{job="kafka"} == 1')) == 3)
+            stop.set()
+            self.mirroring(bootstrap)
         finally:
             stop.set()
             if load.ident:
@@ -141,6 +144,27 @@ class Suite:
             prometheus.terminate()
             prometheus.wait()
             cluster.stop()
+
+    def mirroring(self, bootstrap):
+        """A link's source is killed, comes back, and deletes the mirrored topic."""
+        source = Launcher(os.path.join(self.work, "source"), self.port + 20, settings=SETTINGS)
+        source.start()
+        ready = f"http://127.0.0.1:{source.port + 400}/health/ready"
+        topic = ("topics", "--bootstrap-server", source.bootstrap, "--topic", "mirrored")
+        try:
+            self.eventually("a link's source is ready", lambda: urllib.request.urlopen(ready, timeout=10).status == 200)
+            self.run(*topic, "--create")
+            self.run("links", "--bootstrap-server", bootstrap, "--create", "--link", "east", "--source", source.bootstrap,
+                     "--topics", "mirrored")
+            self.eventually("the link has a partition", lambda: self.query('actorbroker_mirroring_partitions{link="east"} > 0'))
+            source.kill()
+            self.eventually("MirrorLagHigh when the source is killed", lambda: "MirrorLagHigh" in self.firing())
+            source.restart()
+            self.eventually("no link alert when it is back", lambda: not self.firing() & {"MirrorLagHigh", "MirrorPartitionsStopped"})
+            self.run(*topic, "--delete")
+            self.eventually("MirrorPartitionsStopped when its topic is deleted", lambda: "MirrorPartitionsStopped" in self.firing())
+        finally:
+            source.stop()
 
     def dashboards(self):
         """Each question of the dashboards is one that Prometheus understands."""

@@ -78,6 +78,9 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
         // This node runs no connector. ConnectMetricsTests compares that page with a scrape of one that does.
         var connect = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "connect-metrics.md"));
         known.UnionWith(Metric().Matches(connect).Select(static name => name.Value));
+        // It has no cluster link either. tests/Metrics fires the link alerts on a cluster that has one.
+        var mirroring = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "mirroring.md"));
+        known.UnionWith(Metric().Matches(mirroring).Select(static name => name.Value));
         var files = new[] { "grafana", "prometheus" }.SelectMany(static folder => Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", folder), "*", SearchOption.AllDirectories)).ToList();
 
         var asked = files.SelectMany(static file => Expression().Matches(File.ReadAllText(file))).SelectMany(static expression => Metric().Matches(expression.Groups[1].Value)).Select(static name => name.Value).ToHashSet();
