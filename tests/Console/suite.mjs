@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { barriers, launch, open, overflow } from "./browser.mjs";
 import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
+import { links } from "./links.mjs";
 import { logins } from "./logins.mjs";
 import { connectors } from "./connectors.mjs";
 import { schemas } from "./schemas.mjs";
@@ -197,6 +198,7 @@ async function everything() {
     await part("schemas are registered, used and deleted", () => schemas(stories));
     await part("a connector is created, repaired and deleted", () => connectors(stories));
     await part("SQL queries run, chart and stop", () => sql(stories));
+    await part("a cluster link is created, switched and deleted", () => links(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));

@@ -49,6 +49,7 @@ const all: readonly View[] = [
     { name: "Transactions", path: "transactions", key: "x", needs: "/transactions", page: later(async () => (await import("./views/Transactions")).Transactions) },
     { name: "Nodes", path: "nodes", key: "n", needs: "/nodes", apart: true, page: later(async () => (await import("./views/Nodes")).Nodes) },
     { name: "Reassign", path: "reassign", key: "r", needs: "/reassignments", page: later(async () => (await import("./views/Reassign")).Reassign) },
+    { name: "Cluster links", path: "links", key: "l", needs: "/links", page: later(async () => (await import("./views/Links")).Links) },
     { name: "Security", path: "security", key: "e", needs: ["/acls", "/users", "/quotas", "/tokens"], apart: true, page: later(async () => (await import("./views/Security")).Security) },
     { name: "Clients", path: "clients", key: "c", needs: "/clients", page: later(async () => (await import("./views/Clients")).Clients) },
     { name: "Audit", path: "audit", key: "a", needs: "/audit", page: later(async () => (await import("./views/Audit")).Audit) },

@@ -54,6 +54,38 @@ export interface components {
                 [key: string]: number;
             };
         };
+        ClusterLinkDescription: {
+            name: string;
+            source: string;
+            sourceClusterId: string;
+            paused: boolean;
+            settings: {
+                [key: string]: string;
+            };
+            topics: components["schemas"]["MirrorTopicDescription"][];
+            warnings: string[];
+        };
+        ClusterLinkResult: {
+            topics: string[];
+            partitions: components["schemas"]["MirrorPartitionOutcome"][];
+            pending: string[];
+            warnings: string[];
+        };
+        ClusterLinkResumeBody: {
+            topic?: null | string;
+            /** Format: int32 */
+            partition?: null | number;
+            resolution?: null | string;
+        };
+        ClusterLinkScopeBody: {
+            topic?: null | string;
+        };
+        ClusterLinkSettingsBody: {
+            settings?: null | {
+                [key: string]: string;
+            };
+            properties?: null | string;
+        };
         ConfigChanges: {
             set?: null | {
                 [key: string]: string;
@@ -209,6 +241,51 @@ export interface components {
             scannedBytes: number;
             more: null | string;
             stopped: string;
+        };
+        MirrorPartitionDescription: {
+            /** Format: int32 */
+            partition: number;
+            /** Format: int32 */
+            leader: number;
+            /** Format: int64 */
+            endOffset?: null | number;
+            /** Format: int64 */
+            sourceEndOffset?: null | number;
+            /** Format: int64 */
+            lagRecords?: null | number;
+            /** Format: double */
+            lagSeconds?: null | number;
+            /** Format: int64 */
+            switchOffset?: null | number;
+            stopReason?: null | string;
+            error?: null | string;
+            remedy?: null | string;
+        };
+        MirrorPartitionOutcome: {
+            topic: string;
+            /** Format: int32 */
+            partition: number;
+            /** Format: int64 */
+            switchOffset: null | number;
+            /** Format: int64 */
+            sourceEndOffset: null | number;
+            /** Format: int64 */
+            lostRecords: null | number;
+            /** Format: int32 */
+            openTransactions: number;
+        };
+        MirrorTopicDescription: {
+            name: string;
+            sourceName: string;
+            /** Format: uuid */
+            sourceTopicId: string;
+            state: string;
+            partitions: components["schemas"]["MirrorPartitionDescription"][];
+        };
+        MirrorTopicRow: {
+            topic: string;
+            link: string;
+            state: string;
         };
         MovesBody: {
             moves: components["schemas"]["WantedMove"][];

@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { changePartitions, has, query, request } from "../api/client";
 import { useApi } from "../api/hooks";
+import { useMirrors } from "../api/links";
 import type { History, Partition, Producer, Topic as Answer } from "../api/types";
 import { parts, route } from "../router";
 import { Chart } from "../ui/Chart";
@@ -17,6 +18,7 @@ export function Topic({ name }: { name: string }): JSX.Element {
     const [dialog, setDialog] = useState<"partitions" | "records" | "delete" | null>(null);
     const now = parts.value[2] ?? "partitions";
     const topic = loaded.data;
+    const mirror = useMirrors()?.find((one) => one.topic === name);
     const tabs = [
         { id: "partitions", name: "Partitions", link: route("topics", name), ...(topic ? { count: topic.partitions.length } : {}) },
         ...(has("GET", "/topics/{topic}/messages") ? [{ id: "messages", name: "Messages", link: route("topics", name, "messages") }] : []),
@@ -26,8 +28,10 @@ export function Topic({ name }: { name: string }): JSX.Element {
     ];
     const actions = topic && !topic.internal && (
         <>
-            {has("POST", "/topics/{topic}/partitions") && <button type="button" onClick={() => setDialog("partitions")}>Add partitions</button>}
-            {has("POST", "/topics/{topic}/delete-records") && <button type="button" onClick={() => setDialog("records")}>Delete records</button>}
+            {!mirror && has("POST", "/topics/{topic}/partitions")
+                && <button type="button" onClick={() => setDialog("partitions")}>Add partitions</button>}
+            {!mirror && has("POST", "/topics/{topic}/delete-records")
+                && <button type="button" onClick={() => setDialog("records")}>Delete records</button>}
             {has("DELETE", "/topics/{topic}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
         </>
     );
@@ -37,6 +41,9 @@ export function Topic({ name }: { name: string }): JSX.Element {
     };
     return (
         <Page title={name} under={<><a href="/topics">Topics</a>{topic && <> · ID <code>{topic.id}</code>{topic.internal && " · internal"}</>}</>} actions={actions}>
+            {mirror && (
+                <p><Tag>mirror</Tag> Link <a href={route("links", mirror.link, name)}>{mirror.link}</a> makes this topic read-only.</p>
+            )}
             <Tabs label="Topic sections" tabs={tabs} now={now} />
             {now === "messages" ? <Messages topic={name} partitions={topic?.partitions.length ?? null} />
                 : now === "configs" ? <Configs type="topic" name={name} />

@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { has, request } from "../api/client";
 import { type Loaded, useApi } from "../api/hooks";
+import { useMirrors } from "../api/links";
 import type { TopicRow } from "../api/types";
 import { go, parts, route, useParam } from "../router";
 import { bytes, count, duration, none, plural, rate } from "../ui/format";
@@ -20,7 +21,12 @@ function List(): JSX.Element {
     const [only, setOnly] = useParam("only");
     const [creates, setCreates] = useState(false);
     useSoon(loaded);
-    const all = useMemo(() => (loaded.data ?? []).filter((topic) => internal !== "" || !topic.internal), [loaded.data, internal]);
+    const mirrors = useMirrors();
+    const all = useMemo(() => {
+        const mirrored = new Set(mirrors?.map((mirror) => mirror.topic));
+        return (loaded.data ?? []).filter((topic) => internal !== "" || !topic.internal)
+            .map((topic) => ({ ...topic, mirror: mirrored.has(topic.name) }));
+    }, [loaded.data, internal, mirrors]);
     const rows = useMemo(() => {
         const matches = matcher(search);
         return all.filter((topic) => matches(topic.name) && (only === "" || topic.problems.length > 0));
@@ -61,8 +67,9 @@ function useSoon({ data, reload }: Loaded<TopicRow[]>): void {
 const retention = (topic: TopicRow): string =>
     topic.cleanupPolicy === "compact" ? "compacted" : `${topic.retentionMs === null ? "forever" : duration(topic.retentionMs)}${topic.cleanupPolicy.includes("compact") ? ", compacted" : ""}`;
 
-const columns: Column<TopicRow>[] = [
-    { id: "name", head: "Name", value: (topic) => topic.name, title: (topic) => topic.name, cell: (topic) => <a href={route("topics", topic.name)}>{topic.name}</a> },
+const columns: Column<TopicRow & { mirror: boolean }>[] = [
+    { id: "name", head: "Name", value: (topic) => topic.name, title: (topic) => topic.name,
+        cell: (topic) => <><a href={route("topics", topic.name)}>{topic.name}</a>{topic.mirror && <> <Tag>mirror</Tag></>}</> },
     { id: "problems", head: "Issues", width: 15, from: "medium", value: (topic) => topic.problems.length || null, title: (topic) => topic.problems.join("\n"),
         cell: (topic) => topic.problems[0] !== undefined && <Tag level="warning">{topic.problems[0]}{topic.problems.length > 1 && ` +${topic.problems.length - 1}`}</Tag> },
     { id: "partitions", head: "Partitions", width: 7, from: "medium", number: true, value: (topic) => topic.partitions, cell: (topic) => count(topic.partitions) },

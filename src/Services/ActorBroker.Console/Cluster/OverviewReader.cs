@@ -60,6 +60,8 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
             .. DiskHealth.Judge(disks, TimeProvider.System),
             .. health.Settings(least),
             .. await TryAsync(async () => (await health.UpgradeAsync(patience.Token).ConfigureAwait(false)).ToArray()).ConfigureAwait(false) ?? [],
+            .. (await TryAsync(() => admin.Links.DescribeAsync(null, patience.Token)).ConfigureAwait(false) ?? [])
+                .SelectMany(ClusterLinkHealth.Of),
         ];
         return new Slow(findings, disks, least, features?.FirstOrDefault(static feature => feature.Name == "metadata.version")?.Level.ToString(CultureInfo.InvariantCulture) ?? "");
     }

@@ -1,4 +1,5 @@
 using ActorBroker.WebConsole.Cluster;
+using ActorBroker.WebConsole.ClusterLinks;
 using ActorBroker.WebConsole.Groups;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages;
@@ -33,6 +34,7 @@ internal static class ApiRoutes
         ShareGroupEndpoints.Map(routes);
         TransactionEndpoints.Map(routes);
         ReassignmentEndpoints.Map(routes);
+        ClusterLinkEndpoints.Map(routes);
         UserEndpoints.Map(routes);
         AclEndpoints.Map(routes);
         QuotaEndpoints.Map(routes);

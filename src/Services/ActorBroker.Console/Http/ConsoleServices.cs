@@ -12,6 +12,9 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
     /// <summary>Gets the context that provides the built-in schema registry, or null if there is none.</summary>
     public ServiceContext? RegistryHost { get; init; }
 
+    /// <summary>Gets whether <c>console.masking</c> is set. <see cref="Options"/> always includes a built-in mask.</summary>
+    public bool HasConfiguredMasks { get; init; }
+
     public bool HasConnect { get; init; }
 
     public bool HasSql { get; init; }

@@ -18,7 +18,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
     private static readonly string[] Filtered =
     [
         "GET /api/v1/events", "GET /api/v1/groups", "GET /api/v1/overview", "GET /api/v1/tokens", "GET /api/v1/topics",
-        "GET /api/v1/transactions", "POST /api/v1/filter/check", "GET /api/v1/schemas",
+        "GET /api/v1/transactions", "POST /api/v1/filter/check", "GET /api/v1/schemas", "GET /api/v1/mirrors",
         "GET /sql", "GET /sql/info", "GET /sql/healthcheck", "GET /sql/v1/metadata", "GET /sql/v1/metadata/id", "GET /sql/status",
         "GET /sql/completions",
     ];
