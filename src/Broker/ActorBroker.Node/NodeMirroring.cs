@@ -62,11 +62,11 @@ internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, ILogge
     {
         lock (gate)
         {
-            return isDisposed ? null : host ??= new MirroringHost(CreateContext(), node.Start.Meters);
+            return isDisposed ? null : host ??= new MirroringHost(BuildContext(), node.Start.Meters);
         }
     }
 
-    private MirroringContext CreateContext() => new()
+    private MirroringContext BuildContext() => new()
     {
         BrokerOptions = node.Start.Options,
         Cluster = node.Broker.Cluster,

@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
-using AclOperation = ActorBroker.Metadata.AclOperation;
+using ClusterLinkRequest = ActorBroker.Client.ClusterLinkRequest;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Admin;
 

@@ -1,8 +1,11 @@
 using System.Text.Json;
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model;
+using ClusterLinkDescription = ActorBroker.Client.ClusterLinkDescription;
+using MirrorPartitionDescription = ActorBroker.Client.MirrorPartitionDescription;
+using MirrorStateNames = ActorBroker.Client.MirrorStateNames;
+using MirrorTopicDescription = ActorBroker.Client.MirrorTopicDescription;
 
 namespace ActorBroker.Mirroring.Admin;
 

@@ -1,8 +1,10 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Following;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Protocol;
+using BrokerAddress = ActorBroker.Client.BrokerAddress;
+using ClusterLinkResult = ActorBroker.Client.ClusterLinkResult;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Admin;
 

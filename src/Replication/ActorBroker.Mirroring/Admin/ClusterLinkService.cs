@@ -1,13 +1,18 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Following;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Mirroring.Verifying;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
-using AclOperation = ActorBroker.Metadata.AclOperation;
+using ClusterLinkDescription = ActorBroker.Client.ClusterLinkDescription;
+using ClusterLinkJson = ActorBroker.Client.ClusterLinkJson;
+using ClusterLinkRequest = ActorBroker.Client.ClusterLinkRequest;
+using ClusterLinkResolution = ActorBroker.Client.ClusterLinkResolution;
+using ClusterLinkResult = ActorBroker.Client.ClusterLinkResult;
+using KafkaException = ActorBroker.Client.KafkaException;
+using OffsetSpec = ActorBroker.Client.OffsetSpec;
 
 namespace ActorBroker.Mirroring.Admin;
 

@@ -1,7 +1,8 @@
 using System.Globalization;
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
+using ClusterLinkKeys = ActorBroker.Client.ClusterLinkKeys;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Admin;
 

@@ -1,10 +1,12 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using static ActorBroker.Mirroring.Admin.ClusterLinkCall;
-using AclOperation = ActorBroker.Metadata.AclOperation;
+using ClusterLinkResolution = ActorBroker.Client.ClusterLinkResolution;
+using ClusterLinkResult = ActorBroker.Client.ClusterLinkResult;
+using MirrorPartitionOutcome = ActorBroker.Client.MirrorPartitionOutcome;
+using OffsetSpec = ActorBroker.Client.OffsetSpec;
 
 namespace ActorBroker.Mirroring.Admin;
 

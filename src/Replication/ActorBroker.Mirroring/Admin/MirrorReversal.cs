@@ -1,11 +1,17 @@
 using System.Text.RegularExpressions;
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using static ActorBroker.Mirroring.Admin.ClusterLinkCall;
-using AclOperation = ActorBroker.Metadata.AclOperation;
+using ClusterLinkDescription = ActorBroker.Client.ClusterLinkDescription;
+using ClusterLinkKeys = ActorBroker.Client.ClusterLinkKeys;
+using ClusterLinkRequest = ActorBroker.Client.ClusterLinkRequest;
+using ClusterLinkResult = ActorBroker.Client.ClusterLinkResult;
+using KafkaAdmin = ActorBroker.Client.KafkaAdmin;
+using KafkaException = ActorBroker.Client.KafkaException;
+using MirrorPartitionOutcome = ActorBroker.Client.MirrorPartitionOutcome;
+using OffsetSpec = ActorBroker.Client.OffsetSpec;
 
 namespace ActorBroker.Mirroring.Admin;
 

@@ -1,10 +1,13 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Following;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model;
 using static ActorBroker.Mirroring.Admin.ClusterLinkCall;
 using static ActorBroker.Mirroring.Admin.ClusterLinkDescriber;
+using ClusterLinkResult = ActorBroker.Client.ClusterLinkResult;
+using KafkaException = ActorBroker.Client.KafkaException;
+using MirrorPartitionOutcome = ActorBroker.Client.MirrorPartitionOutcome;
+using OffsetSpec = ActorBroker.Client.OffsetSpec;
 
 namespace ActorBroker.Mirroring.Admin;
 

@@ -1,6 +1,6 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Switching;
 

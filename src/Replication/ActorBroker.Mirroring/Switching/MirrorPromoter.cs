@@ -1,6 +1,7 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Following;
+using KafkaException = ActorBroker.Client.KafkaException;
+using OffsetSpec = ActorBroker.Client.OffsetSpec;
 
 namespace ActorBroker.Mirroring.Switching;
 

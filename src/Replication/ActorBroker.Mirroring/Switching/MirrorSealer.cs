@@ -1,8 +1,8 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Switching;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Fetching;
 using ActorBroker.Mirroring.Following;
@@ -7,6 +6,11 @@ using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
+using ClusterClient = ActorBroker.Client.ClusterClient;
+using ClusterLinkAdmin = ActorBroker.Client.ClusterLinkAdmin;
+using ClusterLinkJson = ActorBroker.Client.ClusterLinkJson;
+using ConnectionPurpose = ActorBroker.Client.ConnectionPurpose;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Switching;
 

@@ -1,6 +1,8 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using MirrorPartitionOutcome = ActorBroker.Client.MirrorPartitionOutcome;
+using MirrorStateNames = ActorBroker.Client.MirrorStateNames;
+using MirrorTopicDescription = ActorBroker.Client.MirrorTopicDescription;
 
 namespace ActorBroker.Mirroring.Switching;
 

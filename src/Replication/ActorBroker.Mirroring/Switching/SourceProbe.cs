@@ -1,8 +1,12 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using KafkaAdmin = ActorBroker.Client.KafkaAdmin;
+using KafkaAuthenticationException = ActorBroker.Client.KafkaAuthenticationException;
+using KafkaException = ActorBroker.Client.KafkaException;
+using OffsetSpec = ActorBroker.Client.OffsetSpec;
+using TopicDescription = ActorBroker.Client.TopicDescription;
 
 namespace ActorBroker.Mirroring.Switching;
 
