@@ -41,8 +41,9 @@ internal sealed class LinkSwitchRun(LinkCall call, ClusterLinkAction action)
 
     private static long LossOf(ClusterLinkResult result) => result.Partitions.Sum(static one => one.LostRecords ?? 0);
 
-    private static string MissingText(ClusterLinkResult result) =>
-        $"At least {LossOf(result)} record(s) are missing here, plus any that the source accepted after it last responded.";
+    private static string MissingText(ClusterLinkResult result) => result.Partitions.Any(static one => one.LostRecords is null)
+        ? "The number of missing records is unknown."
+        : $"{LossOf(result)} record(s) are known to be missing.";
 
     /// <summary>Returns the number of records that the operator agreed to give up.</summary>
     private async Task<long> ConfirmAsync(bool isConfirmed)

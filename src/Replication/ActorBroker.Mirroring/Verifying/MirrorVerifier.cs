@@ -1,9 +1,11 @@
 using ActorBroker.Client;
-using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
+using ClusterLink = ActorBroker.Metadata.ClusterLink;
+using MirrorState = ActorBroker.Metadata.MirrorState;
+using MirrorTopic = ActorBroker.Metadata.MirrorTopic;
 
 namespace ActorBroker.Mirroring.Verifying;
 
