@@ -38,7 +38,8 @@ internal sealed class TransferPlan(IFileSystem files, SourceDirectory source, bo
 
         if (source.IsClosed)
         {
-            plan.Files.Add(new PlannedFile(source.Combine(LogFileNames.CleanShutdown), LogFileNames.CleanShutdown, 0, IsLinked: false));
+            var length = files.List(source.Path).Where(static entry => entry.Name == LogFileNames.CleanShutdown).Sum(entry => entry.Length);
+            plan.Files.Add(new(source.Combine(LogFileNames.CleanShutdown), LogFileNames.CleanShutdown, length, IsLinked: false));
         }
 
         return plan;

@@ -23,6 +23,17 @@ public sealed class ExportTests : IDisposable
         Assert.Empty(Differences(after.Image, before.Image));
     }
 
+    [Fact]
+    public void Progress_ends_at_the_total()
+    {
+        var progress = new List<(long Done, long Total)>();
+
+        new StorageTransfer(RealFileSystem.Instance, TimeProvider.System, (done, total) => progress.Add((done, total)))
+            .Export(kafka.Request, default);
+
+        Assert.Equal(progress[^1].Total, progress[^1].Done);
+    }
+
     /// <summary>Without registrations, which are told anew when they are other objects.</summary>
     private static IEnumerable<MetadataEvent> Differences(ClusterImage left, ClusterImage right) => ImageEvents.Between(left, right).Where(static change => change is not BrokerRegistered);
 
