@@ -1,4 +1,3 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Testing;
@@ -52,9 +51,9 @@ internal sealed class LinkedClusters(TestKafka source, TestKafka target) : IAsyn
     /// <summary>Writes records to the source.</summary>
     public async Task ProduceAsync(string topic, int count, int partition = 0)
     {
-        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = source.BootstrapServers });
+        await using var producer = new Client.KafkaProducer(new() { BootstrapServers = source.BootstrapServers });
         await Task.WhenAll(Enumerable.Range(0, count).Select(
-            index => producer.ProduceAsync(new ProducerRecord(topic, $"key-{index}", $"value-{index}") { Partition = partition })));
+            index => producer.ProduceAsync(new(topic, $"key-{index}", $"value-{index}") { Partition = partition })));
     }
 
     /// <summary>Waits until the mirror of a source topic has the same end offsets.</summary>

@@ -1,6 +1,8 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Source;
+using ClusterClient = ActorBroker.Client.ClusterClient;
+using KafkaAdmin = ActorBroker.Client.KafkaAdmin;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Following;
 

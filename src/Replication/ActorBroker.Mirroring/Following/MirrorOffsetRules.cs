@@ -1,5 +1,6 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
+using CommittedOffset = ActorBroker.Client.CommittedOffset;
+using OffsetAndMetadata = ActorBroker.Client.OffsetAndMetadata;
 
 namespace ActorBroker.Mirroring.Following;
 

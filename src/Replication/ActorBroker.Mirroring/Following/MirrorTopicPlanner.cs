@@ -1,7 +1,7 @@
-using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using TopicDescription = ActorBroker.Client.TopicDescription;
 
 namespace ActorBroker.Mirroring.Following;
 
