@@ -9,6 +9,10 @@ namespace ActorBroker.Mirroring.Following;
 /// <summary>One revision of a link, with clients for both clusters. The local clients act as the link's owner.</summary>
 internal sealed class FollowingSession : IDisposable
 {
+    private const int MaxCommitters = 16;
+
+    private readonly List<ClusterClient> committers = [];
+
     public FollowingSession(MirroringContext context, ClusterLink link)
     {
         (Context, Link, Scope) = (context, link, new LinkScope(link.Settings, context.BrokerOptions));
@@ -34,6 +38,17 @@ internal sealed class FollowingSession : IDisposable
 
     public ClusterImage Image => Context.Cluster.Image;
 
+    /// <summary>Returns local clients for concurrent commits. A broker handles one commit at a time on each connection.</summary>
+    public IReadOnlyList<ClusterClient> CommittersFor(int groups)
+    {
+        while (committers.Count < Math.Min(groups, MaxCommitters))
+        {
+            committers.Add(new ClusterClient(Local.Options, autoCreateTopics: false));
+        }
+
+        return committers;
+    }
+
     /// <summary>Returns the current state of a local topic; null unless it belongs to this link.</summary>
     public MirrorTopic? FindMirror(string topic) => Image.FindMirror(topic) is { } mirror && mirror.LinkId == Link.Id ? mirror : null;
 
@@ -57,5 +72,6 @@ internal sealed class FollowingSession : IDisposable
         Source.Dispose();
         Local.Dispose();
         LocalAdmin.Dispose();
+        committers.ForEach(static client => client.Dispose());
     }
 }

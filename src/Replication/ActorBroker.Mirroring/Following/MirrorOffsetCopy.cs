@@ -31,8 +31,14 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
             .Where(IsAvailable).ToList();
         startOffsets = await ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation).ConfigureAwait(false);
         endOffsets = await ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation).ConfigureAwait(false);
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = SourceGroups.MaxConcurrentGroups, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(groups, parallel, CopyAsync).ConfigureAwait(false);
+        var remaining = new ConcurrentQueue<GroupPositions>(groups);
+        await Task.WhenAll(session.CommittersFor(groups.Count).Select(async client =>
+        {
+            while (remaining.TryDequeue(out var group))
+            {
+                await CopyAsync(client, group, cancellation).ConfigureAwait(false);
+            }
+        })).ConfigureAwait(false);
         return IsFinal && failure is not null ? throw failure : new([.. skipped.Distinct().Order(StringComparer.Ordinal)]);
     }
 
@@ -95,12 +101,12 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
         return listed.Where(static one => one.Error == ErrorCode.None).ToDictionary(static one => one.Partition, static one => one.Offset);
     }
 
-    private async ValueTask CopyAsync(GroupPositions group, CancellationToken cancellation)
+    private async Task CopyAsync(ClusterClient client, GroupPositions group, CancellationToken cancellation)
     {
         try
         {
-            var isCopied = await session.Local.AtCoordinatorAsync(
-                group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(coordinator, group, token), cancellation)
+            var isCopied = await client.AtCoordinatorAsync(
+                group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(client, coordinator, group, token), cancellation)
                 .ConfigureAwait(false);
             if (!isCopied)
             {
@@ -120,7 +126,8 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
     }
 
     /// <returns>False if the group keeps some local offsets.</returns>
-    private async Task<bool> TryCommitAsync(BrokerConnection coordinator, GroupPositions group, CancellationToken cancellation)
+    private async Task<bool> TryCommitAsync(
+        ClusterClient client, BrokerConnection coordinator, GroupPositions group, CancellationToken cancellation)
     {
         var available = group.Offsets.Where(one => startOffsets.ContainsKey(one.Partition) && endOffsets.ContainsKey(one.Partition));
         var wanted = available.ToDictionary(
@@ -145,7 +152,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
         if (changes.Count > 0)
         {
             var commit = group.IsShare
-                ? new ShareGroupAdmin(session.Local).AlterOffsetsAsync(
+                ? new ShareGroupAdmin(client).AlterOffsetsAsync(
                     group.Id, changes.ToDictionary(static entry => entry.Key, static entry => entry.Value.Offset), cancellation)
                 : GroupOffsets.CommitAsync(coordinator, group.Id, GroupIdentity.None, changes, cancellation);
             foreach (var result in await commit.ConfigureAwait(false))

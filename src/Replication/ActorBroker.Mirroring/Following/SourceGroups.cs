@@ -13,7 +13,7 @@ internal sealed record GroupPositions(string Id, bool IsShare, IReadOnlyList<Com
 internal static class SourceGroups
 {
     /// <summary>Requests are pipelined, so that a switch does not take one round trip for each group.</summary>
-    public const int MaxConcurrentGroups = 64;
+    private const int MaxConcurrentGroups = 64;
 
     /// <summary>Reads each group from the broker that lists it. A broker or group that fails does not affect the others.</summary>
     /// <param name="mustBeStable">Selects the source topics for which a pending transactional commit is a failure.</param>
