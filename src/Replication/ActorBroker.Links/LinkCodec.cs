@@ -14,6 +14,7 @@ internal static class LinkCodec
     private const byte FetchStateKind = (byte)'F';
     private const byte StateKind = (byte)'S';
     private const byte TruncateKind = (byte)'T';
+    private const byte TieredRestartKind = (byte)'B';
     private const byte RefusalKind = (byte)'R';
     private const byte RepairQuestionKind = (byte)'Q';
     private const byte RepairAnswerKind = (byte)'W';
@@ -38,6 +39,7 @@ internal static class LinkCodec
         PushAckMessage => AckKind,
         FetchStateMessage => FetchStateKind,
         FollowerStateMessage => StateKind,
+        TruncateMessage { RemotePrefix.IsEmpty: false } => TieredRestartKind,
         TruncateMessage => TruncateKind,
         RefusalMessage => RefusalKind,
         RepairQuestion => RepairQuestionKind,
@@ -50,6 +52,7 @@ internal static class LinkCodec
     {
         PushMessage { Payload: { } payload } => payload.Bytes,
         RepairAnswer answer => answer.Batches,
+        TruncateMessage truncate => truncate.RemotePrefix,
         _ => default,
     };
 
@@ -59,14 +62,14 @@ internal static class LinkCodec
         AckKind => AckSize,
         FetchStateKind => FetchStateSize,
         StateKind => StateSize,
-        TruncateKind => TruncateSize,
+        TruncateKind or TieredRestartKind => TruncateSize,
         RefusalKind => RefusalSize,
         RepairQuestionKind => RepairQuestionSize,
         RepairAnswerKind => RepairAnswerSize,
         _ => throw new LinkProtocolException($"a frame of unknown kind {kind}"),
     };
 
-    public static bool HasPayload(byte kind) => kind is PushKind or RepairAnswerKind;
+    public static bool HasPayload(byte kind) => kind is PushKind or RepairAnswerKind or TieredRestartKind;
 
     public static void WriteFields(LinkMessage message, Span<byte> bytes)
     {
@@ -140,6 +143,11 @@ internal static class LinkCodec
             throw new LinkProtocolException($"a message '{(char)kind}' of {bytes.Length} bytes; its fields have {size}");
         }
 
+        if (kind == TieredRestartKind && bytes.Length == size)
+        {
+            throw new LinkProtocolException("a restart in a tiered log has no remote prefix");
+        }
+
         var reader = new FieldReader(bytes);
         var partition = reader.ReadPartition();
         return kind switch
@@ -169,7 +177,8 @@ internal static class LinkCodec
             FetchStateKind => new FetchStateMessage(partition, new FetchState(stream, reader.ReadEpoch())),
             StateKind => new FollowerStateMessage(partition, new FollowerState(
                 stream, reader.ReadEpoch(), new EpochEnd(reader.ReadEpoch(), reader.ReadOffset()), reader.ReadOffset(), reader.ReadOffset(), reader.ReadOffset(), reader.ReadOffset())),
-            TruncateKind => new TruncateMessage(partition, new Truncate(stream, reader.ReadOffset(), reader.ReadByte() != 0)),
+            TruncateKind or TieredRestartKind =>
+                new TruncateMessage(partition, new Truncate(stream, reader.ReadOffset(), reader.ReadByte() != 0)),
             _ => new RefusalMessage(partition, new Refusal(stream, Known((RefusalReason)reader.ReadByte()), reader.ReadEpoch())),
         };
     }

@@ -241,7 +241,9 @@ internal sealed class LinkConnection
 
         var copy = buffer.GetSpan().Slice(at, length).ToArray();
         OnReleased(length);
-        return ((RepairAnswer)message) with { Batches = copy };
+        return message is TruncateMessage truncate
+            ? truncate with { RemotePrefix = copy }
+            : ((RepairAnswer)message) with { Batches = copy };
     }
 
     private void OnReleased(int bytes)

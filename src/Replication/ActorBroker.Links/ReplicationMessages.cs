@@ -39,6 +39,9 @@ public sealed record FollowerStateMessage(TopicIdPartition Partition, FollowerSt
 public sealed record TruncateMessage(TopicIdPartition Partition, Truncate Truncate) : MessageToFollower(Partition)
 {
     public override StreamKey Stream => Truncate.Stream;
+
+    /// <summary>Gets the encoded log start, epochs and producers of a restart in a tiered log; empty otherwise.</summary>
+    public ReadOnlyMemory<byte> RemotePrefix { get; init; }
 }
 
 public sealed record RefusalMessage(TopicIdPartition Partition, Refusal Refusal) : MessageToLeader(Partition)

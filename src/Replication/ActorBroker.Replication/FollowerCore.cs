@@ -160,9 +160,10 @@ public sealed class FollowerCore
     {
         logEnd = truncated.LogEndOffset;
         // A log that was restarted begins at an offset that its leader has committed.
-        HighWatermark = logStart == logEnd ? logEnd : Offset.Min(HighWatermark, logEnd);
-        logStart = Offset.Min(logStart, logEnd);
-        flushed = logStart == logEnd ? logEnd : Offset.Min(flushed, logEnd);
+        var isRestarted = logStart == logEnd || truncated.RestartedLogStart is not null;
+        HighWatermark = isRestarted ? logEnd : Offset.Min(HighWatermark, logEnd);
+        logStart = truncated.RestartedLogStart ?? Offset.Min(logStart, logEnd);
+        flushed = isRestarted || logStart == logEnd ? logEnd : Offset.Min(flushed, logEnd);
         accepted = logEnd;
         acceptedEpoch = epochs.At(logEnd - 1);
         AddStateWhenHeld(LeaderEpoch.Unknown, effects);

@@ -15,7 +15,11 @@ public readonly record struct Written(Offset LogEndOffset);
 public readonly record struct WriteFailed(Offset LogEndOffset);
 
 /// <summary>The answer to <see cref="FollowerEffectKind.Truncate"/> and <see cref="FollowerEffectKind.RestartAt"/>.</summary>
-public readonly record struct Truncated(Offset LogEndOffset);
+public readonly record struct Truncated(Offset LogEndOffset)
+{
+    /// <summary>Gets the log start after a restart. It is below the log end if the records between them are in the remote store.</summary>
+    public Offset? RestartedLogStart { get; init; }
+}
 
 public enum FollowerEffectKind : byte
 {

@@ -16,6 +16,9 @@ public abstract class FollowerRole
 
     protected abstract Offset LogEndOffset { get; }
 
+    /// <inheritdoc cref="Truncated.RestartedLogStart"/>
+    protected virtual Offset RestartedLogStart => LogEndOffset;
+
     /// <summary>Follows from now on, or hears news of the partition.</summary>
     public void Follow(BecomeFollower start)
     {
@@ -152,7 +155,7 @@ public abstract class FollowerRole
                 break;
             case FollowerEffectKind.RestartAt:
                 RestartAt(effect.Offset);
-                Core.Step(new Truncated(LogEndOffset), Now, effects);
+                Core.Step(new Truncated(LogEndOffset) { RestartedLogStart = RestartedLogStart }, Now, effects);
                 break;
         }
     }

@@ -53,9 +53,9 @@ internal sealed class FollowerSessions(Leadership led, InSyncReplicas inSync, Le
     {
         follower.ProbePauseMs = settings.ProbeRetryMs;
         var end = answer.LogEndOffset;
-        if (end < led.LogStart)
+        if (end < led.LocalStart)
         {
-            Truncate(follower, led.LogStart, restartAt: true, now, effects);
+            Truncate(follower, led.LocalStart, restartAt: true, now, effects);
             return false;
         }
 
@@ -79,10 +79,10 @@ internal sealed class FollowerSessions(Leadership led, InSyncReplicas inSync, Le
         }
 
         // What the follower has below this log's start cannot be compared, and may be another history.
-        if (divergence < led.LogStart || (divergence == led.LogStart && answer.LogStartOffset < led.LogStart)
+        if (divergence < led.LocalStart || (divergence == led.LogStart && answer.LogStartOffset < led.LogStart)
             || HasMissedTombstones(follower, divergence))
         {
-            Truncate(follower, led.LogStart, restartAt: true, now, effects);
+            Truncate(follower, led.LocalStart, restartAt: true, now, effects);
             return false;
         }
 
@@ -93,7 +93,7 @@ internal sealed class FollowerSessions(Leadership led, InSyncReplicas inSync, Le
             return false;
         }
 
-        follower.RemovedDuringCopy = end == led.LogStart ? Offset.Zero : follower.RemovedDuringCopy;
+        follower.RemovedDuringCopy = end == led.LocalStart ? Offset.Zero : follower.RemovedDuringCopy;
         return true;
     }
 
@@ -102,7 +102,7 @@ internal sealed class FollowerSessions(Leadership led, InSyncReplicas inSync, Le
     /// An in-sync replica never does, because only committed records are compacted.
     /// </summary>
     private bool HasMissedTombstones(FollowerProgress follower, Offset end) =>
-        end > led.LogStart && end < (follower.RemovedDuringCopy ?? led.TombstoneWatermark) && !inSync.IsInMaximalIsr(follower.Node);
+        end > led.LocalStart && end < (follower.RemovedDuringCopy ?? led.TombstoneWatermark) && !inSync.IsInMaximalIsr(follower.Node);
 
     /// <summary>Where the follower's epoch ended in this log; with an older epoch when it is not known here.</summary>
     private EpochEnd OwnEndOf(LeaderEpoch epoch)

@@ -19,6 +19,9 @@ internal sealed class Leadership
 
     public Offset LogStart { get; set; }
 
+    /// <summary>Gets the first offset that the leader can push.</summary>
+    public Offset LocalStart => Offset.Max(LogStart, Epochs.LocalStart);
+
     public Offset LogEnd { get; set; }
 
     public Offset Flushed { get; set; }

@@ -41,6 +41,9 @@ public interface IEpochHistory
     /// <summary>The newest epoch; unknown when there is none.</summary>
     LeaderEpoch Latest { get; }
 
+    /// <summary>Gets the offset below which the records are only in the remote store. At most the log start if there are none.</summary>
+    Offset LocalStart => Offset.Zero;
+
     /// <summary>The largest epoch not above <paramref name="epoch"/>, and where it ended (the log end, for the newest). Below the first epoch:
     /// <paramref name="epoch"/> itself and the start of the first. Unknown for an epoch that is newer than all.</summary>
     EpochEnd EndOf(LeaderEpoch epoch);

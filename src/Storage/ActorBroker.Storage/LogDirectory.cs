@@ -170,7 +170,7 @@ public sealed class LogDirectory : IDisposable
         // Read and written under one lock, so that older offsets never replace newer ones.
         lock (checkpointGate)
         {
-            var advanced = logs.Where(log => log.View.LogStartOffset > log.View.FirstSegmentBaseOffset);
+            var advanced = logs.Where(log => log.View.LogStartOffset != log.View.FirstSegmentBaseOffset);
             WriteCheckpoint(
                 LogFileNames.LogStartOffsetCheckpoint, [.. advanced.Select(log => KeyValuePair.Create(log.Partition, log.View.LogStartOffset))]);
         }

@@ -38,15 +38,60 @@ internal sealed class LogRetention(
             return new RetentionResult(0, 0, offsets.Start);
         }
 
+        var bytes = RemoveOldest(count);
+        offsets.RaiseStart(segments.BaseOffset);
+        segments.DropExpiredPrefix();
+        epochs.TruncateFromStart(offsets.Start);
+        return new RetentionResult(count, bytes, offsets.Start);
+    }
+
+    /// <summary>
+    /// Deletes the segments that exceed the local limits and end at or below <paramref name="copiedEnd"/>, without moving
+    /// the log start offset. Closes an active segment that exceeds the limits, so that it can be copied.
+    /// </summary>
+    public void ApplyLocal(LogConfig limits, Offset copiedEnd, long nowMs)
+    {
+        var count = CountExpired(limits, nowMs);
+        // While older segments wait for their copies, a roll would only add small segments.
+        if (count == segments.All.Length && (segments.Active.BaseOffset > Offset.Max(copiedEnd, offsets.Start) || !rolling.TryRoll()))
+        {
+            count--;
+        }
+
+        while (count > 0 && segments.All[count].BaseOffset > copiedEnd)
+        {
+            count--;
+        }
+
+        if (count > 0 && segments.All[count].BaseOffset is var localStart && localStart > offsets.Start)
+        {
+            StorePrefix(localStart);
+            RemoveOldest(count);
+        }
+    }
+
+    private void StorePrefix(Offset localStart)
+    {
+        try
+        {
+            state.Guard(() => segments.Prefix.Write(
+                new RemotePrefix(offsets.Start, localStart, epochs.Cache.TruncateFromEnd(localStart), producers.SnapshotAt(localStart))));
+        }
+        catch (DiskFullException) when (segments.Prefix.Exists)
+        {
+            // The deletion frees the space. The older file preserves the log start, and Kafka's files have the rest.
+        }
+    }
+
+    private long RemoveOldest(int count)
+    {
         var bytes = segments.All.Take(count).Sum(segment => (long)segment.Size);
         state.Guard(() =>
         {
             segments.RemoveOldest(count);
             producers.RemoveSnapshots(offset => offset < segments.BaseOffset);
         });
-        offsets.RaiseStart(segments.BaseOffset);
-        epochs.TruncateFromStart(offsets.Start);
-        return new RetentionResult(count, bytes, offsets.Start);
+        return bytes;
     }
 
     private int CountExpired(LogConfig config, long nowMs)

@@ -112,6 +112,10 @@ public sealed class PartitionLog : ICommittable
 
     internal LogCompaction Compaction => compaction;
 
+    internal LogTiers Tiers => new(this, segments, offsets, epochs, producers, flusher);
+
+    internal LogRetention Retention => new(state, segments, offsets, Rolling, epochs, producers);
+
     /// <summary>Opens the log in the directory that Kafka would give it, or creates it there. Any thread; the caller becomes the writer or hands the log
     /// to it. Throws <see cref="DirectoryOfflineException"/> when the directory fails.</summary>
     /// <param name="topicId">For partition.metadata of a new log; of an existing one the file counts, see <see cref="TopicId"/>.</param>
@@ -189,6 +193,7 @@ public sealed class PartitionLog : ICommittable
         }
 
         offsets.RaiseStart(offset);
+        segments.DropExpiredPrefix();
         epochs.TruncateFromStart(offsets.Start);
         Publish();
         return true;
@@ -272,8 +277,9 @@ public sealed class PartitionLog : ICommittable
     {
         if (offset < segments.BaseOffset)
         {
-            TruncateFullyAndStartAt(offset);
-            return offset;
+            // The producer state within the remote part is unknown, and a higher log start would give that part up.
+            TruncateFullyAndStartAt(Offset.Min(offset, offsets.Start));
+            return offsets.End;
         }
 
         // Up to the new view: with the old one a flush would count what is written next as flushed.
@@ -331,7 +337,7 @@ public sealed class PartitionLog : ICommittable
         ExpireProducers(nowMs);
         try
         {
-            return new LogRetention(state, segments, offsets, Rolling, epochs, producers).Apply(limits, nowMs);
+            return Retention.Apply(limits, nowMs);
         }
         finally
         {
@@ -569,7 +575,7 @@ public sealed class PartitionLog : ICommittable
         flusher.OnAppended(nowMs);
     }
 
-    private void Publish()
+    internal void Publish()
     {
         published.Publish(segments.ContentWith(epochs.Cache), offsets, producers.Table.FirstUnstableOffset);
         segments.DeleteRemoved(config.FileDeleteDelayMs);

@@ -64,9 +64,9 @@ public sealed class ReplicaMove
         var resets = Source.Compaction.Resets;
         var from = Source.View;
         // Retention at the source, or a truncation there, may have overtaken the copy.
-        if (Target.View.LogEndOffset < from.LogStartOffset || resets != sourceResets)
+        if (Target.View.LogEndOffset < from.LocalStartOffset || resets != sourceResets)
         {
-            Target.TruncateFullyAndStartAt(from.LogStartOffset);
+            Target.Tiers.RestartAfter(Source.Tiers.ReadPrefix(from));
             sourceResets = resets;
         }
         else if (Target.View.LogEndOffset > from.LogEndOffset)

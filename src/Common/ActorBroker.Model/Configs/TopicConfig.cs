@@ -126,6 +126,27 @@ public sealed record TopicConfig
 
     public required bool UncleanLeaderElectionEnable { get; init; }
 
+    /// <summary>Gets whether closed segments are copied to the remote store, if the cluster has one (KIP-405).</summary>
+    public bool RemoteStorageEnable { get; init; }
+
+    /// <summary>Gets whether a tiered topic has stopped copying and keeps its remote segments readable.</summary>
+    public bool RemoteLogCopyDisable { get; init; }
+
+    /// <summary>Gets whether disabling tiered storage may delete the remote segments.</summary>
+    public bool RemoteLogDeleteOnDisable { get; init; }
+
+    /// <summary>Gets <c>remote.copy.lag.ms</c> as it is configured.</summary>
+    public long RemoteCopyLagMs { get; init; }
+
+    /// <summary>Gets <c>remote.copy.lag.bytes</c> as it is configured.</summary>
+    public long RemoteCopyLagBytes { get; init; } = -1;
+
+    /// <summary>Gets how long copied segments stay on disk; -1 for no limit. Defaults to <see cref="RetentionMs"/>.</summary>
+    public long LocalRetentionMs { get; init; } = -1;
+
+    /// <summary>Gets the bytes that a tiered replica keeps on disk; -1 for no limit. Defaults to <see cref="RetentionBytes"/>.</summary>
+    public long LocalRetentionBytes { get; init; } = -1;
+
     /// <summary>Gets the rules for the schemas of produced records; null if the topic has none.</summary>
     internal SchemaValidation? SchemaValidation { get; private init; }
 
@@ -174,6 +195,13 @@ public sealed record TopicConfig
             MinCompactionLagMs = read.Long(N.MinCompactionLagMs),
             MinInsyncReplicas = read.Int(N.MinInsyncReplicas),
             Preallocate = read.Bool(N.Preallocate),
+            LocalRetentionBytes = read.LocalRetention(N.LocalRetentionBytes, N.RetentionBytes),
+            LocalRetentionMs = read.LocalRetention(N.LocalRetentionMs, N.RetentionMs),
+            RemoteCopyLagBytes = read.Long(N.RemoteCopyLagBytes),
+            RemoteCopyLagMs = read.Long(N.RemoteCopyLagMs),
+            RemoteLogCopyDisable = read.Bool(N.RemoteLogCopyDisable),
+            RemoteLogDeleteOnDisable = read.Bool(N.RemoteLogDeleteOnDisable),
+            RemoteStorageEnable = read.Bool(N.RemoteStorageEnable),
             RetentionBytes = read.Long(N.RetentionBytes),
             RetentionMs = read.Long(N.RetentionMs),
             SchemaValidation = SchemaValidation.From(overrides, brokerDefaults),
@@ -214,6 +242,8 @@ public sealed record TopicConfig
         public int Int(string name) => int.Parse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
 
         public long Long(string name) => long.Parse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
+
+        public long LocalRetention(string name, string total) => Long(name) is var value and not -2 ? value : Long(total);
 
         public bool Bool(string name) => ConfigDefinition.IsTrue(Text(name));
     }

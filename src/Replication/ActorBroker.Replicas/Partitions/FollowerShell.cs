@@ -3,6 +3,8 @@ using ActorBroker.Model;
 using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Contracts;
+using ActorBroker.Storage.Epochs;
+using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Replicas.Partitions;
 
@@ -16,9 +18,14 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
     private int diverged;
     private long divergedSession;
 
+    /// <summary>The remote part of the leader's log, while a restart is being carried out.</summary>
+    private RemotePrefix? prefix;
+
     protected override MonotonicTime Now => replica.Now;
 
     protected override Offset LogEndOffset => replica.Log.View.LogEndOffset;
+
+    protected override Offset RestartedLogStart => replica.Log.View.LogStartOffset;
 
     public void Follow() =>
         Follow(new BecomeFollower(replica.Partition.Self, replica.Known.State, replica.Offsets, replica, replica.Log.Config.AcknowledgeAfterFlush));
@@ -36,6 +43,22 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
         }
 
         CarryOut();
+    }
+
+    public void OnTruncate(TruncateMessage message)
+    {
+        prefix = RemotePrefix.TryDecode(message.RemotePrefix.Span);
+        if (message.RemotePrefix.IsEmpty || prefix?.LocalStart == message.Truncate.To)
+        {
+            OnTruncate(message.Truncate);
+        }
+        else
+        {
+            ReplicaTrace.PushRefused(
+                replica.Logger, replica.Partition.Id, message.Stream.Leader, message.Truncate.To, "the remote prefix is damaged");
+        }
+
+        prefix = null;
     }
 
     public override void Write()
@@ -143,9 +166,17 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
     protected override void RestartAt(Offset start)
     {
         var before = replica.Log.View;
-        replica.Log.TruncateFullyAndStartAt(start);
+        try
+        {
+            replica.Log.Tiers.RestartAfter(prefix ?? new RemotePrefix(start, start, LeaderEpochCache.Empty, []));
+        }
+        catch (DiskFullException e) when (LogEndOffset != before.LogEndOffset)
+        {
+            // The core must still learn that the log was emptied.
+            replica.Fail(e);
+        }
+
         // The next state response confirms this log start offset to the leader.
-        replica.Log.Flush();
         _ = LogStartCheckpoint.TryWrite(replica);
         if (before.LogStartOffset < before.LogEndOffset)
         {

@@ -180,7 +180,20 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
 
     protected override void Send(NodeId node, in FetchState fetch) => replica.Send(node, new FetchStateMessage(replica.WirePartition, fetch));
 
-    protected override void Send(NodeId node, in Truncate truncate) => replica.Send(node, new TruncateMessage(replica.WirePartition, truncate));
+    protected override void Send(NodeId node, in Truncate truncate)
+    {
+        var view = replica.Log.View;
+        try
+        {
+            var prefix = truncate.RestartAt && view.LogStartOffset < view.LocalStartOffset ? replica.Log.Tiers.ReadPrefix(view) : null;
+            replica.Send(node, new TruncateMessage(replica.WirePartition, truncate) { RemotePrefix = prefix?.Encode() });
+        }
+        catch (IOException e)
+        {
+            // The session times out and starts again.
+            ReplicaTrace.UnreadableForFollower(replica.Logger, replica.Partition.Id, truncate.To, e.Message);
+        }
+    }
 
     protected override void AdvanceHighWatermark(Offset highWatermark)
     {

@@ -133,6 +133,9 @@ public sealed partial class Partition
         }
     }
 
+    /// <summary>Raises the log start offset durably on all in-sync replicas. Fails unless this replica leads in the epoch.</summary>
+    internal Task<DeletedRecords> AdvanceLogStartAsync(Offset start, LeaderEpoch epoch) => Ask(new AdvanceLogStart(start, epoch));
+
     /// <summary>Asks the replica; it is also answered when the replica does not serve, or ends meanwhile.</summary>
     internal Task<TAnswer> Ask<TAnswer>(ReplicaQuestion<TAnswer> question)
     {

@@ -164,7 +164,7 @@ internal sealed class Replica
                 Follower.OnFetchState(fetch.Fetch);
                 break;
             case TruncateMessage truncate:
-                Follower.OnTruncate(truncate.Truncate);
+                Follower.OnTruncate(truncate);
                 break;
             case PushAckMessage ack:
                 leader?.OnAck(ack.Ack);
@@ -217,6 +217,9 @@ internal sealed class Replica
         {
             case DeleteRecords delete when IsLeading:
                 ReplicateLogStart(delete, upkeep.DeleteRecords(delete.Before));
+                break;
+            case AdvanceLogStart advance when IsLeading && advance.Epoch == context.LeaderEpoch:
+                ReplicateLogStart(advance, upkeep.RaiseLogStart(advance.Start));
                 break;
             case AppendMirrored append when MirrorLedIn(append.Epoch) is { Topic.AcceptsMirrorAppends: true }:
                 MirrorWriter.Append(append);

@@ -52,6 +52,8 @@ internal sealed class ReplicaContext(PartitionLog log, LogManager logs, ReplicaS
 
     LeaderEpoch IEpochHistory.Latest => Log.View.LatestEpoch;
 
+    Offset IEpochHistory.LocalStart => Log.View.LocalStartOffset;
+
     public void Fail(Exception error) => fail(error);
 
     public void Send(NodeId node, LinkMessage message) => Replication.Streams.Tell(node, message);

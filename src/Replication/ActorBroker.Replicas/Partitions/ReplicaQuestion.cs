@@ -32,6 +32,16 @@ internal sealed class DeleteRecords(Offset before) : ReplicaQuestion<DeletedReco
     public override void Refuse(ReplicaError error, string? reason) => Reply(new DeletedRecords(error, Offset.Unknown));
 }
 
+/// <summary>Raises the log start offset for the retention of a tiered log.</summary>
+internal sealed class AdvanceLogStart(Offset start, LeaderEpoch epoch) : ReplicaQuestion<DeletedRecords>
+{
+    public Offset Start => start;
+
+    public LeaderEpoch Epoch => epoch;
+
+    public override void Refuse(ReplicaError error, string? reason) => Reply(new DeletedRecords(error, Offset.Unknown));
+}
+
 /// <summary>Answered with the job to run; with null when there is nothing to compact any more.</summary>
 internal sealed class BeginCompaction(CompactionLimits limits) : ReplicaQuestion<CompactionJob?>
 {

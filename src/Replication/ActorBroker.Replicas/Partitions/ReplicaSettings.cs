@@ -44,6 +44,9 @@ public sealed record ReplicaSettings(
     /// <summary>Before the others are asked again for what none of them had.</summary>
     public TimeSpan RepairPause { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Gets whether this node can copy segments to a remote store.</summary>
+    internal bool HasRemoteStore { get; init; }
+
     /// <summary>Gets the ledger of logs that acknowledge without syncing. Null on a single node.</summary>
     internal DurabilityLedger? Ledger { get; init; }
 

@@ -133,6 +133,28 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
         snapshots.Add(offset);
     }
 
+    /// <summary>Returns the stored snapshot at an offset, or null if it is missing or torn. Thread-safe.</summary>
+    public byte[]? TryReadSnapshot(Offset offset) =>
+        AtomicFile.TryRead(state.FileSystem, SnapshotPath(offset)) is { } bytes && ProducerSnapshotFile.TryDecode(bytes, new())
+            ? bytes
+            : segments.Prefix.Read() is { } prefix && prefix.LocalStart == offset ? prefix.Producers : null;
+
+    /// <summary>Returns the snapshot at a segment's base offset, and rebuilds it if a power failure destroyed it.</summary>
+    public byte[] SnapshotAt(Offset offset)
+    {
+        if (TryReadSnapshot(offset) is { } stored)
+        {
+            return stored;
+        }
+
+        var past = new ProducerState(state, directory, segments, offsets) { snapshots = snapshots, firstLocalOffset = firstLocalOffset };
+        var from = past.ReadNewestSnapshot(offset) ?? segments.BaseOffset;
+        past.hasSourceProducers = from <= firstLocalOffset;
+        segments.Visit(from, past.Replay, until: offset);
+        past.AdvanceTo(offset);
+        return ProducerSnapshotFile.Encode(past.Table);
+    }
+
     public void RemoveSnapshots(Predicate<Offset> remove)
     {
         foreach (var offset in snapshots.FindAll(remove))
@@ -162,7 +184,9 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
             state.FileSystem.DeleteFile(SnapshotPath(offset));
             snapshots.RemoveAt(i);
         }
-        return null;
+
+        return segments.Prefix.Read() is { } prefix && prefix.LocalStart == segments.BaseOffset
+            && ProducerSnapshotFile.TryDecode(prefix.Producers, Table) ? prefix.LocalStart : null;
     }
 
     private void AdvanceTo(Offset offset)

@@ -12,7 +12,8 @@ internal sealed record LogContent(
     IndexView ActiveTimeIndex,
     TailView Tail,
     LeaderEpochCache Epochs,
-    Offset LogEndOffset)
+    Offset LogEndOffset,
+    bool HasRemotePrefix)
 {
     /// <summary>A guess at an index entry is to be a little too low, not too high.</summary>
     private const int EntriesInFront = 4;

@@ -23,6 +23,8 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
 
     public TombstoneWatermark Tombstones { get; } = new(state, directory);
 
+    public RemotePrefixFile Prefix { get; } = new(state, directory);
+
     /// <summary>Base offset of the oldest segment.</summary>
     public Offset BaseOffset => All[0].BaseOffset;
 
@@ -30,7 +32,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     public LogContent ContentWith(LeaderEpochCache epochs)
     {
         var active = Active;
-        return new LogContent(All, active.Size, active.OffsetIndex.View, active.TimeIndex.View, tail.View, epochs, offsets.End);
+        return new LogContent(All, active.Size, active.OffsetIndex.View, active.TimeIndex.View, tail.View, epochs, offsets.End, Prefix.Exists);
     }
 
     /// <summary>Takes over what was found at start.</summary>
@@ -122,7 +124,20 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     }
 
     /// <summary>Takes all segments out of the log; a new one must follow.</summary>
-    public void RemoveAll() => Remove(All);
+    public void RemoveAll()
+    {
+        Remove(All);
+        Prefix.Delete();
+    }
+
+    /// <summary>Deletes the remote prefix once the log start offset has passed it.</summary>
+    public void DropExpiredPrefix()
+    {
+        if (Prefix.Exists && offsets.Start >= BaseOffset)
+        {
+            state.Guard(Prefix.Delete);
+        }
+    }
 
     /// <summary>Whether the segments are all there, side by side, and none of them is active.</summary>
     public bool AreInPlace(Segment[] closed)
@@ -153,13 +168,14 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     }
 
     /// <summary>Walks the headers of all batches from the one that holds <paramref name="from"/> on.</summary>
-    public void Visit(Offset from, Action<BatchHeader, Segment, long> visit)
+    /// <param name="until">The base offset of the first segment to leave out.</param>
+    public void Visit(Offset from, Action<BatchHeader, Segment, long> visit, Offset? until = null)
     {
         Span<byte> window = stackalloc byte[HeaderScanner.WindowSize];
         for (var i = 0; i < All.Length; i++)
         {
             var end = i == All.Length - 1 ? offsets.End : All[i + 1].BaseOffset;
-            if (end <= from)
+            if (end <= from || All[i].BaseOffset >= until)
             {
                 continue;
             }

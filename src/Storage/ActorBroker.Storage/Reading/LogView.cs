@@ -11,7 +11,7 @@ public enum ReadStatus
     /// <summary>The slice holds batches, or is empty since nothing fits or nothing is there yet.</summary>
     Ok,
 
-    /// <summary>The offset is below the log start or past the log end.</summary>
+    /// <summary>The offset is below the local start or past the log end.</summary>
     OffsetOutOfRange,
 
     /// <summary>The segment's bytes are no batches where the indexes say that they are. The read is refused, nothing is served.</summary>
@@ -40,6 +40,9 @@ public sealed class LogView
     /// <summary>The earliest readable offset.</summary>
     public Offset LogStartOffset { get; }
 
+    /// <summary>Gets the earliest offset that this view can read. Records from the log start up to it are in the remote store.</summary>
+    public Offset LocalStartOffset => content.HasRemotePrefix ? Offset.Max(LogStartOffset, FirstSegmentBaseOffset) : LogStartOffset;
+
     /// <summary>Everything below is on all in-sync replicas.</summary>
     public Offset HighWatermark { get; }
 
@@ -55,7 +58,7 @@ public sealed class LogView
 
     public int SegmentCount => content.Segments.Length;
 
-    /// <summary>Base offset of the oldest segment; not above the log start.</summary>
+    /// <summary>Base offset of the oldest segment; above the log start only in a tiered log.</summary>
     public Offset FirstSegmentBaseOffset => content.Segments[0].BaseOffset;
 
     /// <summary>Base offset of the active segment.</summary>
@@ -81,6 +84,10 @@ public sealed class LogView
 
     internal LogContent Content => content;
 
+    /// <summary>Gets all segments but the active one, oldest first.</summary>
+    internal IEnumerable<ClosedSegment> ClosedSegments =>
+        Enumerable.Range(0, SegmentCount - 1).Select(index => new ClosedSegment(this, log.Damage, index));
+
     private TimestampSearch ByTime(int maxRecordBytes) => new(content, LogStartOffset, maxRecordBytes);
 
     /// <summary>Kafka's answer to OffsetForLeaderEpoch, see <see cref="LeaderEpochCache.EndOffsetFor"/>.</summary>
@@ -97,7 +104,7 @@ public sealed class LogView
     public ReadResult Read(Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch)
     {
         var end = Offset.Min(upTo, content.LogEndOffset);
-        if (from < LogStartOffset || from > content.LogEndOffset)
+        if (from < LocalStartOffset || from > content.LogEndOffset)
         {
             return new ReadResult(ReadStatus.OffsetOutOfRange, default);
         }
@@ -213,7 +220,7 @@ public sealed class LogView
         return AbortedTransactions(from, upTo);
     }
 
-    private List<AbortedTransaction> FindAbortedTransactions(Offset from, Offset upTo)
+    internal List<AbortedTransaction> FindAbortedTransactions(Offset from, Offset upTo)
     {
         var found = new List<AbortedTransaction>();
         for (var i = content.SegmentOf(from); i < content.Segments.Length; i++)

@@ -76,6 +76,19 @@ internal sealed class LogOpening
 
         ReadMetadata();
         var files = SegmentFiles.List(State.Handles, Directory);
+        Segments.Prefix.Exists = files.Contains(RemotePrefixFile.Name);
+        var prefix = Segments.Prefix.Read();
+        if (prefix is not null)
+        {
+            // Completes a local deletion, or a restart at the leader's local start, that a crash interrupted.
+            files.DeleteBelow(prefix.LocalStart, State.Handles, Directory);
+            if (files.Segments.Count == 0)
+            {
+                StartAfter(prefix, files);
+                return null;
+            }
+        }
+
         if (files.Segments.Count == 0)
         {
             StartAnew(saved.LogStartOffset);
@@ -84,8 +97,9 @@ internal sealed class LogOpening
 
         var hasEpochs = Epochs.TryLoad();
         var recovery = new LogRecovery(State, Directory, config, files, saved, Epochs.Cache);
-        TakeSegments(recovery.Run(), recovery.LogEndOffset);
+        TakeSegments(recovery.Run(), recovery.LogEndOffset, prefix);
         var epochs = hasEpochs ? recovery.Epochs : EpochsOfAllBatches();
+        epochs = prefix?.FollowedBy(epochs) ?? epochs;
         Epochs.CutTo(epochs.TruncateFromEnd(Offsets.End).TruncateFromStart(Offsets.Start));
         Producers.Load(files.Snapshots, RecoveryPoint);
         Array.ForEach(Segments.All, static segment => segment.Aborted.TrimFile());
@@ -99,13 +113,21 @@ internal sealed class LogOpening
         RecoveryPoint = Offsets.End;
     }
 
-    private void TakeSegments(Segment[] found, Offset logEndOffset)
+    private void StartAfter(RemotePrefix prefix, SegmentFiles files)
+    {
+        StartAnew(Offset.Max(saved.LogStartOffset, prefix.LocalStart));
+        Offsets.Load(Offset.Max(saved.LogStartOffset, prefix.LogStart), Offsets.End, Offsets.End);
+        Epochs.CutTo(prefix.Epochs.TruncateFromStart(Offsets.Start).TruncateFromEnd(Offsets.End));
+        Producers.Load(files.Snapshots, RecoveryPoint);
+    }
+
+    private void TakeSegments(Segment[] found, Offset logEndOffset, RemotePrefix? prefix)
     {
         Segments.Load(found);
-        var start = Offset.Max(saved.LogStartOffset, found[0].BaseOffset);
+        var start = Offset.Max(saved.LogStartOffset, prefix?.LogStart ?? found[0].BaseOffset);
         if (start <= logEndOffset)
         {
-            Offsets.Load(start, saved.HighWatermark, logEndOffset);
+            Offsets.Load(start, Offset.Max(saved.HighWatermark, found[0].BaseOffset), logEndOffset);
         }
         else
         {

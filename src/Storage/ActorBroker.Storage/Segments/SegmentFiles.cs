@@ -59,6 +59,21 @@ internal sealed class SegmentFiles
         Segments.Sort();
     }
 
+    public bool Contains(string name) => entries.ContainsKey(name);
+
+    /// <summary>Deletes the segments and snapshots below an offset.</summary>
+    public void DeleteBelow(Offset start, FileHandleCache handles, PartitionDirectory directory)
+    {
+        foreach (var offset in Segments.Union(Snapshots).Where(offset => offset < start))
+        {
+            new Segment(handles, directory, offset).DeleteFiles();
+            handles.FileSystem.DeleteFile(directory.Combine(LogFileNames.Segment(offset, LogFileNames.ProducerSnapshotSuffix)));
+        }
+
+        Segments.RemoveAll(offset => offset < start);
+        Snapshots.RemoveAll(offset => offset < start);
+    }
+
     public FileEntry? Find(Offset baseOffset, string suffix) =>
         entries.TryGetValue(LogFileNames.Segment(baseOffset, suffix), out var entry) ? entry : null;
 
