@@ -25,7 +25,7 @@ internal static class ClientCommands
         is CreateTopics or DeleteTopics or CreatePartitions or AlterConfigs or AlterQuotas or UpdateFeatures or CreateAcls or DeleteAcls
         or AlterScram or CreateToken or RenewToken or ExpireToken or SweepTokens or ElectLeaders or AlterPartitionReassignments
         or UnregisterBroker or AllocateProducerIds or DescribeQuorum or AddQuorumVoter or RemoveQuorumVoter or SetControllerRegistration
-        or MirrorCommand;
+        or MirrorCommand or TieringCommand;
 
     /// <summary>
     /// Returns the journal bytes of a decision, and the part of them that counts against the request's limit. Changes
@@ -43,7 +43,7 @@ internal static class ClientCommands
 
         var limited = command switch
         {
-            SweepTokens or AlterMirrors or ElectLeaders { Partitions: null } => 0,
+            SweepTokens or AlterMirrors or TieringCommand or ElectLeaders { Partitions: null } => 0,
             AlterPartitionReassignments or ElectLeaders => total,
             _ => Includes(command) ? total - partitionChanges : 0,
         };

@@ -39,6 +39,8 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         typeof(AlterScramReply), typeof(TokenExpiryReply),
         typeof(CreateClusterLink), typeof(AlterClusterLink), typeof(DeleteClusterLink), typeof(CreateMirrorTopics),
         typeof(CreateMirrorPartitions), typeof(AlterMirrors), typeof(RaiseProducerIdFloor),
+        typeof(StartRemoteCopy), typeof(FinishRemoteCopy), typeof(TruncateRemoteLog), typeof(ExpireRemoteLog),
+        typeof(ForgetRemoteSegments), typeof(ForgetRemoteTopic), typeof(RestoreRemoteTopic),
     }.ToDictionary(type => type.Name);
 
     /// <summary>The message types that this serialiser writes.</summary>
@@ -174,4 +176,11 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
 [JsonSerializable(typeof(CreateMirrorPartitions))]
 [JsonSerializable(typeof(AlterMirrors))]
 [JsonSerializable(typeof(RaiseProducerIdFloor))]
+[JsonSerializable(typeof(StartRemoteCopy))]
+[JsonSerializable(typeof(FinishRemoteCopy))]
+[JsonSerializable(typeof(TruncateRemoteLog))]
+[JsonSerializable(typeof(ExpireRemoteLog))]
+[JsonSerializable(typeof(ForgetRemoteSegments))]
+[JsonSerializable(typeof(ForgetRemoteTopic))]
+[JsonSerializable(typeof(RestoreRemoteTopic))]
 internal sealed partial class ControllerJson : JsonSerializerContext;

@@ -49,4 +49,10 @@ public sealed record ControllerOptions(
 
     /// <summary>When a broker that comes and goes is not given leaders back.</summary>
     public FlappingRule Flapping { get; init; } = FlappingRule.Default;
+
+    /// <summary>Gets whether a store for tiered storage is configured, so that the topic settings for it take effect.</summary>
+    internal bool HasRemoteStore { get; init; }
+
+    /// <summary>Gets the maximum number of segments in the catalog of tiered storage, which every node holds in memory.</summary>
+    internal int MaxRemoteSegments { get; init; } = 1_000_000;
 }

@@ -29,11 +29,14 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
     /// <summary>Gets the feature that allows cluster links. Kafka and earlier versions cannot read their metadata records.</summary>
     internal static Feature MirrorVersion { get; } = new("mirror.version", 0, 1, 0);
 
+    /// <summary>Gets the feature that allows tiered storage. Earlier versions cannot read its catalog or its logs.</summary>
+    internal static Feature TieringVersion { get; } = new("tiering.version", 0, 1, 0);
+
     /// <summary>What every cluster of this program has, and what cannot be taken away: voters that change at run time (KIP-853), eligible leader replicas (KIP-966).</summary>
     private static ImmutableArray<Feature> Constant { get; } = [new("kraft.version", 1, 1, 1), new("eligible.leader.replicas.version", 1, 1, 1)];
 
     public static ImmutableArray<Feature> All { get; } =
-        [GroupVersion, ShareVersion, StreamsVersion, TransactionVersion, MetadataVersion, MirrorVersion, .. Constant];
+        [GroupVersion, ShareVersion, StreamsVersion, TransactionVersion, MetadataVersion, MirrorVersion, TieringVersion, .. Constant];
 
     /// <summary>What this program knows, as its registration says it.</summary>
     public static ImmutableArray<FeatureRange> Ranges { get; } = [.. All.Select(static feature => new FeatureRange(feature.Name, feature.MinLevel, feature.MaxLevel))];

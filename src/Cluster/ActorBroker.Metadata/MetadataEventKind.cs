@@ -53,6 +53,7 @@ public static class MetadataEventKinds
         .. TokenEvents.Kinds,
         .. AclEvents.Kinds,
         .. MirrorEvents.Kinds,
+        .. TieringEvents.Kinds,
     ];
 
     /// <exception cref="ArgumentException">The event's class is not declared.</exception>

@@ -71,6 +71,7 @@ public static class MetadataRecordCodec
         MetadataRecordKind.Of<MirrorPartitionSet, MirrorPartitionRecord>(MirrorRecords.Of, MirrorRecords.Read),
         MetadataRecordKind.Of<ProducerIdFloorRaised, ProducerIdFloorRecord>(
             static ids => (new() { Floor = ids.Floor }, 0), static record => new(record.Floor)),
+        .. TieringRecords.Kinds,
     ];
 
     private static readonly FrozenDictionary<Type, MetadataRecordKind> ByEvent = Kinds.Where(static kind => kind.EventType is not null).ToFrozenDictionary(static kind => kind.EventType!);

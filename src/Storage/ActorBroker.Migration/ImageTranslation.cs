@@ -46,7 +46,7 @@ internal static class ImageTranslation
 
     public static ClusterImage ToKafka(ClusterImage image, ExportTarget target, List<string> notes)
     {
-        image = WithoutLinks(image, notes);
+        image = WithoutTiering(WithoutLinks(image, notes), notes);
         var configs = image.Configs;
         foreach (var (resource, settings) in image.Configs.Where(resource => resource.Value.Keys.Any(target.UnknownSettings.Contains)))
         {
@@ -77,7 +77,8 @@ internal static class ImageTranslation
             }
         }
 
-        var levels = Feature.All.Where(static feature => feature.Name != QuorumVersion && feature != Feature.MirrorVersion)
+        var levels = Feature.All.Where(static feature => feature.Name != QuorumVersion)
+            .Except([Feature.MirrorVersion, Feature.TieringVersion])
             .ToImmutableSortedDictionary(static feature => feature.Name, image.LevelOf)
             .SetItem(MetadataVersion, target.MetadataVersion)
             .SetItem(Feature.ShareVersion.Name, ShareLevel(image, target));
@@ -104,6 +105,20 @@ internal static class ImageTranslation
             HasDeletedLinks = false,
             ProducerIdFloor = 0,
         };
+    }
+
+    /// <summary>Kafka cannot read the remote segments, so exporting a tiered topic would silently lose its older records.</summary>
+    private static ClusterImage WithoutTiering(ClusterImage image, List<string> notes)
+    {
+        if (image.RemoteTopics.Values.FirstOrDefault(static topic => topic.HasFinishedSegments) is { } tiered)
+        {
+            throw new MigrationException(
+                $"topic {tiered.Name} has records in tiered storage, which Kafka cannot read: start the cluster, copy the records that "
+                + "you need, and set remote.storage.enable=false,remote.log.delete.on.disable=true on the topic first");
+        }
+
+        notes.AddRange(image.RemoteTopics.Values.Select(static topic => $"topic {topic.Name}: unused objects may remain in tiered storage"));
+        return image with { RemoteTopics = image.RemoteTopics.Clear(), RemoteSegmentCount = 0, HasRemovedRemoteTopics = false };
     }
 
     private static string Describe(Acl acl) => $"ACL of {acl.Principal} on {acl.ResourceType} {acl.ResourceName}";

@@ -14,6 +14,7 @@ public sealed class MetadataEventKindTests
     private static readonly BrokerEpoch Epoch = new(1);
     private static readonly Guid Rule = Guid.NewGuid();
     private static readonly ClusterLink Link = new(Guid.NewGuid(), "east", new("source:9092", ".*"), "id");
+    private static readonly RemoteSegment Segment = new(Guid.NewGuid(), new(1), new(9), 100, 5, new(4), [new(new(3), new(0))]);
 
     /// <summary>One of each kind; each changes what <see cref="Before"/> says.</summary>
     private static readonly MetadataEvent[] Examples =
@@ -43,6 +44,12 @@ public sealed class MetadataEventKindTests
         new MirrorTopicSet(Orders, Link.Id, "orders", TopicId.NewRandom(), MirrorState.Sealing, IsFailover: true),
         new MirrorPartitionSet(Orders, 0, MirrorPartition.Initial),
         new ProducerIdFloorRaised(7),
+        new RemoteTopicAdded(TopicId.NewRandom(), "deleted"),
+        new RemoteTopicRemoved(Orders),
+        new RemoteTopicDiscarded(Orders),
+        new RemoteLogSet(new(Orders, 0), 8, new Offset(3)),
+        new RemoteSegmentSet(new(Orders, 0), Segment with { State = RemoteSegmentState.Finished }),
+        new RemoteSegmentRemoved(new(Orders, 0), Segment.Id),
     ];
 
     private static readonly ClusterImage Before = ((MetadataEvent[])
@@ -58,6 +65,9 @@ public sealed class MetadataEventKindTests
         new ClusterLinkSet(Link),
         new MirrorTopicSet(Orders, Link.Id, "orders", TopicId.Zero, MirrorState.Mirroring, IsFailover: false),
         new MirrorPartitionSet(Orders, 0, new() { SkipTo = 4 }),
+        new RemoteTopicAdded(Orders, "orders"),
+        new RemoteLogSet(new(Orders, 0), 7, new Offset(1)),
+        new RemoteSegmentSet(new(Orders, 0), Segment),
     ]).Aggregate(ClusterImage.Empty, static (image, change) => image.Apply(change));
 
     public static TheoryData<string> Kinds => [.. typeof(MetadataEvent).Assembly.GetTypes().Where(static type => type.IsSubclassOf(typeof(MetadataEvent))).Select(static type => type.Name)];
@@ -109,7 +119,8 @@ public sealed class MetadataEventKindTests
 
     /// <summary>Everything that an image says, whatever parts it has; but not how many events made it.</summary>
     private static string Text(ClusterImage image) =>
-        Text(new object[] { image with { Version = 0 }, image.ClusterLinks, image.Mirrors, image.ProducerIdFloor, image.HasDeletedLinks });
+        Text(new object[] { image with { Version = 0 }, image.ClusterLinks, image.Mirrors, image.ProducerIdFloor, image.HasDeletedLinks })
+        + Text(new object[] { image.RemoteTopics, image.RemoteSegmentCount, image.HasRemovedRemoteTopics });
 
     private static string Text(object? value) => value switch
     {

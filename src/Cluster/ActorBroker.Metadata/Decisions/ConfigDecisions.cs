@@ -27,6 +27,7 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         {
             draft.AddRange(events);
             ApplyRules(draft, events);
+            DiscardRemoteData(draft, events);
         }
 
         return new AlterConfigsReply(replies.ToImmutable());
@@ -49,6 +50,22 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             if (changed.Contains(ConfigResource.AllBrokers) || changed.Contains(ConfigResource.Topic(topic.Name)))
             {
                 draft.Add(partitions.Change(draft, topic, partition).Build());
+            }
+        }
+    }
+
+    private void DiscardRemoteData(Draft draft, IEnumerable<ConfigChanged> changes)
+    {
+        var switches = changes.Where(static change => change is
+        {
+            Resource.Type: ConfigResourceType.Topic,
+            Name: TopicConfigNames.RemoteStorageEnable or TopicConfigNames.RemoteLogDeleteOnDisable,
+        });
+        foreach (var topic in switches.Select(static change => change.Resource).Distinct())
+        {
+            if (new TieredTopicRules(options, draft.Image, topic.Name, draft.Image.ConfigOf(topic)).DiscardsRemoteData)
+            {
+                TieringDecisions.Discard(draft, draft.Image.Topics[topic.Name].Id);
             }
         }
     }
@@ -109,6 +126,8 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         var ofAll = image.ConfigOf(ConfigResource.AllBrokers);
         switch (resource.Type)
         {
+            case ConfigResourceType.Topic when new TieredTopicRules(options, image, resource.Name, after).Problem() is { } ofTopic:
+                return new Verdict(MetadataError.InvalidConfig, ofTopic);
             case ConfigResourceType.Group:
                 return options.GroupConfigProblem(after, ofAll) is { } ofGroup ? new Verdict(MetadataError.InvalidConfig, ofGroup) : null;
             case ConfigResourceType.ClientMetrics:

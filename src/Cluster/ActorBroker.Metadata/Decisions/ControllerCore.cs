@@ -15,6 +15,7 @@ public sealed class ControllerCore
     private readonly ElectionDecisions elections;
     private readonly ReassignmentDecisions reassignments;
     private readonly ConfigDecisions configs;
+    private readonly TieringDecisions tiering;
 
     public ControllerCore(ControllerOptions options)
     {
@@ -26,6 +27,7 @@ public sealed class ControllerCore
         elections = new ElectionDecisions(options, partitions);
         reassignments = new ReassignmentDecisions(partitions);
         configs = new ConfigDecisions(options, partitions);
+        tiering = new TieringDecisions(options, topics);
     }
 
     /// <summary>What a new controller begins with: it has heard of nobody yet.</summary>
@@ -65,6 +67,7 @@ public sealed class ControllerCore
         ExpireToken expire => TokenDecisions.Decide(draft, expire),
         SweepTokens sweep => TokenDecisions.Decide(draft, sweep),
         MirrorCommand mirror => ClusterLinkDecisions.Decide(draft, mirror, topics),
+        TieringCommand catalog => tiering.Decide(draft, catalog),
         BalanceLeaders => elections.DecideBalance(draft),
         _ => throw new ArgumentException($"unknown controller command {command.GetType().Name}", nameof(command)),
     };

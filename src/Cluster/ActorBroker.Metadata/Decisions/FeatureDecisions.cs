@@ -83,11 +83,16 @@ internal static class FeatureDecisions
                 ? $"it is at {current}, and the request does not allow a downgrade"
             : update.Level > current && update.Change != FeatureChange.Upgrade
                 ? $"it is at {current}, but the request specifies a downgrade"
-            : update.Level < current && (feature == Feature.MetadataVersion || (feature == Feature.MirrorVersion && image.HasUsedLinks))
+            : update.Level < current && IsInUse(image, feature)
                 ? $"it is at {current} and cannot be downgraded, because the metadata may contain records that older versions cannot read"
             : update.Level > current ? ProblemOfBrokers(image, feature, update.Level)
             : null;
     }
+
+    private static bool IsInUse(ClusterImage image, Feature feature) =>
+        feature == Feature.MetadataVersion
+        || (feature == Feature.MirrorVersion && image.HasUsedLinks)
+        || (feature == Feature.TieringVersion && image.HasUsedTiering);
 
     /// <summary>Null when all brokers know that level, also those that are down just now.</summary>
     public static string? ProblemOfBrokers(ClusterImage image, Feature feature, short level)

@@ -81,6 +81,11 @@ internal static class MirrorDecisions
             }
 
             draft.Add(next == known ? null : new MirrorPartitionSet(topic.Id, partition.Index, next));
+            if (edit?.TruncateTo is { } end && draft.Image.RemoteTopics.ContainsKey(topic.Id))
+            {
+                TieringDecisions.Truncate(draft, new(topic.Id, partition.Index), new Offset(end));
+            }
+
             if (changesWriter || edit?.TruncateTo is not null)
             {
                 draft.Add(new PartitionChanged(topic.Id, partition.Index, Leader: partition.Leader));

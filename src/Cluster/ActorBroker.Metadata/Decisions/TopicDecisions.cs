@@ -106,7 +106,9 @@ internal sealed class TopicDecisions(ControllerOptions options)
             }
         }
 
-        return Verdict.Ok;
+        return new TieredTopicRules(options, image, topic.Name, topic.Configs!).Problem() is { } conflict
+            ? new Verdict(MetadataError.InvalidConfig, conflict)
+            : Verdict.Ok;
     }
 
     private bool TryAssign(
@@ -175,6 +177,7 @@ internal sealed class TopicDecisions(ControllerOptions options)
                 if (verdict.IsOk)
                 {
                     draft.Add(new TopicDeleted(topic!.Id));
+                    TieringDecisions.Discard(draft, topic.Id);
                 }
             }
         }
