@@ -71,7 +71,8 @@ async function mirror({ browser, base, cluster, check, eventually, get }, source
     await state("writable");
     await inspect("topic");
     cluster.run("d\n", "produce", "--topic", "east.sales");
-    check("promoting a topic leaves the others mirrored", (await get("/mirrors")).map(({ topic }) => topic).join() === "east.stock");
+    const [remaining] = await eventually(() => get("/mirrors"), (mirrors) => mirrors.length < 2);
+    check("promoting a topic leaves the others mirrored", remaining?.topic === "east.stock");
 
     await page.goto("/links/east");
     await click("Pause");
@@ -85,7 +86,7 @@ async function mirror({ browser, base, cluster, check, eventually, get }, source
     source.kill(1);
     await click("Fail over");
     await dialog.getByText("east.stock-0").waitFor();
-    check("a preview does not fail over", (await get("/mirrors"))[0]?.state === "mirroring");
+    check("a preview does not fail over", (await get("/mirrors")).some(({ state }) => ["mirroring", "paused"].includes(state)));
     await inspect("failover");
     await confirm("Fail over", "east");
     await click("Done");
@@ -93,7 +94,8 @@ async function mirror({ browser, base, cluster, check, eventually, get }, source
     await click("Delete");
     await confirm("Delete", "east");
     await page.getByText("There are no cluster links yet.").waitFor();
-    check("the records outlive the link", (await get("/topics/east.stock")).partitions[0].endOffset === 3);
+    const stock = await eventually(() => get("/topics/east.stock"), ({ partitions }) => partitions[0].endOffset !== null);
+    check("the records outlive the link", stock.partitions[0].endOffset === 3);
 
     // A poll can overlap the link's creation or deletion.
     const errors = complaints.filter((complaint) => !/status of 404.*\/links\/east$/.test(complaint));

@@ -25,6 +25,7 @@ export function Link({ name }: { name: string }): JSX.Element {
     const topics = link?.topics.filter((one) => topic === undefined || one.name === topic) ?? [];
     const state = stateOf(topics, link?.paused);
     const any = (wanted: string) => topics.some((one) => one.state === wanted);
+    const resumable = link?.paused ? topic === undefined : any("paused") || any("promoting") || state === "stopped";
     const close = () => {
         setDialog(null);
         loaded.reload();
@@ -38,8 +39,7 @@ export function Link({ name }: { name: string }): JSX.Element {
     const actions = link && has("POST", "/links/{link}/pause") && (
         <>
             {!link.paused && any("mirroring") && command("pause", "Pause")}
-            {any("promoting") ? command("resume", "Cancel promotion")
-                : (any("paused") || state === "paused" || state === "stopped") && command("resume", "Resume")}
+            {resumable && command("resume", any("promoting") ? "Cancel promotion" : "Resume")}
             {topic === undefined && opener("edit", "Edit")}
             {topics.some(isActive) ? <>{opener("promote", "Promote")}{opener("failover", "Fail over", "danger")}</>
                 : topic === undefined && opener("delete", "Delete", "danger")}
