@@ -24,6 +24,9 @@ internal sealed class MirrorWorld(int seed, Action<string>? trace = null)
     private MirrorCursor cursor = null!;
     private MirrorPartition state = MirrorPartition.Initial;
     private long highWatermark;
+
+    /// <summary>The lowest high watermark in the responses since the mirror was last verified.</summary>
+    private long comparableTo;
     private int lastId;
     private long nowMs;
 
@@ -153,7 +156,9 @@ internal sealed class MirrorWorld(int seed, Action<string>? trace = null)
         // A response is cut anywhere after its first batch, or is empty because other partitions filled it.
         var offset = cursor.FetchOffset;
         var batches = source.Batches.Where(batch => batch.Next > offset && batch.Next <= highWatermark).Take(random.Next(6)).ToList();
-        byte[] bytes = [.. batches.SelectMany(static batch => batch.Bytes).SkipLast(batches.Count > 1 ? random.Next(2) * random.Next(60) : 0)];
+        var cut = batches.Count > 1 ? random.Next(2) * random.Next(60) : 0;
+        var bytes = batches.SelectMany(static batch => batch.Bytes).ToArray()[..^cut];
+        comparableTo = cursor.IsVerified ? highWatermark : Math.Min(comparableTo, highWatermark);
         var step = offset < source.StartOffset || offset > source.EndOffset
             ? cursor.OnOutOfRange(source.StartOffset, nowMs)
             : cursor.OnRecords(bytes, highWatermark, nowMs);
@@ -204,7 +209,8 @@ internal sealed class MirrorWorld(int seed, Action<string>? trace = null)
             Require(HasDiverged, $"false alarm: {stop.Message}");
             var firstLost = mirror.Batches.First(batch => lost.Contains(batch.Id)).First;
             Require(stop.Offset <= firstLost, "the proposed truncation keeps records that the source lost");
-            Require(seed % 2 == 0 || firstLost <= source.StartOffset || stop.Offset == firstLost, "the proposed truncation is too deep");
+            var shared = Math.Min(firstLost, comparableTo);
+            Require(seed % 2 == 0 || shared <= source.StartOffset || stop.Offset >= shared, "the proposed truncation is too deep");
         }
 
         state = state with { StopReason = stop.Reason, StopOffset = stop.Offset, StopMessage = stop.Message };

@@ -127,6 +127,28 @@ public sealed class MirrorFetchTests
     }
 
     [Fact]
+    public async Task Fetching_waits_while_the_owner_may_not_write()
+    {
+        await using var clusters = await StartAsync(target: options => options.User("admin", "secret").User("alice", "secret")
+            .Acl(new(AclResource.Cluster, "User:alice", Client.AclOperation.All))
+            .Acl(new(new(AclResourceType.Topic, Topic), "User:alice", Client.AclOperation.All)));
+        await clusters.LinkAsync(Topic, owner: "User:alice");
+        await clusters.CaughtUpAsync(Topic);
+        var denial = new AclBinding(new(AclResourceType.Topic, Topic), "User:alice", Client.AclOperation.Write)
+        {
+            Permission = Client.AclPermission.Deny,
+        };
+
+        await clusters.Target.Admin.Acls.CreateAsync([denial]);
+        await ErrorAsync(clusters, "User:alice may not write");
+        await clusters.ProduceAsync(Topic, 10);
+        Assert.Empty(await clusters.Target.RecordsAsync(Topic));
+
+        await clusters.Target.Admin.Acls.DeleteAsync([Client.AclFilter.Of(denial)]);
+        await AssertIdenticalAsync(clusters);
+    }
+
+    [Fact]
     public async Task A_failed_append_is_reported_and_leaves_no_gap()
     {
         await using var clusters = await MirrorTenRecordsAsync();

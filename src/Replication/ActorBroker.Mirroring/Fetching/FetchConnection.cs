@@ -99,7 +99,8 @@ internal sealed class FetchConnection(MirroringContext context, LinkFetcher link
         stop.ThrowIfCancellationRequested();
         if (Deliver(fetches, response, version >= SourceRequests.FirstFetchWithTopicIds) is { Count: > 0 } outOfRange)
         {
-            Deliver(outOfRange, await connection.SendAsync<ListOffsetsResponse>(requests.LogStarts(outOfRange), stop).ConfigureAwait(false));
+            var starts = await connection.SendAsync<ListOffsetsResponse>(requests.LogStarts(outOfRange), stop).ConfigureAwait(false);
+            Deliver(outOfRange, starts);
         }
 
         var throttleMs = Math.Clamp(response.ThrottleTimeMs, 0, options.RequestTimeoutMs);
@@ -138,8 +139,8 @@ internal sealed class FetchConnection(MirroringContext context, LinkFetcher link
         List<Task> appends = [];
         foreach (var fetch in fetches)
         {
-            var source = fetch.Assignment;
-            switch (results.GetValueOrDefault(byId ? (null, source.SourceId.Value, fetch.Index) : (source.SourceName, default, fetch.Index)))
+            var (name, id) = (fetch.Assignment.SourceName, fetch.Assignment.SourceId.Value);
+            switch (results.GetValueOrDefault(byId ? (null, id, fetch.Index) : (name, default, fetch.Index)))
             {
                 case { ErrorCode: ErrorCode.None } result:
                     var records = MemoryMarshal.AsMemory((result.Records as MemoryRecords)?.Memory ?? default);

@@ -118,7 +118,7 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
                 var (wanted, earlierErrors) = (members, Errors);
                 try
                 {
-                    source ??= new ClusterClient(SourceClientOptions.For(link.Name, link.Settings, context.Options), autoCreateTopics: false);
+                    source ??= new(SourceClientOptions.For(link.Name, link.Settings, context.Options), autoCreateTopics: false);
                     await RouteAsync(source, wanted, stop).ConfigureAwait(false);
                 }
                 catch (Exception error) when (!stop.IsCancellationRequested)

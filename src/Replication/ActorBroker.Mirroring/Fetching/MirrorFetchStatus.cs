@@ -4,11 +4,9 @@ namespace ActorBroker.Mirroring.Fetching;
 /// <param name="SourceEndOffset">The source's high watermark in the latest response; -1 before the first response.</param>
 /// <param name="EndOffset">The local high watermark.</param>
 /// <param name="LagMs">The time since the mirror last had everything that the source had; 0 while it is caught up.</param>
-/// <param name="LastContactAgeMs">The time since the source last responded for this partition; -1 if it has not.</param>
 /// <param name="IsVerified">Whether the end of the local log is known to match the source's current leader.</param>
 /// <param name="Error">The error that the fetcher is retrying; null if there is none.</param>
-internal sealed record MirrorFetchStatus(
-    long SourceEndOffset, long EndOffset, long LagMs, long LastContactAgeMs, bool IsVerified, string? Error)
+internal sealed record MirrorFetchStatus(long SourceEndOffset, long EndOffset, long LagMs, bool IsVerified, string? Error)
 {
     /// <summary>Gets the number of offsets that the mirror is behind; -1 before the first response.</summary>
     public long LagRecords => SourceEndOffset < 0 ? -1 : Math.Max(0, SourceEndOffset - EndOffset);

@@ -11,14 +11,13 @@ internal sealed class MirrorLag(long startMs, long freshForMs)
     private readonly List<(long EndOffset, long AtMs)> samples = [];
     private long? caughtUpMs;
     private long? recordTimeMs;
+    private long? lastContactMs;
 
     public long SourceEndOffset { get; private set; } = -1;
 
-    public long? LastContactMs { get; private set; }
-
     public void OnSourceEnd(long sourceEnd, long localEnd, long nowMs)
     {
-        (SourceEndOffset, LastContactMs) = (sourceEnd, nowMs);
+        (SourceEndOffset, lastContactMs) = (sourceEnd, nowMs);
         Reach(localEnd);
         while (samples is [.., var last] && last.EndOffset >= sourceEnd)
         {
@@ -46,7 +45,7 @@ internal sealed class MirrorLag(long startMs, long freshForMs)
     public long LagMs(long localEnd, long nowMs)
     {
         Reach(localEnd);
-        return samples.Count == 0 && nowMs - LastContactMs <= freshForMs ? 0 : nowMs - (caughtUpMs ?? recordTimeMs ?? startMs);
+        return samples.Count == 0 && nowMs - lastContactMs <= freshForMs ? 0 : nowMs - (caughtUpMs ?? recordTimeMs ?? startMs);
     }
 
     private void Reach(long localEnd)

@@ -8,10 +8,7 @@ namespace ActorBroker.Mirroring.Fetching;
 /// <summary>One partition's part of a fetch request.</summary>
 /// <param name="Generation">Counts the interruptions of the fetcher, which drops the responses to earlier requests.</param>
 internal sealed record MirrorFetch(
-    PartitionFetcher Fetcher, FetchAssignment Assignment, int Generation, long Offset, int SourceEpoch, bool IsVerified)
-{
-    public int Index => Fetcher.Id.Partition;
-}
+    PartitionFetcher Fetcher, FetchAssignment Assignment, int Index, int Generation, long Offset, int SourceEpoch, bool IsVerified);
 
 /// <summary>Runs the <see cref="MirrorCursor"/> of a partition that this node leads, and carries out its steps. Thread-safe.</summary>
 internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartition id, string topic, FetchAssignment initial)
@@ -46,7 +43,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
             {
                 var (end, now) = (context.Partitions.Find(id)?.HighWatermark.Value ?? -1, NowMs(context));
                 var isVerified = !needsRestart && open is { Cursor.IsVerified: true };
-                return new(lag.SourceEndOffset, end, lag.LagMs(end, now), now - lag.LastContactMs ?? -1, isVerified, error);
+                return new(lag.SourceEndOffset, end, lag.LagMs(end, now), isVerified, error);
             }
         }
     }
@@ -81,7 +78,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
         lock (gate)
         {
             return connection == Connection && NowMs(context) >= notBeforeMs && TryOpen() is { } cursor
-                ? new MirrorFetch(this, Assignment, generation, cursor.FetchOffset, sourceEpoch, cursor.IsVerified)
+                ? new MirrorFetch(this, Assignment, id.Partition, generation, cursor.FetchOffset, sourceEpoch, cursor.IsVerified)
                 : null;
         }
     }
@@ -173,7 +170,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
             return null;
         }
 
-        var cursor = open?.Replica == replica ? open.Value.Cursor : new MirrorCursor(new ReplicaMirrorLog(replica), Assignment.State.SkipTo);
+        var cursor = open?.Replica == replica ? open.Value.Cursor : new(new ReplicaMirrorLog(replica), Assignment.State.SkipTo);
         try
         {
             cursor.Restart();

@@ -23,7 +23,8 @@ internal sealed class MirroringMetrics(ClusterState cluster, MirrorFetchers fetc
             "actorbroker.mirroring.lag.records", OfPartitions(static led => Unpaused(led).Sum(static one => Math.Max(0, one.LagRecords))),
             description: "Offsets that the source last reported and the mirrors do not have, without paused mirrors");
         meter.CreateObservableGauge(
-            "actorbroker.mirroring.lag.seconds", OfPartitions(static led => Unpaused(led).Max(static one => (long?)one.LagMs) / 1000.0 ?? 0),
+            "actorbroker.mirroring.lag.seconds",
+            OfPartitions(static led => Unpaused(led).Max(static one => (long?)one.LagMs) / 1000.0 ?? 0),
             description: "Longest time since a mirror partition had all records of the source, without paused mirrors");
         meter.CreateObservableCounter(
             "actorbroker.mirroring.fetched.bytes", OfFetcher(static link => link.FetchedBytes),

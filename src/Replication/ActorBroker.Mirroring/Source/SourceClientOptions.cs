@@ -8,9 +8,17 @@ namespace ActorBroker.Mirroring.Source;
 /// <summary>Builds the options for a <see cref="KafkaAdmin"/> or <see cref="ClusterClient"/> of a link's source cluster.</summary>
 internal static class SourceClientOptions
 {
+    private const string TokenEndpoint = "sasl.oauthbearer.token.endpoint.url";
+
     /// <exception cref="ArgumentException">A client property is unknown or invalid. The message contains no secrets.</exception>
     public static ClientOptions For(string linkName, ClusterLinkSettings settings, MirroringOptions limits)
     {
+        // The client would send the file's content to the source, and the link's creator chooses both.
+        if (Uri.TryCreate(settings.Properties.Values.GetValueOrDefault(TokenEndpoint), UriKind.Absolute, out var url) && url.IsFile)
+        {
+            throw new ClientPropertyException(TokenEndpoint, "must not name a file in a cluster link. Use an https address.");
+        }
+
         var timeout = limits.RequestTimeoutMs.ToString(CultureInfo.InvariantCulture);
         KeyValuePair<string, string>[] properties =
         [
