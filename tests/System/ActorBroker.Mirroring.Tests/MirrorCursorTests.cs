@@ -48,6 +48,19 @@ public sealed class MirrorCursorTests
         }
     }
 
+    [Fact]
+    public void Records_that_expire_during_an_outage_are_a_gap_in_an_empty_mirror_too()
+    {
+        var empty = new MirrorCursor(new SingleMessageLog { EndOffset = 0 }, skipTo: -1);
+        empty.Restart();
+        empty.OnRecords([], highWatermark: 0, nowMs: 0);
+        empty.Restart();
+
+        var stop = Assert.IsType<StopMirror>(empty.OnOutOfRange(logStartOffset: 5, nowMs: 0));
+
+        Assert.Equal((MirrorStopReason.RetentionGap, 5), (stop.Reason, stop.Offset));
+    }
+
     private static byte[] Message(long offset, char value)
     {
         using var bytes = new PooledBytes();
@@ -66,7 +79,7 @@ public sealed class MirrorCursorTests
     {
         public long StartOffset => 0;
 
-        public long EndOffset => 1;
+        public long EndOffset { get; init; } = 1;
 
         public ReadOnlyMemory<byte> ReadBatch(long offset) => Message(0, 'a');
     }

@@ -23,6 +23,7 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
     private long comparedFrom;
     private long? matchedTo;
     private bool isProbingEnd;
+    private bool hasMatchedSource;
     private (MirrorStopReason Reason, long SinceMs)? suspicion;
 
     public long FetchOffset { get; private set; }
@@ -61,7 +62,8 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
         if (sourceStart > end)
         {
             IsVerified = false;
-            return end == 0 || sourceStart <= skipTo
+            // A new mirror starts wherever the source starts.
+            return (end == 0 && !hasMatchedSource) || sourceStart <= skipTo
                 ? new StartLogAt(sourceStart)
                 : new StopMirror(MirrorStopReason.RetentionGap, sourceStart,
                     $"The source deleted offsets {end} to {sourceStart - 1} before they were mirrored.");
@@ -132,7 +134,7 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
             return SearchFurther();
         }
 
-        (IsVerified, FetchOffset) = (true, end);
+        (IsVerified, hasMatchedSource, FetchOffset) = (true, true, end);
         suspicion = suspicion?.Reason == MirrorStopReason.InvalidBatch ? suspicion : null;
         return Copy(records, at, nowMs);
     }
