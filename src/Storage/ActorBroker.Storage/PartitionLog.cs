@@ -360,6 +360,10 @@ public sealed class PartitionLog : ICommittable
     public bool IsNextOfItsProducer(ReadOnlySpan<byte> batches) =>
         BatchHeader.TryRead(batches, out var header) && producers.Table.Find(header.ProducerId)?.Epoch == header.ProducerEpoch && producers.Table.Check(header, out _) != AppendStatus.OutOfOrderSequence;
 
+    /// <summary>Returns the offset of a recent batch with the same producer, epoch and sequences; null if there is none.</summary>
+    internal Offset? FindDuplicate(ReadOnlySpan<byte> batch) =>
+        BatchHeader.TryRead(batch, out var header) ? producers.Table.Find(header.ProducerId)?.FindDuplicate(header)?.FirstOffset : null;
+
     /// <summary>Whether the producer has a transaction open here in this epoch. Any thread.</summary>
     public bool HasTransaction(ProducerId producer, ProducerEpoch epoch) => producers.Table.HasTransaction(producer, epoch);
 

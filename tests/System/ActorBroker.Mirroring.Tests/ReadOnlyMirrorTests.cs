@@ -1,11 +1,16 @@
 using ActorBroker.Client;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
+using ActorBroker.Records;
+using ActorBroker.Testing;
 
 namespace ActorBroker.Mirroring.Tests;
 
 public sealed class ReadOnlyMirrorTests
 {
+    private readonly long createdMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
     [Fact]
     public async Task A_topic_that_becomes_a_mirror_rejects_producers_and_lets_their_transactions_end()
     {
@@ -38,5 +43,45 @@ public sealed class ReadOnlyMirrorTests
         await transactional.ProduceAsync(new ProducerRecord("local", null, "next"));
         await transactional.CommitTransactionAsync();
         await clusters.CaughtUpAsync("orders");
+    }
+
+    [Theory]
+    [InlineData("CreateTime")]
+    [InlineData("LogAppendTime")]
+    public async Task A_read_only_topic_acknowledges_only_the_retry_of_a_stored_batch(string timestampType)
+    {
+        await using var clusters = await LinkedClusters.StartAsync(
+            target: o => o.Topic("orders").Config("log.message.timestamp.type", timestampType));
+        Assert.Equal((ErrorCode.None, 0), await SendAsync(clusters.Target, sequence: 0, 'a'));
+        var link = await clusters.LinkAsync("orders");
+        var topic = clusters.Image.FindTopic("orders")!.Id;
+        var replica = clusters.Target.Nodes[0].Parts!.Broker.Partitions.Find(new Model.TopicIdPartition(topic, 0))!;
+
+        foreach (var (from, to) in new[] { (MirrorState.Stopped, MirrorState.Fenced), (MirrorState.Fenced, MirrorState.Mirroring) })
+        {
+            await clusters.CommandAsync(new AlterMirrors(link.Id, [new(topic, from, to)]));
+            await Eventually.Holds(() => replica.LeaderEpoch == clusters.Image.FindTopic(topic)!.Partitions[0].LeaderEpoch);
+
+            Assert.Equal((ErrorCode.None, 0), await SendAsync(clusters.Target, sequence: 0, 'a'));
+            Assert.Equal((ErrorCode.PolicyViolation, -1), await SendAsync(clusters.Target, sequence: 2, 'a'));
+
+            // A producer of another cluster can have the same id.
+            Assert.Equal((ErrorCode.PolicyViolation, -1), await SendAsync(clusters.Target, sequence: 0, 'b'));
+            Assert.Equal(2, replica.LogEndOffset.Value);
+        }
+    }
+
+    /// <summary>Sends two records as an idempotent producer.</summary>
+    private async Task<(ErrorCode Error, long Offset)> SendAsync(TestKafka cluster, int sequence, char value)
+    {
+        using var batch = new RecordBatchBuilder(new BatchProperties { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence });
+        batch.Append(createdMs, default, new[] { (byte)value });
+        batch.Append(createdMs + 1, default, new[] { (byte)value });
+        var request = new ProduceRequest { Acks = -1, TimeoutMs = 30_000 };
+        request.TopicData = [new() { Name = "orders", PartitionData = [new() { Records = new MemoryRecords(batch.BuildArray()) }] }];
+        using var client = new Client.ClusterClient(new() { BootstrapServers = cluster.BootstrapServers }, autoCreateTopics: false);
+        var connection = await client.ConnectAsync(cluster.Nodes[0].Id, Client.ConnectionPurpose.General, default);
+        var response = (await connection.SendAsync<ProduceResponse>(request, default)).Responses[0].PartitionResponses[0];
+        return (response.ErrorCode, response.BaseOffset);
     }
 }

@@ -2,6 +2,7 @@ using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
+using ActorBroker.Records;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Network;
@@ -132,8 +133,8 @@ internal sealed class ProduceOperation
             return;
         }
 
-        // The replica checks too. This check gives invalid and transactional batches the message that names the link.
-        if (partition!.MirrorRejection is { Error: ReplicaError.ReadOnlyMirror } rejection)
+        // The replica checks too, and recognizes retries. This check gives the other batches the message that names the link.
+        if (partition!.MirrorRejection is { Error: ReplicaError.ReadOnlyMirror } rejection && !IsIdempotent(data.Records))
         {
             partition.Traffic.Add(TopicCount.ProduceRequests);
             partition.Traffic.Add(TopicCount.FailedProduceRequests);
@@ -157,6 +158,9 @@ internal sealed class ProduceOperation
             Fail(answer, invalid, partition.Id);
         }
     }
+
+    private static bool IsIdempotent(RecordsPayload? records) => records is not null && records.TryGetMemory(out var bytes)
+        && RecordBatchView.TryRead(bytes.Span, out var batch, out _) && batch is { HasProducerId: true, IsTransactional: false };
 
     /// <summary>Defers an append unless its schemas are known to be valid.</summary>
     private bool TryDefer(PartitionAppend append, SchemaValidation rules)

@@ -67,12 +67,12 @@ internal sealed class AppendQueue
         ForgetGathered();
     }
 
-    /// <summary>Completes an append that the caller has written, once the offset is committed.</summary>
-    public void AwaitCommit(Append append, Offset lastOffset, in LogSafety log)
+    /// <summary>Completes an append that the caller has written, once its last offset is committed.</summary>
+    public void AwaitCommit(Append append, Offset firstOffset, Offset lastOffset, in LogSafety log)
     {
-        if (!waits.TryKeep((append, lastOffset), lastOffset, wantsAll: true, log))
+        if (!waits.TryKeep((append, firstOffset), lastOffset, wantsAll: true, log))
         {
-            Answer(append, lastOffset, log);
+            Answer(append, firstOffset, log);
         }
     }
 

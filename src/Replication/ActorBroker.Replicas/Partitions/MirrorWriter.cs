@@ -26,6 +26,24 @@ internal readonly struct MirrorWriter(ReplicaContext replica, AppendQueue append
         }
     }
 
+    /// <summary>
+    /// Responds to a local write. The retry of a batch that was stored before the topic became read-only succeeds, because
+    /// after an error the application would send the records to the other cluster again.
+    /// </summary>
+    public void RejectUnlessStored(Append append, in AppendOutcome rejection)
+    {
+        if (RecordBatchView.TryRead(append.Batches.Span, out var batch, out _)
+            && replica.Log.FindDuplicate(batch.Bytes) is { } first && IsStoredAt(first, batch))
+        {
+            appends.AwaitCommit(append, first, first + batch.LastOffsetDelta, replica.Safety);
+            writer.RequestFlush();
+        }
+        else
+        {
+            append.Complete(rejection);
+        }
+    }
+
     /// <param name="sealEpoch">The first leader epoch without mirrored batches.</param>
     public void Seal(SealMirror request, int sealEpoch)
     {
@@ -65,6 +83,27 @@ internal readonly struct MirrorWriter(ReplicaContext replica, AppendQueue append
             request.Refuse(e is DiskFullException ? ReplicaError.DiskFull : ReplicaError.Offline, e.Message);
             replica.Fail(e);
             return false;
+        }
+    }
+
+    /// <summary>Compares the content, because a local producer can have the id and sequence of one of the source's.</summary>
+    private bool IsStoredAt(Offset offset, RecordBatchView batch)
+    {
+        var slice = replica.Log.View.Read(offset, 1, LogEnd, atLeastOneBatch: true).Slice;
+        try
+        {
+            return !slice.IsEmpty && RecordBatchView.TryRead(slice.ToArray(), out var stored, out _)
+                && stored.Payload.SequenceEqual(batch.Payload)
+                && (stored.BaseTimestamp == batch.BaseTimestamp || stored.TimestampType == TimestampType.LogAppendTime);
+        }
+        catch (IOException e)
+        {
+            replica.Fail(e);
+            return false;
+        }
+        finally
+        {
+            slice.Release();
         }
     }
 
@@ -123,7 +162,7 @@ internal readonly struct MirrorWriter(ReplicaContext replica, AppendQueue append
 
     private void ReplyWhenCommitted<T>(ReplicaQuestion<T> request, T response)
     {
-        appends.AwaitCommit(new PendingResponse<T>(request, response), LogEnd - 1, replica.Safety);
+        appends.AwaitCommit(new PendingResponse<T>(request, response), Offset.Unknown, LogEnd - 1, replica.Safety);
         writer.RequestFlush();
     }
 

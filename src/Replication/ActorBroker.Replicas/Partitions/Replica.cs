@@ -105,7 +105,7 @@ internal sealed class Replica
         }
         else if (context.Known.Mirror?.Reject(context.Partition.Id.Topic, IsMarker(append)) is { } rejection)
         {
-            append.Complete(rejection);
+            MirrorWriter.RejectUnlessStored(append, rejection);
         }
         else if (leader?.ReasonToRefuse(append.Acks) is { } refused)
         {
