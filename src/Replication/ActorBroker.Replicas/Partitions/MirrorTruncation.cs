@@ -31,7 +31,9 @@ internal static class MirrorTruncation
         var log = replica.Log;
         var before = log.View;
         // Compaction may have dropped a key's older value for a record that is now removed. Only a new copy restores it.
-        var isCompacted = log.Config.Compacts && Offset.Max(log.FirstDirtyOffset, log.Compaction.TombstoneWatermark) > end;
+        // Every closed segment counts as compacted, because a crash loses the cleaner's latest progress.
+        var activeSegment = before.Content.Segments[^1].BaseOffset;
+        var isCompacted = log.Config.Compacts && Offset.Max(activeSegment, log.Compaction.TombstoneWatermark) > end;
         if (isCompacted || end <= before.LogStartOffset)
         {
             log.TruncateFullyAndStartAt(Offset.Min(end, before.LogStartOffset));

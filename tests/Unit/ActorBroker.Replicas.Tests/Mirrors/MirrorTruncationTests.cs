@@ -72,9 +72,10 @@ public sealed class MirrorTruncationTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task A_replica_that_compacted_past_the_offset_is_copied_again(int node)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(1, true)]
+    public async Task A_replica_that_compacted_past_the_offset_is_copied_again(int node, bool crashes)
     {
         await using var mirror = await Start(2, ("cleanup.policy", "compact"), ("segment.ms", "1"));
         await mirror.Append(Batch(0, "k=old"), Batch(1, "a"));
@@ -86,6 +87,10 @@ public sealed class MirrorTruncationTests
         job!.Run(default);
         await compacted.Ask(new EndCompaction(job, null));
         Assert.Equal(["a", "k=lost", "lost"], TestAppend.ReadAll(compacted));
+        if (crashes)
+        {
+            await mirror.RestartAndElect(node);
+        }
 
         await mirror.Truncate(2);
         await mirror.Append(Batch(0, "k=old"), Batch(1, "a"), Batch(2, "b"));
