@@ -17,5 +17,6 @@ internal static class MirroringBinder
         SyncIntervalMs = read.Int("mirroring.sync-interval"),
         StatusTimeoutMs = read.Int("mirroring.status-timeout"),
         PromoteQuietMs = read.Int("mirroring.promote-quiet-period"),
+        AllowedLocations = read.List("mirroring.allowed-locations"),
     };
 }

@@ -358,6 +358,7 @@ internal static class SettingKeys
         Time("mirroring.sync-interval", 10, int.MaxValue),
         Time("mirroring.status-timeout", 100, 60L * Minute),
         Time("mirroring.promote-quiet-period", 0, 60L * Minute),
+        new("mirroring.allowed-locations", SettingKind.List),
 
         Time("producers.id-expiration", 1, int.MaxValue, "producer.id.expiration.ms"),
         Time("producers.id-expiration-check-interval", 1, int.MaxValue, "producer.id.expiration.check.interval.ms"),

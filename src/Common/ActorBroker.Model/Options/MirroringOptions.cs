@@ -22,4 +22,6 @@ internal sealed record MirroringOptions
     public int StatusTimeoutMs { get; init; } = 5_000;
 
     public int PromoteQuietMs { get; init; } = 500;
+
+    public IReadOnlyList<string> AllowedLocations { get; init; } = [];
 }

@@ -31,6 +31,32 @@ internal static class SourceClientOptions
             .. settings.Properties.Values,
             new("bootstrap.servers", settings.Source),
         ];
-        return ClientOptions.FromProperties(properties);
+        var values = new PropertyValues(properties);
+        foreach (var name in ClientPropertyNames.Connecting.Where(static name => name.Split('.')[^1] is "location" or "url"))
+        {
+            DemandAllowed(name, values.Text(name), limits);
+        }
+
+        var options = ClientOptions.FromProperties(properties);
+        if (options.Security?.Sasl?.Kerberos is { } kerberos)
+        {
+            DemandAllowed("The keytab", kerberos.KeyTab, limits);
+            DemandAllowed("The ticket cache", kerberos.TicketCache, limits);
+            if (kerberos is { KeyTab: null, TicketCache: null })
+            {
+                throw new ArgumentException("GSSAPI needs a keytab or ticket cache that is listed in mirroring.allowed-locations.");
+            }
+        }
+
+        return options;
+    }
+
+    /// <summary>Otherwise a link could authenticate with the node's own keys, or make the node post to any URL.</summary>
+    private static void DemandAllowed(string subject, string? location, MirroringOptions limits)
+    {
+        if (location is not null && !limits.AllowedLocations.Contains(location))
+        {
+            throw new ArgumentException($"{subject} is not allowed. Add its value to mirroring.allowed-locations on every broker.");
+        }
     }
 }
