@@ -15,6 +15,7 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
     {
         var wanted = Select(source).ToHashSet();
         var local = image.Acls.ById.Select(static entry => new NewAcl(entry.Key, entry.Value with { DecimalRange = null })).ToList();
+        wanted.UnionWith(OfMovedClients(local.ConvertAll(static entry => entry.Acl)));
         var create = wanted.Except(local.Select(static entry => entry.Acl)).Where(IsFollowed).OrderBy(IsAllow);
         var delete = local.Where(entry => !wanted.Contains(entry.Acl) && entry.Id == IdOf(entry.Acl)).Select(static entry => entry.Acl);
         return ([.. create.Select(acl => new NewAcl(IdOf(acl), acl))], [.. delete.Where(IsFollowed).OrderByDescending(IsAllow)]);
@@ -64,6 +65,15 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
             _ => false,
         }).ToList();
         return [.. topics, .. others, .. DenialsOf(others, source)];
+    }
+
+    /// <summary>Returns the group and transactional id ACLs of the principals that use a switched topic.</summary>
+    private List<Acl> OfMovedClients(List<Acl> local)
+    {
+        var moved = local.Where(acl => IsAllow(acl) && !IsFollowed(acl)).Select(static acl => acl.Principal).ToHashSet();
+        var grants = local.FindAll(
+            acl => IsAllow(acl) && acl.ResourceType is ResourceType.Group or ResourceType.TransactionalId && moved.Contains(acl.Principal));
+        return [.. grants, .. DenialsOf(grants, local)];
     }
 
     private Acl AddPrefix(Acl acl) => IsWildcard(acl.Pattern) && link.Settings.Prefix != ""

@@ -46,6 +46,19 @@ public sealed class MirrorAclPlannerTests
         Assert.Equal(Parse(deleted), Plan(image, Link, "").Delete);
     }
 
+    [Theory]
+    [InlineData(false, 4)]
+    [InlineData(true, 0)]
+    public void A_client_that_has_moved_keeps_its_acls_when_the_source_locks_it_out(bool isSwitched, int deleted)
+    {
+        var source = "Allow Topic orders, Allow TransactionalId tx+, Deny TransactionalId tx1, Allow Group app-1";
+        var image = Plan(Image("orders"), Link, source).Create.Aggregate(
+            Image("orders", isSwitched ? MirrorState.Stopped : MirrorState.Mirroring),
+            (before, copy) => before.Apply(new AclCreated(copy.Id, copy.Acl)));
+
+        Assert.Equal(deleted, Plan(image, Link, "").Delete.Length);
+    }
+
     private static (NewAcl[] Create, Acl[] Delete) Plan(ClusterImage image, ClusterLink link, string source) =>
         new MirrorAclPlanner(image, link, new LinkScope(link.Settings, new())).Plan(Parse(source));
 
