@@ -20,7 +20,9 @@ internal sealed class LinkPrinter(CommandContext context, bool asJson)
         from topic in link.Topics
         from one in topic.Partitions
         where one.StopReason is not null
-        select $"{topic.Name}-{one.Partition} is stopped ({one.StopReason}): {one.Error}{Environment.NewLine}  To resolve it: {one.Remedy}";
+        select $"{topic.Name}-{one.Partition} is stopped ({one.StopReason}): {one.Error}{Environment.NewLine}  To resolve it: {one.Remedy}"
+            + (one.StopReason == "topic-deleted" ? "" : $"{Environment.NewLine}  To keep this cluster's records and stop mirroring: "
+                + $"actorbroker links --failover --link {link.Name} --topic {topic.Name}");
 
     public void List(List<ClusterLinkDescription> links) => Show(links, () => context.Table(
         ["LINK", "SOURCE", "STATE", "#TOPICS", "#STOPPED", "#LAG", "#LAG-SECONDS"],

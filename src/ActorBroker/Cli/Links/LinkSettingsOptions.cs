@@ -64,6 +64,7 @@ internal sealed class LinkSettingsOptions
 
     // The error does not quote the text, which may be a password.
     private Property Parse(string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]
+        && name.Trim().All(static character => char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or '-')
         ? new(name.Trim(), value, ClientPropertiesFile.NoLine)
         : throw CommandException.Usage($"{properties.Name}: expected name=value.");
 

@@ -17,7 +17,8 @@ internal sealed class LinkSwitchRun(LinkCall call, ClusterLinkAction action)
     };
 
     private string HowToContinue => action == ClusterLinkAction.Promote
-        ? $"The promotion stays in progress. Repeat the command to follow it, or cancel it with --resume --link {call.Link}."
+        ? "The promotion stays in progress, and completes as soon as the source's producers pause. "
+            + $"Repeat the command to follow it, or cancel it with --resume --link {call.Link}."
         : "The switch is not complete. Repeat the command to continue it.";
 
     public async Task RunAsync(bool isConfirmed, long timeoutMs)

@@ -88,11 +88,20 @@ internal sealed class ClusterLinkEditor(MirroringContext context, LinkFollowing 
     private async Task<ClusterLinkResult> PreviewAsync(ClusterLink link, SourceProbe source, CancellationToken cancellation)
     {
         var (created, warnings) = await source.QueryAsync(token => following.PreviewAsync(link, token), cancellation).ConfigureAwait(false);
-        var names = MirrorView.AllOf(context.Cluster.Image, link).Where(static topic => topic.Mirror.IsReadOnly)
-            .Select(static topic => topic.Name).Union(created.Select(static mirror => mirror.Topic.Name)).ToList();
-        if (names.Count == 0 && warnings.Count == 0 && !link.IsSwitched)
+        var scope = new LinkScope(link.Settings, context.BrokerOptions);
+        var existing = MirrorView.AllOf(context.Cluster.Image, link).FindAll(static topic => topic.Mirror.IsReadOnly);
+        var names = existing.Select(static topic => topic.Name).Union(created.Select(static mirror => mirror.Topic.Name));
+        var sources = existing.Select(static topic => topic.Mirror.SourceName).Concat(created.Select(static mirror => mirror.SourceName));
+        if (!sources.Any(scope.MatchesPattern) && warnings.Count == 0 && !link.IsSwitched)
         {
-            warnings.Add($"No source topic matches '{link.Settings.Topics}' yet, or the link's user may not describe it.");
+            warnings.Add($"No source topic matches '{link.Settings.Topics}' yet, or the link's user may not describe it. "
+                + "The pattern is a regular expression for whole names, such as 'orders.*|payments'.");
+        }
+
+        if (existing.FindAll(topic => scope.LocalNameOf(topic.Mirror.SourceName) is null) is [var first, ..] excluded)
+        {
+            warnings.Add(
+                $"{excluded.Count} mirror(s), such as '{first.Name}', no longer match, but continue until you switch or delete them.");
         }
 
         if (link.IsSwitched)

@@ -43,7 +43,8 @@ internal static class ClusterLinkSettingsText
         if ((after.Source != before.Source || after.Properties != before.Properties)
             && before.Properties.Values.Keys.FirstOrDefault(name => IsSentToSource(name) && !edits!.ContainsKey(name)) is { } secret)
         {
-            throw Invalid($"Stored credentials are not reused when the source's address or properties change. Set {secret} again.");
+            throw Invalid($"Stored credentials are not reused when the source's address or properties change. Set {secret} again, "
+                + "or remove it with --delete-source-property.");
         }
 
         return after;

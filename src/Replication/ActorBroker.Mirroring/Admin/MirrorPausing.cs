@@ -49,6 +49,15 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
         var image = context.Cluster.Image;
         var link = call.LinkIn(image);
         var topics = call.TopicsIn(image).FindAll(static topic => topic.State is not (MirrorState.Sealing or MirrorState.Stopped));
+        var tooLate = call.TopicsIn(image).ExceptBy(topics.Select(static topic => topic.Name), static topic => topic.Name).ToList()
+            is [var first, ..] switched
+            ? $"{switched.Count} topic(s), such as '{first.Name}', are already switched to this cluster, which --resume cannot undo."
+            : null;
+        if (tooLate is not null && topics.Count == 0 && !(link.IsPaused && call.IsForWholeLink))
+        {
+            throw Rejected(tooLate);
+        }
+
         if (link.IsPaused && !call.IsForWholeLink)
         {
             throw Rejected($"The whole link is paused. Resume it with: actorbroker links --resume --link {link.Name}");
@@ -82,7 +91,7 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
             [.. topics.Select(static topic => topic.Name)],
             [.. topics.SelectMany(StoppedPartitionsOf)
                 .Select(static id => new MirrorPartitionOutcome(id.Topic, id.Partition, null, null, 0, 0))],
-            [], [.. cancelled.OfType<string>()]);
+            [], [.. cancelled.Append(tooLate).OfType<string>()]);
     }
 
     private async Task<ClusterLinkResult> ResolveAsync(ClusterLinkCall call)

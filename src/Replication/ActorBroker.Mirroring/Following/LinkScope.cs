@@ -22,8 +22,10 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     {
         var name = settings.Prefix + sourceTopic;
         var isReserved = IsInternal(sourceTopic) || IsInternal(name) || serviceTopics.Contains(name);
-        return !isReserved && (name == options.Registry.Topic || topics.IsMatch(sourceTopic)) ? name : null;
+        return !isReserved && (name == options.Registry.Topic || MatchesPattern(sourceTopic)) ? name : null;
     }
+
+    public bool MatchesPattern(string sourceTopic) => topics.IsMatch(sourceTopic);
 
     public bool HasGroup(string group) => settings.Groups != "" && groups.IsMatch(group);
 

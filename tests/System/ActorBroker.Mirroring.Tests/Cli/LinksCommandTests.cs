@@ -113,6 +113,7 @@ public sealed class LinksCommandTests : IDisposable
         await shell.LinksAsync("--resume");
         await Eventually.Holds(async () => (await shell.LinksAsync("--describe")).Contains("orders-0 is stopped"));
         Assert.Contains("To resolve it", await shell.LinksAsync("--wait", 1));
+        Assert.Contains("--failover --link east --topic orders", await shell.LinksAsync("--describe"));
         var remedy = Regex.Match((await shell.RunAsync("doctor", 1)).Out, "Run actorbroker (.*) to resolve it");
         await shell.RunAsync(remedy.Groups[1].Value);
         await clusters.CaughtUpAsync("orders");
@@ -169,6 +170,7 @@ public sealed class LinksCommandTests : IDisposable
             ("--alter", "requires a setting"),
             ("--alter --bandwidth 10Mbit", "expected bytes per second"),
             ("--alter --source-property sasl.pasword=x", "--source-property: sasl.pasword is unknown"),
+            ("--alter --source-property sasl.password:c2VjcmV0==", "expected name=value"),
             ("--promote --truncate", "--truncate cannot be used with --promote"),
             ("--resume --skip-gap --truncate", "mutually exclusive"),
             ("--wait --max-lag -1", "must not be negative"),
