@@ -1,5 +1,6 @@
 using ActorBroker.Faults;
 using ActorBroker.Faults.Brokers;
+using ActorBroker.Faults.Mirroring;
 using ActorBroker.Faults.Progress;
 using ActorBroker.Faults.Registry;
 using ActorBroker.Faults.Runtime;
@@ -25,7 +26,10 @@ return new Suite(options, args.Contains("--short")).Run((minutes, args.Contains(
     (0, true, _) => TransactionScenarios.All,
     (0, _, true) => ShareScenarios.All,
     (0, _, _) =>
-        [.. RuntimeScenarios.All, .. BrokerScenarios.All, .. TransactionScenarios.All, .. ShareScenarios.All, .. progress, registry],
+    [
+        .. RuntimeScenarios.All, .. BrokerScenarios.All, .. TransactionScenarios.All, .. ShareScenarios.All, .. progress, registry,
+        MirroringScenario.Scenario,
+    ],
     (_, true, _) => [TransactionScenarios.Random(time)],
     (_, _, true) => [ShareScenarios.Random(time)],
     _ => [BrokerScenarios.Random(time)],

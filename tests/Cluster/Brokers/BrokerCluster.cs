@@ -45,6 +45,10 @@ internal sealed class BrokerCluster : IDisposable
         }
     }
 
+    /// <summary>Gets the path of the program under test.</summary>
+    public static string Executable =>
+        Environment.GetEnvironmentVariable("ACTORBROKER") ?? Path.GetFullPath("artifacts/actorbroker/actorbroker");
+
     public int Size { get; }
 
     public int Controllers { get; }
@@ -157,7 +161,7 @@ internal sealed class BrokerCluster : IDisposable
     {
         List<string> command =
         [
-            .. network.CommandPrefix(id), .. clocks?.CommandPrefix(id) ?? [], Environment.GetEnvironmentVariable("ACTORBROKER") ?? Path.GetFullPath("artifacts/actorbroker/actorbroker"), "start",
+            .. network.CommandPrefix(id), .. clocks?.CommandPrefix(id) ?? [], Executable, "start",
             .. Size == 1 ? Array.Empty<string>() : ["--config", Path.GetFullPath("hocon/cluster.conf")],
             "--data-dir", DataOf(id), "--listener", $"{network.AddressOf(id)}:{ClientPort}",
         ];
