@@ -1,9 +1,12 @@
 using ActorBroker.Client;
-using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Records;
 using ActorBroker.Testing;
+using AlterMirrors = ActorBroker.Metadata.AlterMirrors;
+using MirrorPartition = ActorBroker.Metadata.MirrorPartition;
+using MirrorPartitionChange = ActorBroker.Metadata.MirrorPartitionChange;
+using MirrorState = ActorBroker.Metadata.MirrorState;
 
 namespace ActorBroker.Mirroring.Tests;
 
@@ -79,8 +82,8 @@ public sealed class ReadOnlyMirrorTests
         batch.Append(createdMs + 1, default, new[] { (byte)value });
         var request = new ProduceRequest { Acks = -1, TimeoutMs = 30_000 };
         request.TopicData = [new() { Name = "orders", PartitionData = [new() { Records = new MemoryRecords(batch.BuildArray()) }] }];
-        using var client = new Client.ClusterClient(new() { BootstrapServers = cluster.BootstrapServers }, autoCreateTopics: false);
-        var connection = await client.ConnectAsync(cluster.Nodes[0].Id, Client.ConnectionPurpose.General, default);
+        using var client = new ClusterClient(new() { BootstrapServers = cluster.BootstrapServers }, autoCreateTopics: false);
+        var connection = await client.ConnectAsync(cluster.Nodes[0].Id, ConnectionPurpose.General, default);
         var response = (await connection.SendAsync<ProduceResponse>(request, default)).Responses[0].PartitionResponses[0];
         return (response.ErrorCode, response.BaseOffset);
     }
