@@ -1,8 +1,12 @@
 using ActorBroker.Client;
-using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Testing;
+using AlterClusterLink = ActorBroker.Metadata.AlterClusterLink;
+using ClusterLinkProperties = ActorBroker.Metadata.ClusterLinkProperties;
+using ClusterLinkSettings = ActorBroker.Metadata.ClusterLinkSettings;
+using MirrorPartition = ActorBroker.Metadata.MirrorPartition;
+using MirrorStopReason = ActorBroker.Metadata.MirrorStopReason;
 
 namespace ActorBroker.Mirroring.Tests;
 
@@ -130,13 +134,13 @@ public sealed class MirrorFetchTests
     public async Task Fetching_waits_while_the_owner_may_not_write()
     {
         await using var clusters = await StartAsync(target: options => options.User("admin", "secret").User("alice", "secret")
-            .Acl(new(AclResource.Cluster, "User:alice", Client.AclOperation.All))
-            .Acl(new(new(AclResourceType.Topic, Topic), "User:alice", Client.AclOperation.All)));
+            .Acl(new(AclResource.Cluster, "User:alice", AclOperation.All))
+            .Acl(new(new(AclResourceType.Topic, Topic), "User:alice", AclOperation.All)));
         await clusters.LinkAsync(Topic, owner: "User:alice");
         await clusters.CaughtUpAsync(Topic);
-        var denial = new AclBinding(new(AclResourceType.Topic, Topic), "User:alice", Client.AclOperation.Write)
+        var denial = new AclBinding(new(AclResourceType.Topic, Topic), "User:alice", AclOperation.Write)
         {
-            Permission = Client.AclPermission.Deny,
+            Permission = AclPermission.Deny,
         };
 
         await clusters.Target.Admin.Acls.CreateAsync([denial]);
@@ -144,7 +148,7 @@ public sealed class MirrorFetchTests
         await clusters.ProduceAsync(Topic, 10);
         Assert.Empty(await clusters.Target.RecordsAsync(Topic));
 
-        await clusters.Target.Admin.Acls.DeleteAsync([Client.AclFilter.Of(denial)]);
+        await clusters.Target.Admin.Acls.DeleteAsync([AclFilter.Of(denial)]);
         await AssertIdenticalAsync(clusters);
     }
 
