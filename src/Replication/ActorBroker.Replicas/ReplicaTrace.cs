@@ -133,6 +133,10 @@ internal static partial class ReplicaTrace
         + "{Epoch} has not completed its transaction")]
     public static partial void HeldBack(ILogger logger, TopicPartition partition, Offset offset, ProducerId producer, ProducerEpoch epoch, DateTimeOffset since);
 
+    [LoggerMessage(5310, LogLevel.Warning,
+        "{Partition}: the new leader's log ends at offset {LogEnd}, below its remote segments; continuing after them at offset {Offset}")]
+    public static partial void ContinuesAfterRemoteLog(ILogger logger, TopicPartition partition, Offset logEnd, Offset offset);
+
     [LoggerMessage(5305, LogLevel.Information, "{Count} recovered logs were synced; their recovery points were written")]
     public static partial void RecoverySynced(ILogger logger, int count);
 }

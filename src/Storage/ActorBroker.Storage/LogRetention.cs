@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Storage.Appending;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Epochs;
@@ -14,11 +15,18 @@ namespace ActorBroker.Storage;
 /// <param name="LogStartOffset">The log start afterwards.</param>
 public readonly record struct RetentionResult(int Segments, long Bytes, Offset LogStartOffset);
 
+/// <summary>The limits on the local part of a tiered log; -1 means no limit.</summary>
+/// <param name="CopiedEnd">The offset below which all records are in the remote store.</param>
+/// <param name="MayRoll">Whether to close an active segment that exceeds the limits, so that it can be copied.</param>
+internal readonly record struct LocalRetention(long Ms, long Bytes, Offset CopiedEnd, bool MayRoll);
+
 /// <summary>Takes the oldest segments out of a log by retention.ms, retention.bytes and the log start offset: whole segments only, and never what the high
 /// watermark has not passed.</summary>
 internal sealed class LogRetention(
     DirectoryState state, LogSegments segments, LogBounds offsets, SegmentRolling rolling, EpochHistory epochs, ProducerState producers)
 {
+    private Offset FirstLocalOffset => Offset.Max(offsets.Start, segments.BaseOffset);
+
     public RetentionResult Apply(LogConfig config, long nowMs)
     {
         if (segments.Active.Size > 0 && rolling.IsOld(nowMs, config, nowMs))
@@ -45,20 +53,19 @@ internal sealed class LogRetention(
         return new RetentionResult(count, bytes, offsets.Start);
     }
 
-    /// <summary>
-    /// Deletes the segments that exceed the local limits and end at or below <paramref name="copiedEnd"/>, without moving
-    /// the log start offset. Closes an active segment that exceeds the limits, so that it can be copied.
-    /// </summary>
-    public void ApplyLocal(LogConfig limits, Offset copiedEnd, long nowMs)
+    /// <summary>Deletes the copied segments that exceed the limits, without moving the log start offset.</summary>
+    public void ApplyLocal(LocalRetention limits, long nowMs)
     {
-        var count = CountExpired(limits, nowMs);
+        var config = new LogConfig { CleanupPolicy = CleanupPolicy.Delete, RetentionMs = limits.Ms, RetentionBytes = limits.Bytes };
+        var count = CountExpired(config, nowMs);
         // While older segments wait for their copies, a roll would only add small segments.
-        if (count == segments.All.Length && (segments.Active.BaseOffset > Offset.Max(copiedEnd, offsets.Start) || !rolling.TryRoll()))
+        var mayRoll = limits.MayRoll && segments.Active.BaseOffset <= Offset.Max(limits.CopiedEnd, FirstLocalOffset);
+        if (count == segments.All.Length && !(mayRoll && rolling.TryRoll()))
         {
             count--;
         }
 
-        while (count > 0 && segments.All[count].BaseOffset > copiedEnd)
+        while (count > 0 && segments.All[count].BaseOffset > limits.CopiedEnd)
         {
             count--;
         }

@@ -13,11 +13,11 @@ internal sealed class LogTiers(
     PartitionLog log, LogSegments segments, LogBounds offsets, EpochHistory epochs, ProducerState producers, LogFlusher flusher)
 {
     /// <inheritdoc cref="LogRetention.ApplyLocal"/>
-    public void ApplyLocalRetention(long retentionMs, long retentionBytes, Offset copiedEnd, long nowMs)
+    public void ApplyLocalRetention(LocalRetention limits, long nowMs)
     {
         try
         {
-            log.Retention.ApplyLocal(log.Config with { RetentionMs = retentionMs, RetentionBytes = retentionBytes }, copiedEnd, nowMs);
+            log.Retention.ApplyLocal(limits, nowMs);
         }
         finally
         {

@@ -34,6 +34,22 @@ public sealed partial class DirectoriesTests
         Assert.Equal(56, moved.Append(Batches.Plain(), new LeaderEpoch(2), nowMs).FirstOffset.Value);
     }
 
+    [Fact]
+    public void A_tiered_replica_keeps_its_remote_part_when_it_moves()
+    {
+        using var manager = Open();
+        var log = manager.GetOrCreate(Partition, Id, LogConfig.Default);
+        Append(log, 5);
+        log.SetHighWatermark(log.View.LogEndOffset);
+        log.Tiers.ApplyLocalRetention(new(Ms: -1, Bytes: 0, new Offset(5), MayRoll: true), nowMs);
+        log.Append(Batches.Plain(), new LeaderEpoch(2), nowMs);
+
+        var moved = manager.CompleteMove(manager.BeginMove(log, Other(manager, log))!, nowMs).View;
+
+        Assert.Equal((0, 5, 6), (moved.LogStartOffset.Value, moved.LocalStartOffset.Value, moved.LogEndOffset.Value));
+        Assert.Equal(log.View.LeaderEpochs.Entries.ToArray(), moved.LeaderEpochs.Entries.ToArray());
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

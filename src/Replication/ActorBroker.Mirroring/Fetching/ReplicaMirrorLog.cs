@@ -3,10 +3,10 @@ using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Mirroring.Fetching;
 
-/// <summary>The log of a local replica, including its uncommitted end.</summary>
+/// <summary>The local part of a replica's log, including its uncommitted end.</summary>
 internal sealed class ReplicaMirrorLog(Partition replica) : IMirrorLog
 {
-    public long StartOffset => Known(replica.LogStartOffset);
+    public long StartOffset => Known(replica.Log?.View.LocalStartOffset ?? Offset.Unknown);
 
     public long EndOffset => Known(replica.LogEndOffset);
 

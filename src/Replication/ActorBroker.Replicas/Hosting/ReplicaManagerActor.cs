@@ -140,6 +140,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
     private void OnChanges(ClusterImage image, ImmutableArray<MetadataEvent> changes)
     {
         var assigned = new HashSet<TopicIdPartition>();
+        var tiered = new HashSet<Partition>();
         var configured = new HashSet<ConfigResource>();
         foreach (var change in changes)
         {
@@ -156,6 +157,12 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
                     break;
                 case MirrorPartitionSet mirror:
                     assigned.Add(new TopicIdPartition(mirror.Topic, mirror.Index));
+                    break;
+                case IRemoteLogEvent remote when replicas.Find(remote.Partition) is { } replica:
+                    tiered.Add(replica);
+                    break;
+                case RemoteTopicDiscarded discarded:
+                    tiered.UnionWith(replicas.Of(discarded.Id));
                     break;
                 // Epochs and fences of a broker are news for the replicas that replicate with it.
                 case BrokerRegistered broker:
@@ -177,6 +184,11 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         }
 
         Reconfigure(image, configured);
+        foreach (var partition in tiered)
+        {
+            partition.Replica.Tell(ReplicaActor.RemoteLogChanged.Instance, Self);
+        }
+
         foreach (var id in assigned)
         {
             if (image.FindTopic(id.TopicId) is { } topic)
@@ -233,6 +245,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
             ?? new Partition(new TopicPartition(topic.Name, assigned.Index), topic.Id, assigned, config, settings.NodeId, mirror)
             {
                 IsNew = isNew, Region = region, Failover = partitions.Failover, Traffic = partitions.Traffic.Enter(topic.Name),
+                Cluster = cluster,
             };
         replicas.Set(partition, assigned.Replicas);
         Begin(partition, PartitionStates.From(image, assigned));

@@ -7,7 +7,7 @@ using ActorBroker.Storage.Files;
 namespace ActorBroker.Replicas.Partitions;
 
 /// <summary>Takes from a replica's log what is no longer wanted: by retention, by request, by compaction.</summary>
-internal sealed class LogUpkeep(ReplicaContext replica)
+internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
 {
     public bool IsCompacting { get; private set; }
 
@@ -64,10 +64,25 @@ internal sealed class LogUpkeep(ReplicaContext replica)
         try
         {
             // A mirror deletes only what is below the log start offset, which follows the source.
+            // In a tiered log, the copier moves it.
             var config = replica.Log.Config;
             replica.Log.ApplyRetention(
-                replica.Partition.MirrorLink is null ? config : config with { RetentionMs = -1, RetentionBytes = -1 },
+                replica.Partition.MirrorLink is null && !tiering.HasCopies ? config : config with { RetentionMs = -1, RetentionBytes = -1 },
                 replica.Settings.WallClockMs());
+            tiering.ApplyLocalRetention(mayRoll: true);
+        }
+        catch (IOException e)
+        {
+            replica.Fail(e);
+        }
+    }
+
+    /// <summary>Frees the space of a finished copy. It never rolls, or each copy of old records would cause the next one.</summary>
+    public void DeleteCopiedSegments()
+    {
+        try
+        {
+            tiering.ApplyLocalRetention(mayRoll: false);
         }
         catch (IOException e)
         {

@@ -86,6 +86,9 @@ public sealed partial class Partition
     /// <summary>Of the node; null where nobody asks (tests).</summary>
     internal FailoverTimeline? Failover { get; init; }
 
+    /// <summary>Gets the node's metadata, for the catalog of remote segments. Null in tests without a node.</summary>
+    internal ClusterState? Cluster { get; init; }
+
     internal PartitionLog? Log => standing.Log;
 
     internal PartitionStanding Standing => standing;

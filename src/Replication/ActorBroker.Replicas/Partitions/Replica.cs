@@ -18,6 +18,7 @@ internal sealed class Replica
     private readonly AppendQueue appends = new();
     private readonly AppendWriter writer;
     private readonly LogUpkeep upkeep;
+    private readonly ReplicaTiering tiering;
     private LeaderShell? leader;
     private FollowerShell? follower;
     private DamageRepair? repair;
@@ -26,6 +27,9 @@ internal sealed class Replica
     /// <summary>The leader epoch in which the log was last checked for a mirror's truncation.</summary>
     private LeaderEpoch truncationCheckedIn = LeaderEpoch.Unknown;
 
+    /// <summary>The leader epoch in which the log was last compared with the remote log.</summary>
+    private LeaderEpoch remoteLogCheckedIn = LeaderEpoch.Unknown;
+
     /// <summary>Whether it leads in the place of another one, and has had no append since.</summary>
     private bool hasTakenOver;
 
@@ -33,7 +37,8 @@ internal sealed class Replica
     {
         this.context = context;
         writer = new AppendWriter(context, appends);
-        upkeep = new LogUpkeep(context);
+        tiering = new ReplicaTiering(context);
+        upkeep = new LogUpkeep(context, tiering);
     }
 
     /// <summary>None until the replica has taken one, and while it cannot.</summary>
@@ -65,6 +70,10 @@ internal sealed class Replica
             leader?.Resign();
             appends.FailAll(AppendOutcome.Failed(ReplicaError.NotLeader));
         }
+        else if (remoteLogCheckedIn != context.LeaderEpoch)
+        {
+            CatchUpWithRemoteLog();
+        }
 
         if (!isReplicated)
         {
@@ -87,6 +96,8 @@ internal sealed class Replica
             // What a crash left unsynced counts only when it is flushed, and no append may come that would ask for it.
             writer.RequestFlush();
         }
+
+        SkipDeletedCopies();
     }
 
     /// <summary>It leads in the place of another one.</summary>
@@ -259,11 +270,18 @@ internal sealed class Replica
     public void Maintain()
     {
         upkeep.ApplyRetention();
+        SkipDeletedCopies();
         TellLogStart();
         if (Role != ReplicaRole.None && Log.CorruptRanges is [var range, ..])
         {
             Repair.OnDamage(range.Offset);
         }
+    }
+
+    public void OnRemoteLogChanged()
+    {
+        upkeep.DeleteCopiedSegments();
+        SkipDeletedCopies();
     }
 
     public void ExpireProducers() => Log.ExpireProducers(context.Settings.WallClockMs());
@@ -297,14 +315,39 @@ internal sealed class Replica
         // The replication cores read the log's offsets only at the start of an epoch.
         if (truncationCheckedIn != context.LeaderEpoch && MirrorTruncation.IsDue(context, mirror))
         {
-            leader?.Resign();
-            follower?.Resign();
-            appends.FailAll(AppendOutcome.Failed(ReplicaError.NotLeader));
+            Resign();
             MirrorTruncation.Apply(context, new Offset(mirror.Partition.TruncateTo));
         }
 
         truncationCheckedIn = context.LeaderEpoch;
         Log.ForgetProducersBelow(mirror.FirstLocalOffset);
+    }
+
+    private void CatchUpWithRemoteLog()
+    {
+        if (tiering.FindLongerHistory() is { } prefix)
+        {
+            Resign();
+            tiering.ContinueAfter(prefix);
+        }
+
+        remoteLogCheckedIn = context.LeaderEpoch;
+    }
+
+    private void SkipDeletedCopies()
+    {
+        if (IsLeading && tiering.FirstAvailableOffset is var first && first > Log.View.LogStartOffset)
+        {
+            upkeep.RaiseLogStart(first);
+            TellLogStart();
+        }
+    }
+
+    private void Resign()
+    {
+        leader?.Resign();
+        follower?.Resign();
+        appends.FailAll(AppendOutcome.Failed(ReplicaError.NotLeader));
     }
 
     private void AdvanceStart(AdvanceMirrorStart request)

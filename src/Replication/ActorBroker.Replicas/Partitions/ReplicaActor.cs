@@ -68,6 +68,12 @@ public sealed class ReplicaActor : UntypedActor
         public static Maintain Instance { get; } = new();
     }
 
+    /// <summary>The catalog of the partition's remote segments has changed.</summary>
+    internal sealed record RemoteLogChanged
+    {
+        public static RemoteLogChanged Instance { get; } = new();
+    }
+
     internal sealed record ExpireProducers
     {
         public static ExpireProducers Instance { get; } = new();
@@ -225,6 +231,9 @@ public sealed class ReplicaActor : UntypedActor
                 break;
             case Maintain:
                 replica.Maintain();
+                break;
+            case RemoteLogChanged:
+                replica.OnRemoteLogChanged();
                 break;
             case ExpireProducers:
                 replica.ExpireProducers();

@@ -126,7 +126,8 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     /// <summary>Takes all segments out of the log; a new one must follow.</summary>
     public void RemoveAll()
     {
-        Remove(All);
+        // Newest first: after a crash in between, the remaining segments still start where the log did.
+        Remove([.. Enumerable.Reverse(All)]);
         Prefix.Delete();
     }
 
