@@ -85,7 +85,8 @@ async function mirror({ browser, base, cluster, check, eventually, get }, source
 
     source.kill(1);
     await click("Fail over");
-    await dialog.getByText("east.stock-0").waitFor();
+    const missing = await dialog.getByRole("row", { name: "east.stock-0" }).getByRole("cell").nth(2).innerText();
+    check("a stopped partition is not reported as complete", ["unknown", "2"].includes(missing), missing);
     check("a preview does not fail over", (await get("/mirrors")).some(({ state }) => ["mirroring", "paused"].includes(state)));
     await inspect("failover");
     await confirm("Fail over", "east");

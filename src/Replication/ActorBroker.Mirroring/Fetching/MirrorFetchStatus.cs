@@ -1,7 +1,7 @@
 namespace ActorBroker.Mirroring.Fetching;
 
 /// <summary>The progress of a mirror partition, as its leader sees it. The reason for a stop is in the cluster image.</summary>
-/// <param name="SourceEndOffset">The source's high watermark in the latest response; -1 before the first response.</param>
+/// <param name="SourceEndOffset">The source's high watermark in the latest response; -1 if it is unknown.</param>
 /// <param name="EndOffset">The local high watermark.</param>
 /// <param name="LagMs">The time since the mirror last had everything that the source had; 0 while it is caught up.</param>
 /// <param name="IsVerified">Whether the end of the local log is known to match the source's current leader.</param>

@@ -43,7 +43,10 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
             {
                 var (end, now) = (context.Partitions.Find(id)?.HighWatermark.Value ?? -1, NowMs(context));
                 var isVerified = !needsRestart && open is { Cursor.IsVerified: true };
-                return new(lag.SourceEndOffset, end, lag.LagMs(end, now), isVerified, error);
+
+                // A paused or stopped partition does not see the source grow, so it cannot claim that nothing is missing.
+                var sourceEnd = !Assignment.IsActive && lag.SourceEndOffset == end ? -1 : lag.SourceEndOffset;
+                return new(sourceEnd, end, lag.LagMs(end, now), isVerified, error);
             }
         }
     }
