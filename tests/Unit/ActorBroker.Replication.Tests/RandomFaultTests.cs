@@ -16,7 +16,11 @@ public class RandomFaultTests
     public void Nothing_committed_is_lost_or_replaced(bool afterFlush) => Check.One(
         Config.QuickThrowOnFailure.WithMaxTest(Rounds), Prop.ForAll<int>(seed => Run(seed, afterFlush)));
 
-    private static void Run(int seed, bool afterFlush)
+    [Fact]
+    public void Nothing_committed_is_lost_when_replicas_delete_copied_records() =>
+        Assert.All(Enumerable.Range(0, Rounds), static seed => Run(seed, afterFlush: seed % 2 == 0, isTiered: true));
+
+    private static void Run(int seed, bool afterFlush, bool isTiered = false)
     {
         var random = new Random(seed);
         var partition = new TestPartition(3, new DurabilityRule(random.Next(1, 3), afterFlush), new LeaderSettings { WindowBytes = 600, ReadBytes = 300, LagTimeMaxMs = 3_000 });
@@ -24,6 +28,11 @@ public class RandomFaultTests
         for (var i = 0; i < Steps; i++)
         {
             Act(partition, random);
+            if (isTiered && random.Next(10) == 0 && Alive(partition, random).Log is var log)
+            {
+                log.LocalStart = new Offset(log.HighWatermark);
+                log.Flushed = Math.Max(log.Flushed, log.HighWatermark);
+            }
         }
 
         Heal(partition);

@@ -13,6 +13,9 @@ public sealed class TestLog : IEpochHistory
 
     public long Start { get; private set; }
 
+    /// <summary>Gets or sets the offset below which the records count as remote and cannot be pushed.</summary>
+    public Offset LocalStart { get; set; }
+
     public long End => Start + records.Count;
 
     public long HighWatermark { get; set; }
@@ -33,9 +36,9 @@ public sealed class TestLog : IEpochHistory
 
     public void Truncate(long to)
     {
-        if (to < Start)
+        if (to < Math.Max(Start, LocalStart.Value))
         {
-            RestartAt(to);
+            RestartAt(Math.Min(to, Start));
             return;
         }
 
@@ -49,11 +52,13 @@ public sealed class TestLog : IEpochHistory
         Flushed = Math.Min(Flushed, End);
     }
 
-    public void RestartAt(long offset)
+    public void RestartAt(long offset, params IReadOnlyList<TestRecord> remote)
     {
         records.Clear();
         assigned = null;
-        Start = HighWatermark = Flushed = offset;
+        records.AddRange(remote);
+        HighWatermark = Flushed = offset;
+        (Start, LocalStart) = (offset - remote.Count, new Offset(offset));
     }
 
     public void MoveStart(long offset)

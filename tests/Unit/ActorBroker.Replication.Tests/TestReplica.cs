@@ -178,6 +178,9 @@ public sealed class TestReplica(TestPartition partition, NodeId node)
         switch (effect.Kind)
         {
             case LeaderEffectKind.SendFetchState: Send(effect.Node, effect.FetchState); break;
+            case LeaderEffectKind.SendTruncate when effect.Truncate.RestartAt:
+                Send(effect.Node, effect.Truncate, Log.Read(Log.Start, effect.Truncate.To.Value));
+                break;
             case LeaderEffectKind.SendTruncate: Send(effect.Node, effect.Truncate); break;
             case LeaderEffectKind.SendHighWatermark: Send(effect.Node, effect.Push); break;
             case LeaderEffectKind.PushTail: Send(effect.Node, effect.Push, Log.Read(effect.Push.From.Value, effect.Push.End.Value)); break;
@@ -191,7 +194,7 @@ public sealed class TestReplica(TestPartition partition, NodeId node)
     private void ReadAndPush(in LeaderEffect effect)
     {
         var from = effect.Push.From.Value;
-        if (from < Log.Start)
+        if (from < Math.Max(Log.Start, Log.LocalStart.Value))
         {
             LeaderCore.Step(new ReadFailed(effect.Node, effect.Push.Stream.Session), Now, leaderEffects);
             return;
@@ -238,10 +241,11 @@ public sealed class TestReplica(TestPartition partition, NodeId node)
                 }
                 else
                 {
-                    Log.RestartAt(effect.Offset.Value);
+                    Log.RestartAt(effect.Offset.Value, incoming);
                 }
 
-                FollowerCore.Step(new Truncated(new(Log.End)), Now, followerEffects);
+                Offset? start = effect.Kind == FollowerEffectKind.RestartAt ? new(Log.Start) : null;
+                FollowerCore.Step(new Truncated(new(Log.End)) { RestartedLogStart = start }, Now, followerEffects);
                 break;
         }
     }

@@ -179,7 +179,8 @@ public sealed class TieredLogTests
     private static void AssertHistory(LogFixture log, int segments)
     {
         Assert.Equal((0, 2 * segments), (log.View.LogStartOffset.Value, log.View.LogEndOffset.Value));
-        Assert.Equal(Enumerable.Range(0, segments).Select(i => new EpochStart(new(i), new(2 * i))), log.View.LeaderEpochs.Entries.ToArray());
+        Assert.Equal(
+            Enumerable.Range(0, segments).Select(i => new EpochStart(new(i), new(2 * i))), log.View.LeaderEpochs.Entries.ToArray());
         Assert.Equal(Enumerable.Range(0, segments), log.Log.DescribeProducers().Select(static producer => (int)producer.Id.Value).Order());
     }
 

@@ -99,14 +99,6 @@ public sealed class LeaderEpochCache
         return LeaderEpoch.Unknown;
     }
 
-    /// <summary>Returns whether the offsets [from, end) of a remote segment with the given epochs belong to this history.</summary>
-    internal bool Matches(ReadOnlySpan<EpochStart> epochs, Offset from, Offset end)
-    {
-        return Within(new LeaderEpochCache(epochs.ToArray())).SequenceEqual(Within(this));
-
-        ReadOnlySpan<EpochStart> Within(LeaderEpochCache cache) => cache.TruncateFromStart(from).TruncateFromEnd(end).Entries;
-    }
-
     /// <summary>Kafka's answer to OffsetForLeaderEpoch: the largest epoch not above <paramref name="requested"/> and the offset where it ended.
     /// Unknown for an epoch that this log has not seen yet; the log end offset for the current one.</summary>
     public EpochEnd EndOffsetFor(LeaderEpoch requested, Offset logEndOffset)

@@ -32,7 +32,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     public LogContent ContentWith(LeaderEpochCache epochs)
     {
         var active = Active;
-        return new LogContent(All, active.Size, active.OffsetIndex.View, active.TimeIndex.View, tail.View, epochs, offsets.End, Prefix.Exists);
+        return new(All, active.Size, active.OffsetIndex.View, active.TimeIndex.View, tail.View, epochs, offsets.End, Prefix.Exists);
     }
 
     /// <summary>Takes over what was found at start.</summary>

@@ -67,7 +67,8 @@ public sealed class TieredReplicationTests : IAsyncLifetime
         await TestAppend.Send(cluster[2].Partition, TestAppend.Transactional(Producer, Epoch, 0, "a"));
         Copy(0, held + 1, epoch: 1);
         await HasOffsets((0, held + 1, held + 1), 1, 2);
-        await TestAppend.Send(cluster[2].Partition, new TransactionMarker(false, 0).ToBatch(Producer.Value, Epoch.Value, 0), fromClient: false);
+        var abort = new TransactionMarker(IsCommit: false, 0).ToBatch(Producer.Value, Epoch.Value, 0);
+        await TestAppend.Send(cluster[2].Partition, abort, fromClient: false);
 
         cluster.Start(3);
         await cluster.HasIsr(1, 2, 3);
@@ -143,8 +144,9 @@ public sealed class TieredReplicationTests : IAsyncLifetime
         }
     }
 
-    private void Copy(long from, long end, int epoch, RemoteSegmentState state = RemoteSegmentState.Finished) => cluster.Change(
-        new RemoteSegmentSet(id, new(Guid.NewGuid(), new(from), new(end), 1, 0, new(epoch), [new(new(epoch), new(from))]) { State = state }));
+    private void Copy(long from, long end, int epoch, RemoteSegmentState state = RemoteSegmentState.Finished) =>
+        cluster.Change(new RemoteSegmentSet(
+            id, new(Guid.NewGuid(), new(from), new(end), 1, 0, new(epoch), [new(new(epoch), new(from))]) { State = state }));
 
     private Task HasOffsets((long Start, long LocalStart, long End) expected, params int[] nodes) =>
         MaintainUntil(view => (view.LogStartOffset.Value, view.LocalStartOffset.Value, view.LogEndOffset.Value) == expected, nodes);
