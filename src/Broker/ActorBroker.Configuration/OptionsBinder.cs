@@ -41,6 +41,7 @@ internal static class OptionsBinder
             Connect = ConnectBinder.Bind(read),
             Sql = SqlOptionsBinder.Bind(read),
             Mirroring = MirroringBinder.Bind(read),
+            Tiering = TieringBinder.Bind(read),
             Http = HttpBinder.Bind(read),
             ClientMetrics = ClientMetricsBinder.Bind(read),
             Topics = Topics(read),

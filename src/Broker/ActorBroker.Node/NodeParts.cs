@@ -88,6 +88,7 @@ internal sealed class NodeParts
         {
             Incarnation = identity.IncarnationId,
             Ledger = ledger,
+            HasRemoteStore = options.Tiering.IsEnabled,
             Restarts = RestartsOf(options.Replicas),
             RetryInterval = retryInterval,
             RepairTimeout = TimeSpan.FromMilliseconds(options.Replicas.RepairTimeoutMs),
@@ -142,6 +143,8 @@ internal sealed class NodeParts
         MaxMovesOfRound = options.Cluster.LeaderRebalanceMaxMoves,
         MaxPartitionsPerRequest = options.Topics.MaxPartitionsPerRequest,
         ClusterId = clusterId,
+        HasRemoteStore = options.Tiering.IsEnabled,
+        MaxRemoteSegments = options.Tiering.MaxSegments,
         MutationBurstMs = (long)options.Quotas.ControllerWindowNum * options.Quotas.ControllerWindowSizeMs,
         Flapping = new FlappingRule(options.Cluster.Flapping.Limit, options.Cluster.Flapping.WindowMs, options.Cluster.Flapping.PauseMs, options.Cluster.Flapping.MaxPauseMs),
     };

@@ -209,6 +209,7 @@ public sealed partial class TestKafka : IAsyncDisposable
         Clocks = new Clocks(TimeProvider.System, clock),
         BeforeHandlers = handlers => faults.Before(handlers, id),
         Wires = wires.Of(id),
+        RemoteStore = options.RemoteStore,
     };
 
     private void ThrowIfDisposed()

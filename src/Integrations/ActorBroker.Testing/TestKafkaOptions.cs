@@ -57,6 +57,9 @@ public sealed class TestKafkaOptions
 
     internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; set; } = ServiceCatalog.Of;
 
+    /// <summary>Gets or sets the replacement for the store of tiered storage.</summary>
+    internal IDisposable? RemoteStore { get; set; }
+
     internal IReadOnlyList<NewTopic> Topics => topics;
 
     internal IReadOnlyList<AclBinding> Acls => acls;

@@ -1,0 +1,144 @@
+using System.Collections.Concurrent;
+using ActorBroker.Model;
+using ActorBroker.Records;
+using ActorBroker.Tiering.Metrics;
+using ActorBroker.Tiering.Stores;
+
+namespace ActorBroker.Tiering.Format;
+
+/// <summary>Reads and writes the object layout. Thread-safe. Every method can throw an <see cref="ObjectStoreException"/>.</summary>
+internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, TieringMetrics metrics, RemoteStoreHealth health)
+{
+    private const int MaxConcurrentDeletes = 8;
+
+    private readonly ConcurrentDictionary<TopicId, byte[]> writtenTopics = new();
+
+    /// <summary>Verifies, indexes and uploads a segment. Returns once both objects are stored and checked.</summary>
+    /// <exception cref="InvalidDataException">The local segment is damaged.</exception>
+    public async Task<SegmentManifest> UploadAsync(SegmentKey key, SegmentSource source, CancellationToken cancellation)
+    {
+        using var request = metrics.Begin(RemoteOperation.Copy, key.Topic.Name, cancellation);
+        var manifest = await Task.Factory.StartNew(
+            () => new SegmentIndexer(key, source, chunkBytes).Build(cancellation),
+            cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        await store.PutAsync(key.Log, new ObjectContent(source.Size, manifest.Crc, source.Read), cancellation).ConfigureAwait(false);
+        await PutAsync(key.Manifest, SegmentManifestCodec.Encode(key, manifest), cancellation).ConfigureAwait(false);
+        request.Complete(source.Size);
+        return manifest;
+    }
+
+    public async Task<SegmentManifest> ReadManifestAsync(SegmentKey key, CancellationToken cancellation)
+    {
+        using var request = metrics.Begin(RemoteOperation.Fetch, key.Topic.Name, cancellation);
+        try
+        {
+            var bytes = await store.GetAsync(key.Manifest, cancellation).ConfigureAwait(false);
+            var manifest = SegmentManifestCodec.Decode(key, bytes);
+            request.Complete(bytes.Length);
+            return manifest;
+        }
+        catch (CorruptObjectException error)
+        {
+            health.OnDamaged(error.Key, error.Message);
+            throw;
+        }
+    }
+
+    /// <summary>Reads consecutive chunks to the start of the destination with one request, and verifies them.</summary>
+    public async Task ReadChunksAsync(
+        SegmentKey key, SegmentManifest manifest, int first, int count, Memory<byte> destination, CancellationToken cancellation)
+    {
+        using var request = metrics.Begin(RemoteOperation.Fetch, key.Topic.Name, cancellation);
+        var (start, last) = (manifest.Chunks[first].Position, manifest.Chunks[first + count - 1]);
+        var bytes = destination[..(int)(last.Position + last.Size - start)];
+        try
+        {
+            await store.ReadAsync(key.Log, start, bytes, cancellation).ConfigureAwait(false);
+            foreach (var chunk in manifest.Chunks.Skip(first).Take(count))
+            {
+                if (Crc32C.Compute(bytes.Span.Slice((int)(chunk.Position - start), chunk.Size)) != chunk.Crc)
+                {
+                    throw new CorruptObjectException(key.Log, $"the chunk that ends before offset {chunk.NextOffset} has a wrong checksum");
+                }
+            }
+        }
+        catch (CorruptObjectException error)
+        {
+            health.OnDamaged(error.Key, error.Message);
+            throw;
+        }
+
+        request.Complete(bytes.Length);
+    }
+
+    /// <summary>Deletes whatever exists of a segment. The manifest goes first, so that it never outlives its batches.</summary>
+    public async Task DeleteAsync(SegmentKey key, CancellationToken cancellation)
+    {
+        using var request = metrics.Begin(RemoteOperation.Delete, key.Topic.Name, cancellation);
+        await store.DeleteAsync(key.Manifest, cancellation).ConfigureAwait(false);
+        await store.DeleteAsync(key.Log, cancellation).ConfigureAwait(false);
+        request.Complete(0);
+    }
+
+    /// <summary>Returns the segments of a topic or a partition that have any object.</summary>
+    public async Task<List<SegmentKey>> ListAsync(TopicKey topic, int? partition, CancellationToken cancellation)
+    {
+        var keys = await ListTreeAsync(partition is { } index ? topic.FolderOf(index) : topic.Folder, cancellation).ConfigureAwait(false);
+        return [.. keys.Select(SegmentKey.Parse).OfType<SegmentKey>().Select(key => key with { Topic = topic }).Distinct()];
+    }
+
+    /// <summary>Deletes all objects of a topic. Its manifest goes first, so that a partly deleted topic cannot be restored.</summary>
+    public async Task DeleteTopicAsync(TopicKey topic, CancellationToken cancellation)
+    {
+        writtenTopics.TryRemove(topic.Id, out _);
+        await store.DeleteAsync(topic.Manifest, cancellation).ConfigureAwait(false);
+        await Parallel.ForEachAsync(
+            await ListTreeAsync(topic.Folder, cancellation).ConfigureAwait(false),
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentDeletes, CancellationToken = cancellation },
+            (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes a topic's manifest, unless this node has recently written the same.</summary>
+    public async Task WriteTopicAsync(TopicKey topic, TopicManifest manifest, CancellationToken cancellation)
+    {
+        var bytes = DocumentEnvelope.Encode(manifest, ArchiveJson.Default.TopicManifest);
+        if (!writtenTopics.TryGetValue(topic.Id, out var written) || !written.AsSpan().SequenceEqual(bytes))
+        {
+            await PutAsync(topic.Manifest, bytes, cancellation).ConfigureAwait(false);
+            writtenTopics[topic.Id] = bytes;
+        }
+    }
+
+    /// <summary>Makes <see cref="WriteTopicAsync"/> write again, because other nodes may have replaced or deleted a manifest.</summary>
+    public void ForgetWrittenTopics() => writtenTopics.Clear();
+
+    public Task WriteLogStartAsync(TopicKey topic, int partition, Offset start, CancellationToken cancellation) => PutAsync(
+        topic.LogStartOf(partition), DocumentEnvelope.Encode(new(start.Value), ArchiveJson.Default.LogStartDocument), cancellation);
+
+    private Task PutAsync(string key, byte[] bytes, CancellationToken cancellation) =>
+        store.PutAsync(key, ObjectContent.Of(bytes), cancellation);
+
+    private async Task<List<string>> ListLevelAsync(string prefix, CancellationToken cancellation)
+    {
+        List<string> keys = [];
+        string? continuation = null;
+        do
+        {
+            (var page, continuation) = await store.ListAsync(prefix, continuation, cancellation).ConfigureAwait(false);
+            keys.AddRange(page);
+        }
+        while (continuation is not null);
+        return keys;
+    }
+
+    private async Task<List<string>> ListTreeAsync(string folder, CancellationToken cancellation)
+    {
+        List<string> keys = [];
+        foreach (var key in await ListLevelAsync(folder, cancellation).ConfigureAwait(false))
+        {
+            keys.AddRange(key.EndsWith('/') && key != folder ? await ListTreeAsync(key, cancellation).ConfigureAwait(false) : [key]);
+        }
+
+        return keys;
+    }
+}

@@ -1,0 +1,45 @@
+using ActorBroker.Tiering.Stores;
+
+namespace ActorBroker.Tiering.Hosting;
+
+/// <summary>Runs the parts of tiered storage on one broker.</summary>
+internal sealed class TieringHost(TieringContext context) : IAsyncDisposable
+{
+    private readonly CancellationTokenSource stopping = new();
+    private readonly List<Task> tasks = [];
+
+    public TieringContext Context => context;
+
+    /// <summary>Starts the background tasks, once the broker has registered.</summary>
+    public void Start()
+    {
+        Run("monitoring", new RemoteStoreMonitor(context).RunAsync);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await stopping.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        context.Store.Dispose();
+    }
+
+    private void Run(string name, Func<CancellationToken, Task> part) => tasks.Add(Task.Run(() => SuperviseAsync(name, part)));
+
+    private async Task SuperviseAsync(string name, Func<CancellationToken, Task> part)
+    {
+        for (var failures = 1; ; failures++)
+        {
+            try
+            {
+                await part(stopping.Token).ConfigureAwait(false);
+                return;
+            }
+            catch (Exception error) when (!stopping.IsCancellationRequested)
+            {
+                RemoteStoreTrace.TaskFailed(context.Log, error, name);
+            }
+
+            await Task.Delay(context.Backoff(failures), context.Time, stopping.Token).ConfigureAwait(false);
+        }
+    }
+}

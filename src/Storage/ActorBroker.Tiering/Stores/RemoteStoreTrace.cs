@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Tiering.Stores;
+
+/// <summary>The log messages of the remote store and its host. Ids: 8750 to 8799.</summary>
+internal static partial class RemoteStoreTrace
+{
+    [LoggerMessage(8750, LogLevel.Warning, "the remote store is unavailable; segments stay on local disks until it returns: {Reason}")]
+    public static partial void Unavailable(ILogger logger, string reason);
+
+    [LoggerMessage(8751, LogLevel.Information, "the remote store is available again")]
+    public static partial void Available(ILogger logger);
+
+    [LoggerMessage(8752, LogLevel.Error, "remote records cannot be served: {Reason}")]
+    public static partial void Damaged(ILogger logger, string reason);
+
+    [LoggerMessage(8753, LogLevel.Error, "the tiering task '{Task}' failed and will restart")]
+    public static partial void TaskFailed(ILogger logger, Exception exception, string task);
+}
