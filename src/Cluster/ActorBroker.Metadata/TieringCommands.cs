@@ -29,7 +29,7 @@ internal sealed record ExpireRemoteLog(RemoteLogFence Fence, Offset LogStartOffs
 /// <summary>Removes discarded segments whose objects are gone. Segments in other states are ignored.</summary>
 internal sealed record ForgetRemoteSegments(TopicIdPartition Partition, ImmutableArray<Guid> SegmentIds) : TieringCommand;
 
-/// <summary>Removes a topic from the catalog, unless it still has segments.</summary>
+/// <summary>Removes a deleted topic whose objects are gone. A topic that exists is ignored.</summary>
 internal sealed record ForgetRemoteTopic(TopicId Topic) : TieringCommand;
 
 /// <param name="Segments">The segments in ascending order of their end offsets.</param>

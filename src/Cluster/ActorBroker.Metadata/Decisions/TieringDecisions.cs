@@ -43,6 +43,12 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
             return Invalid($"Segment {segment.Id} does not extend the remote log of {partition}.");
         }
 
+        var name = draft.Image.TopicNames[partition.TopicId];
+        if (new TieredTopicRules(options, draft.Image, name, draft.Image.ConfigOf(ConfigResource.Topic(name))).DiscardsRemoteData)
+        {
+            return Invalid($"Tiered storage is disabled for topic '{name}'.");
+        }
+
         if (CheckCapacity(draft.Image, 1) is { IsOk: false } full)
         {
             return full;
@@ -50,7 +56,7 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
 
         if (!draft.Image.RemoteTopics.ContainsKey(partition.TopicId))
         {
-            draft.Add(new RemoteTopicAdded(partition.TopicId, draft.Image.TopicNames[partition.TopicId]));
+            draft.Add(new RemoteTopicAdded(partition.TopicId, name));
         }
 
         Set(draft, partition, log.Started, RemoteSegmentState.Deleting);
@@ -108,7 +114,7 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
 
     private static Verdict Forget(Draft draft, TopicId topic)
     {
-        draft.Add(draft.Image.RemoteTopics.GetValueOrDefault(topic) is { SegmentCount: 0 } ? new RemoteTopicRemoved(topic) : null);
+        draft.Add(draft.Image.RemoteTopics.ContainsKey(topic) && draft.Image.FindTopic(topic) is null ? new RemoteTopicRemoved(topic) : null);
         return Verdict.Ok;
     }
 

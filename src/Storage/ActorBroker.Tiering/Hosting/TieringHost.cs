@@ -1,3 +1,4 @@
+using ActorBroker.Tiering.Copying;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Hosting;
@@ -14,6 +15,8 @@ internal sealed class TieringHost(TieringContext context) : IAsyncDisposable
     public void Start()
     {
         Run("monitoring", new RemoteStoreMonitor(context).RunAsync);
+        Run("copying", new RemoteLogManager(context).RunAsync);
+        Run("deleting", new RemoteDeleter(context).RunAsync);
     }
 
     public async ValueTask DisposeAsync()
