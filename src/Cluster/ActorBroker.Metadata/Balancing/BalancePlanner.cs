@@ -1,0 +1,95 @@
+using System.Collections.Immutable;
+using ActorBroker.Model;
+
+namespace ActorBroker.Metadata.Balancing;
+
+/// <summary>Decides where replicas and leaders belong. The same input always gives the same plan.</summary>
+/// <remarks>
+/// The planner is a local search over ranked goals. Every step improves one goal and harms none of a higher rank, so the search
+/// ends. Whether a step is acceptable depends only on the current layout, so planning again after a plan has run finds no step.
+/// The original layout only selects the cheapest of the acceptable steps.
+/// </remarks>
+internal static class BalancePlanner
+{
+    /// <summary>Empties draining and lost brokers, repairs racks and full disks, and evens out the cluster.</summary>
+    public static BalancePlan Rebalance(ClusterLoad cluster, PlannerOptions? options = null)
+    {
+        var layout = new WorkingLayout(cluster, options);
+        var required = new RequiredMoves(layout);
+        while (required.Evacuate() | required.SpreadRacks() | required.RelieveFullDisks()
+            | ReplicaLeveler.Redirect(layout) | ReplicaLeveler.Improve(layout))
+        {
+            // A move can free the space that an earlier step needed.
+        }
+
+        new LeaderLeveler(layout).Level();
+        return layout.ToPlan();
+    }
+
+    /// <summary>Empties draining and lost brokers and copies nothing else. If any replica moves, leaders are evened out too.</summary>
+    public static BalancePlan Drain(ClusterLoad cluster, PlannerOptions? options = null)
+    {
+        var layout = new WorkingLayout(cluster, options);
+        var required = new RequiredMoves(layout);
+        var moved = false;
+        while (required.Evacuate() | ReplicaLeveler.Redirect(layout))
+        {
+            moved = true;
+        }
+
+        if (moved)
+        {
+            new LeaderLeveler(layout).Level();
+        }
+
+        return layout.ToPlan();
+    }
+
+    /// <summary>Moves leaders off the brokers in maintenance. Copies nothing.</summary>
+    public static BalancePlan VacateLeaders(ClusterLoad cluster)
+    {
+        var layout = new WorkingLayout(cluster, null);
+        new LeaderLeveler(layout).Vacate();
+        return layout.ToPlan();
+    }
+
+    /// <summary>Evens out leaders and traffic. Copies nothing.</summary>
+    public static BalancePlan RebalanceLeaders(ClusterLoad cluster, PlannerOptions? options = null)
+    {
+        var layout = new WorkingLayout(cluster, options);
+        new LeaderLeveler(layout).Level();
+        return layout.ToPlan();
+    }
+
+    /// <summary>Adds or removes replicas of one topic. The caller checks the factor against <c>min.insync.replicas</c>.</summary>
+    public static BalancePlan ChangeReplicationFactor(ClusterLoad cluster, string topic, int factor, PlannerOptions? options = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(factor);
+        var layout = new WorkingLayout(cluster, options);
+        var required = new RequiredMoves(layout);
+        while (required.Resize(topic, factor) | ReplicaLeveler.Redirect(layout))
+        {
+            // Redirecting a new replica can free the space that another one needed.
+        }
+
+        return layout.ToPlan();
+    }
+
+    /// <summary>Returns the replicas of new partitions. Inactive brokers are used only if needed, and never as leaders.</summary>
+    /// <param name="brokers">At least <paramref name="factor"/> brokers, of which at least one is active.</param>
+    /// <param name="start">The position of the first leader. Advancing it with every partition spreads small topics.</param>
+    public static IEnumerable<ImmutableArray<int>> Place(IReadOnlyList<BrokerLoad> brokers, int count, int factor, int start)
+    {
+        var ring = new BrokerRing(brokers);
+        var striped = Enumerable.Range(start, count).Select(position => ring.ReplicasAt(position, factor));
+        if (count == 1 || factor == 1 || factor >= ring.ActiveCount)
+        {
+            return striped;
+        }
+
+        // An incomplete round, or racks of different sizes, leave the followers uneven.
+        var cluster = new ClusterLoad(
+            brokers, [.. striped.Select(static (replicas, index) => new PartitionLoad(new TopicPartition("", index), replicas, 0))]);
+        return cluster.After(Rebalance(cluster).Moves).Partitions.Select(static partition => partition.Replicas);
+    }
+}

@@ -1,0 +1,38 @@
+using System.Collections.Immutable;
+
+namespace ActorBroker.Metadata.Balancing;
+
+/// <summary>The starting layout for new partitions: round robin over the brokers, with alternating racks.</summary>
+internal sealed class BrokerRing(IReadOnlyList<BrokerLoad> brokers)
+{
+    private readonly BrokerLoad[] active = Interleave(brokers.Where(static broker => broker.Availability == BrokerAvailability.Active));
+    private readonly BrokerLoad[] reserve = Interleave(brokers.Where(static broker => broker.Availability != BrokerAvailability.Active));
+
+    public int ActiveCount => active.Length;
+
+    public ImmutableArray<int> ReplicasAt(int position, int factor)
+    {
+        // The followers' distance from the leader changes with every round, so that a failed broker's load spreads widely.
+        var (round, leader) = Math.DivRem(position, active.Length);
+        var followers = active.Length - 1;
+        var candidates = Enumerable.Range(round, followers).Select(step => active[(leader + 1 + (step % followers)) % active.Length]).ToList();
+        List<BrokerLoad> chosen = [active[leader]];
+        while (chosen.Count < factor && candidates.Count > 0)
+        {
+            var next = Math.Max(0, candidates.FindIndex(broker => broker.Rack is null || !chosen.Exists(one => one.Rack == broker.Rack)));
+            chosen.Add(candidates[next]);
+            candidates.RemoveAt(next);
+        }
+
+        chosen.AddRange(Enumerable.Range(position, factor - chosen.Count).Select(step => reserve[step % reserve.Length]));
+        return [.. chosen.Select(static broker => broker.Id)];
+    }
+
+    private static BrokerLoad[] Interleave(IEnumerable<BrokerLoad> brokers) =>
+    [
+        .. brokers.GroupBy(static broker => broker.Rack ?? "")
+            .SelectMany(static rack => rack.OrderBy(static broker => broker.Id).Select(static (broker, index) => (broker, index)))
+            .OrderBy(static entry => entry.index).ThenBy(static entry => entry.broker.Rack, StringComparer.Ordinal)
+            .Select(static entry => entry.broker),
+    ];
+}
