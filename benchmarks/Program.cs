@@ -16,6 +16,7 @@ return args switch
     ["links-peer", .. var files] => LinksBenchmark.RunPeer(files),
     ["metrics", ..] => MetricsBenchmark.Run(),
     ["metadata", ..] => MetadataBenchmark.Run(),
+    ["planner", ..] => PlannerBenchmark.Run(),
     ["records", ..] => RecordsBenchmark.Run(),
     ["codecs", .. var rest] => CodecsBenchmark.Run(rest),
     ["replication", .. var rest] => ReplicationBenchmark.Run(rest.FirstOrDefault()),
@@ -26,6 +27,6 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine("usage: Benchmarks actors | authorizer | clients [latency] | cluster | singleton | fetch-waits | links [tls] | metadata | metrics | records | codecs [managed] [NAME] | storage [DIR] | replication [DIR] | testing [growth | seeds | log]");
+    Console.Error.WriteLine("usage: Benchmarks actors | authorizer | clients [latency] | cluster | singleton | fetch-waits | links [tls] | metadata | metrics | planner | records | codecs [managed] [NAME] | storage [DIR] | replication [DIR] | testing [growth | seeds | log]");
     return 2;
 }
