@@ -31,10 +31,8 @@ internal static class MirrorTruncation
         var log = replica.Log;
         var before = log.View;
         // Compaction may have dropped a key's older value for a record that is now removed. Only a new copy restores it.
-        // Every closed segment counts as compacted, because a crash loses the cleaner's latest progress.
-        var activeSegment = before.Content.Segments[^1].BaseOffset;
-        var isCompacted = log.Config.Compacts && Offset.Max(activeSegment, log.Compaction.TombstoneWatermark) > end;
-        if (isCompacted || end <= before.LogStartOffset)
+        // Even the active segment can be affected, if it was copied from a leader or a source that had compacted it.
+        if (log.Config.Compacts || end <= before.LogStartOffset)
         {
             log.TruncateFullyAndStartAt(Offset.Min(end, before.LogStartOffset));
             log.Flush();

@@ -97,4 +97,16 @@ public sealed class MirrorTruncationTests
 
         await mirror.Nodes.HasOnAll("k=old", "a", "b");
     }
+
+    [Fact]
+    public async Task Replicas_that_received_compacted_records_in_their_active_segment_are_copied_again()
+    {
+        await using var mirror = await Start(2, ("cleanup.policy", "compact"));
+        await mirror.Append(Batch(0, "a"), Batch(2, "b"), Batch(3, "k=lost"));
+
+        await mirror.Truncate(3);
+        await mirror.Append(Batch(0, "a"), Batch(1, "k=old"), Batch(2, "b"));
+
+        await mirror.Nodes.HasOnAll("a", "k=old", "b");
+    }
 }
