@@ -172,7 +172,7 @@ internal sealed class MirrorWorld(int seed, Action<string>? trace = null)
                 cursor.Restart();
                 break;
             case StartLogAt start:
-                Require(mirror.EndOffset == 0 || start.Offset <= state.SkipTo, "a gap was skipped without the operator");
+                Require(start.Offset <= state.SkipTo, "a gap was skipped without the operator");
                 mirror.StartAt(start.Offset);
                 cursor.Restart();
                 break;

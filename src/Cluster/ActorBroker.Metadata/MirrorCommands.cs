@@ -22,7 +22,11 @@ internal sealed record AlterClusterLink(ClusterLink Link) : MirrorCommand;
 /// <summary>Deletes a link whose mirrors are all stopped or deleted.</summary>
 internal sealed record DeleteClusterLink(Guid LinkId) : MirrorCommand;
 
-internal sealed record NewMirrorTopic(NewTopic Topic, string SourceName, TopicId SourceId);
+internal sealed record NewMirrorTopic(NewTopic Topic, string SourceName, TopicId SourceId)
+{
+    /// <summary>Gets the source's log start offsets by partition, which become <see cref="MirrorPartition.SkipTo"/>.</summary>
+    public ImmutableArray<long> SourceStarts { get; init; } = [];
+}
 
 /// <summary>Creates topics that are mirrors from the start, each independently. The reply is a <see cref="CreateTopicsReply"/>.</summary>
 internal sealed record CreateMirrorTopics(Guid LinkId, ImmutableArray<NewMirrorTopic> Topics) : MirrorCommand;

@@ -74,7 +74,7 @@ internal sealed record MirrorPartition
     /// <summary>Gets the offset that resolves the stop: where the logs diverge, or the source's log start after a gap.</summary>
     public long StopOffset { get; init; } = -1;
 
-    /// <summary>Gets the offset up to which the operator accepts missing records.</summary>
+    /// <summary>Gets the offset up to which records may be missing: the source's first log start, or the end of a skipped gap.</summary>
     public long SkipTo { get; init; } = -1;
 
     /// <summary>Gets the offset from which every replica removes the records of epochs below <see cref="TruncateEpoch"/>.</summary>

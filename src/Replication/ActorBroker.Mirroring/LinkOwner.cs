@@ -14,5 +14,8 @@ internal static class LinkOwner
         context.Gateway.Allows(Of(link), (sbyte)operation, (sbyte)ResourceType.Topic, topic, audit: false);
 
     public static bool AllowsOnCluster(MirroringContext context, ClusterLink link, AclOperation operation) =>
-        context.Gateway.Allows(Of(link), (sbyte)operation, (sbyte)ResourceType.Cluster, Client.AclResource.Cluster.Name, audit: false);
+        AllowsOnCluster(context, Of(link), operation);
+
+    public static bool AllowsOnCluster(MirroringContext context, CallerIdentity caller, AclOperation operation) =>
+        context.Gateway.Allows(caller, (sbyte)operation, (sbyte)ResourceType.Cluster, Client.AclResource.Cluster.Name, audit: false);
 }

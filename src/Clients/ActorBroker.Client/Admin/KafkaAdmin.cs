@@ -181,4 +181,8 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     /// <summary>Looks up offsets by position or timestamp.</summary>
     public Task<IReadOnlyList<OffsetListing>> ListOffsetsAsync(IReadOnlyDictionary<TopicPartition, OffsetSpec> specs, bool readCommitted = false, CancellationToken cancellation = default) =>
         OffsetLookup.ListAsync(cluster, specs, readCommitted, cancellation);
+
+    internal Task<IReadOnlyList<OffsetListing>> ListUnreplicatedOffsetsAsync(
+        IReadOnlyDictionary<TopicPartition, OffsetSpec> specs, CancellationToken cancellation) =>
+        OffsetLookup.ListUnreplicatedAsync(cluster, specs, cancellation);
 }

@@ -7,10 +7,21 @@ namespace ActorBroker.Client;
 /// <summary>Finds offsets by position or time at the leaders of partitions.</summary>
 internal static class OffsetLookup
 {
+    private const int DebuggingReplicaId = -2;
+
+    /// <summary>Finds offsets in the whole log, including the records above the high watermark.</summary>
+    public static async Task<IReadOnlyList<OffsetListing>> ListUnreplicatedAsync(
+        ClusterClient cluster, IReadOnlyDictionary<TopicPartition, OffsetSpec> specs, CancellationToken cancellation)
+    {
+        // A Kafka follower also responds to the debugging id, so an ordinary lookup first finds the current leaders.
+        await ListAsync(cluster, specs, readCommitted: false, cancellation).ConfigureAwait(false);
+        return await ListAsync(cluster, specs, readCommitted: false, cancellation, replicaId: DebuggingReplicaId).ConfigureAwait(false);
+    }
+
     /// <param name="onFound">Receives each result without waiting for the partitions that have no leader.</param>
     public static async Task<IReadOnlyList<OffsetListing>> ListAsync(
         ClusterClient cluster, IReadOnlyDictionary<TopicPartition, OffsetSpec> specs, bool readCommitted, CancellationToken cancellation,
-        Action<OffsetListing>? onFound = null)
+        Action<OffsetListing>? onFound = null, int replicaId = -1)
     {
         var left = new List<Wanted>(specs.Count);
         foreach (var (partition, spec) in specs)
@@ -22,7 +33,7 @@ internal static class OffsetLookup
         await cluster.RetryAsync(
             async token =>
             {
-                await AskOnceAsync(cluster, left, readCommitted, token).ConfigureAwait(false);
+                await AskOnceAsync(cluster, left, readCommitted, replicaId, token).ConfigureAwait(false);
                 foreach (var one in left.Where(static one => one.IsFound))
                 {
                     found.Add(one.Answer!);
@@ -38,7 +49,8 @@ internal static class OffsetLookup
         return found;
     }
 
-    private static async Task AskOnceAsync(ClusterClient cluster, List<Wanted> partitions, bool readCommitted, CancellationToken cancellation)
+    private static async Task AskOnceAsync(
+        ClusterClient cluster, List<Wanted> partitions, bool readCommitted, int replicaId, CancellationToken cancellation)
     {
         foreach (var one in partitions)
         {
@@ -70,7 +82,9 @@ internal static class OffsetLookup
         {
             var connection = await cluster.ConnectAsync(leader, ConnectionPurpose.General, cancellation).ConfigureAwait(false);
             var topics = ByTopic(list);
-            var response = await connection.SendAsync<ListOffsetsResponse>(Request(topics, readCommitted), cancellation).ConfigureAwait(false);
+            var request = Request(topics, readCommitted);
+            request.ReplicaId = replicaId;
+            var response = await connection.SendAsync<ListOffsetsResponse>(request, cancellation).ConfigureAwait(false);
             foreach (var topic in response.Topics)
             {
                 foreach (var partition in topic.Partitions)

@@ -134,11 +134,16 @@ internal static class ClusterLinkDecisions
         var isRejected = command.Topics.Select(static mirror => mirror.Topic)
             .ToLookup(topic => link.IsSwitched || TopicName.IsInternal(topic.Name));
         var reply = (CreateTopicsReply)topics.Decide(draft, new CreateTopics([.. isRejected[false]], ValidateOnly: false));
-        foreach (var (topic, sourceName, sourceId) in command.Topics)
+        foreach (var mirror in command.Topics)
         {
-            if (before.FindTopic(topic.Id) is null && draft.Image.FindTopic(topic.Id) is not null)
+            var (topic, sourceName, sourceId) = mirror;
+            if (before.FindTopic(topic.Id) is null && draft.Image.FindTopic(topic.Id) is { } created)
             {
                 draft.Add(new MirrorTopicSet(topic.Id, link.Id, sourceName, sourceId, MirrorState.Mirroring, IsFailover: false));
+                foreach (var (index, start) in mirror.SourceStarts.Take(created.Partitions.Count).Index())
+                {
+                    draft.Add(start > 0 ? new MirrorPartitionSet(topic.Id, index, new() { SkipTo = start }) : null);
+                }
             }
         }
 

@@ -21,7 +21,7 @@ internal sealed record MirroringOptions
 
     public int StatusTimeoutMs { get; init; } = 5_000;
 
-    public int PromoteQuietMs { get; init; } = 500;
+    public int PromoteQuietMs { get; init; } = 1_500;
 
     public IReadOnlyList<string> AllowedLocations { get; init; } = [];
 }

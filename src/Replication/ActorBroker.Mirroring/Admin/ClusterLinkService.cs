@@ -94,6 +94,7 @@ internal sealed class ClusterLinkService(MirroringContext context, MirrorSurvey 
             case ClusterLinkAction.NodeStatus:
                 var local = await survey.ReadLocalAsync(call.LinkIn(image), stopping).ConfigureAwait(false);
                 local = local with { Partitions = [.. local.Partitions.Where(status => call.Allows(AclOperation.Describe, status.Topic))] };
+                local = local with { Warnings = WarningsFor(call.Caller, local.Warnings) };
                 return JsonSerializer.SerializeToUtf8Bytes(local, MirrorStatusJson.Default.MirrorNodeStatus);
             case ClusterLinkAction.Verify:
                 var range = Parse(request, ClusterLinkJson.Default.MirrorVerifyRequest);
@@ -107,10 +108,20 @@ internal sealed class ClusterLinkService(MirroringContext context, MirrorSurvey 
                 return JsonSerializer.SerializeToUtf8Bytes(descriptions, ClusterLinkJson.Default.Descriptions);
         }
 
-        async Task<ClusterLinkDescription> DescribeAsync(ClusterLink link) => ClusterLinkDescriber.Describe(
-            link, MirrorView.AllOf(image, link).FindAll(topic => call.Allows(AclOperation.Describe, topic.Name)),
-            request.Action == ClusterLinkAction.Describe ? await GatherAsync(link).ConfigureAwait(false) : null);
+        async Task<ClusterLinkDescription> DescribeAsync(ClusterLink link)
+        {
+            var description = ClusterLinkDescriber.Describe(
+                link, MirrorView.AllOf(image, link).FindAll(topic => call.Allows(AclOperation.Describe, topic.Name)),
+                request.Action == ClusterLinkAction.Describe ? await GatherAsync(link).ConfigureAwait(false) : null);
+            return description with { Warnings = WarningsFor(call.Caller, description.Warnings), ProducerIdFloor = image.ProducerIdFloor };
+        }
     }
+
+    /// <summary>Warnings quote errors and name topics and groups of both clusters, so only those who manage links may read them.</summary>
+    private IReadOnlyList<string> WarningsFor(CallerIdentity caller, IReadOnlyList<string> warnings) =>
+        warnings.Count == 0 || LinkOwner.AllowsOnCluster(context, caller, AclOperation.Alter)
+            ? warnings
+            : [$"The link has {warnings.Count} warning(s). Reading them needs Alter on the cluster."];
 
     /// <summary>Gathers the status. Paused and stopped partitions do not fetch, so their lag is looked up at the source.</summary>
     private async Task<ClusterLinkStatus> GatherAsync(ClusterLink link)

@@ -36,7 +36,7 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
         topic.Partitions.Where(id => topic.Mirror.AcceptsMirrorAppends && topic.StateOf(id).StopReason != MirrorStopReason.None);
 
     private static MirrorPartitionChange Restart(MirrorView topic, TopicPartition id) =>
-        new(id.Partition, topic.StateOf(id), MirrorPartition.Initial);
+        new(id.Partition, topic.StateOf(id), new() { SkipTo = topic.StateOf(id).SkipTo });
 
     private static bool Resolves(ClusterLinkResolution resolution, MirrorStopReason reason) => (resolution, reason)
         is (ClusterLinkResolution.Retry, _)
@@ -153,9 +153,20 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
             return change with { Partitions = [.. skips] };
         }
 
-        return stopped.All(id => topic.StateOf(id).StopReason == MirrorStopReason.SourceTruncated)
+        change = stopped.All(id => topic.StateOf(id).StopReason == MirrorStopReason.SourceTruncated)
             ? change with { Partitions = [.. stopped.Select(id => Restart(topic, id) with { TruncateTo = topic.StateOf(id).StopOffset })] }
             : await PlanRecreationAsync(call, source, topic).ConfigureAwait(false);
+
+        // An emptied partition starts where the source starts now, like a new mirror.
+        var repinned = topic with { Mirror = topic.Mirror with { SourceId = change.SourceId ?? topic.Mirror.SourceId } };
+        var origins = change.Partitions.Any(static edit => edit.TruncateTo == 0)
+            ? await source.ListOffsetsAsync([repinned], OffsetSpec.Earliest, call.Cancellation).ConfigureAwait(false)
+            : [];
+        var edits = change.Partitions.Select(edit => edit with
+        {
+            Value = new() { SkipTo = edit.TruncateTo == 0 ? origins.GetValueOrDefault(new(topic.Name, edit.Index), -1) : -1 },
+        });
+        return change with { Partitions = [.. edits] };
     }
 
     private static async Task<MirrorChange> PlanRecreationAsync(ClusterLinkCall call, SourceProbe source, MirrorView topic)

@@ -111,6 +111,10 @@ internal sealed class MirrorReversal(MirroringContext context, MirrorSurvey surv
             ? topic.StartMirroring(id)
             : throw Rejected($"Topic '{topic.Remote.Name}' no longer exists on the other cluster."));
         var link = call.LinkIn(context.Cluster.Image);
+
+        // A fail-back may find none of the other cluster's producers in the logs, and may be unable to ask it.
+        var floor = SwitchRules.ProducerIdFloorAbove(remote.ProducerIdFloor, link.Id);
+        await context.ApplyAsync(new RaiseProducerIdFloor(floor), call.Cancellation).ConfigureAwait(false);
         var followsNewTopics = !link.IsSwitched || (call.IsForWholeLink && PrefixOf(remote).Length == 0);
         await context.ApplyAsync(new AlterClusterLink(link with { IsPaused = false, IsSwitched = !followsNewTopics }), call.Cancellation)
             .ConfigureAwait(false);

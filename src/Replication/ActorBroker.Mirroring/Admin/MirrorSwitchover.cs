@@ -39,7 +39,7 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
             warnings.Add(SourceProbe.ReasonOf(error));
         }
 
-        var result = Report(call, topics, status, ends);
+        var result = Report(call, link, topics, status, ends);
         var switched = topics.Where(static topic => !topic.Mirror.AcceptsMirrorAppends).Select(static topic => topic.Name).ToHashSet();
         warnings.AddRange(result.Partitions.Where(partition => partition.LostRecords > 0 && switched.Contains(partition.Topic))
             .Select(static partition => $"{partition.Topic}-{partition.Partition} was switched at offset {partition.SwitchOffset}, but the "
@@ -56,12 +56,13 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
             var before = await survey.GatherAsync(link, call.Cancellation).ConfigureAwait(false);
             await StopNewTopicsAsync(call, link).ConfigureAwait(false);
             var changes = call.TopicsIn(context.Cluster.Image).Where(static topic => topic.Mirror.AcceptsMirrorAppends)
-                .Select(topic => SwitchRules.Seal(topic, isFailover: true, id => before.Leaders.GetValueOrDefault(id)?.SourceEndOffset));
+                .Select(topic => SwitchRules.Seal(
+                    topic, isFailover: true, id => SwitchRules.LastSourceEnd(link, topic, id, before.Leaders.GetValueOrDefault(id))));
             await context.ApplyAsync(link, changes, call.Cancellation).ConfigureAwait(false);
         }
 
         var (topics, status) = await WaitAsync(call, link).ConfigureAwait(false);
-        return Report(call, topics, status, null) with
+        return Report(call, link, topics, status, null) with
         {
             Warnings =
             [
@@ -105,7 +106,8 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
 
     /// <param name="sourceEnds">The source's current end offsets; null for a failover.</param>
     private static ClusterLinkResult Report(
-        ClusterLinkCall call, List<MirrorView> topics, ClusterLinkStatus status, Dictionary<TopicPartition, long>? sourceEnds)
+        ClusterLinkCall call, ClusterLink link, List<MirrorView> topics, ClusterLinkStatus status,
+        Dictionary<TopicPartition, long>? sourceEnds)
     {
         var pending = topics.SelectMany(topic => PendingOf(topic, status, sourceEnds)).ToList();
         if (pending.Count == 0 && !call.Request.DryRun && topics.Exists(static topic => topic.Mirror.IsReadOnly))
@@ -119,7 +121,8 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
         {
             var (state, leader) = (topic.StateOf(id), status.Leaders.GetValueOrDefault(id));
             var offset = Known(state.SwitchOffset) ?? leader?.EndOffset;
-            var end = Known(sourceEnds?.GetValueOrDefault(id, -1) ?? -1) ?? Known(state.SourceEndOffset) ?? leader?.SourceEndOffset;
+            var end = Known(sourceEnds?.GetValueOrDefault(id, -1) ?? -1) ?? Known(state.SourceEndOffset)
+                ?? SwitchRules.LastSourceEnd(link, topic, id, leader);
             var open = state.SwitchOffset >= 0 ? state.AbortedTransactions : leader?.OpenTransactions ?? 0;
             return new MirrorPartitionOutcome(id.Topic, id.Partition, offset, end, Excess(end, offset), open);
         });

@@ -11,5 +11,8 @@ internal sealed record FetchAssignment(
 {
     public bool IsStopped => State.StopReason != MirrorStopReason.None;
 
+    /// <summary>Gets the offset up to which missing records are not a gap. A truncation can empty a log that already had them.</summary>
+    public long SkipTo => Math.Max(State.SkipTo, State.TruncateTo);
+
     public bool IsActive => IsWanted && !IsStopped;
 }

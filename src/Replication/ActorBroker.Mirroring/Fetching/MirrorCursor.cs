@@ -9,7 +9,7 @@ namespace ActorBroker.Mirroring.Fetching;
 /// The local log does not store the source's leader epochs. So after every interruption the cursor fetches the end of the log again
 /// and compares the content. It searches backwards in growing steps for a batch that both logs share, then compares forwards.
 /// </remarks>
-/// <param name="skipTo">The offset up to which the operator accepts missing records.</param>
+/// <param name="skipTo">The offset up to which missing records are not a gap.</param>
 internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
 {
     /// <summary>A finding must persist this long, because a replaced leader or outdated metadata can imitate it.</summary>
@@ -23,7 +23,6 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
     private long comparedFrom;
     private long? matchedTo;
     private bool isProbingEnd;
-    private bool hasMatchedSource;
     private (MirrorStopReason Reason, long SinceMs)? suspicion;
 
     public long FetchOffset { get; private set; }
@@ -62,8 +61,7 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
         if (sourceStart > end)
         {
             IsVerified = false;
-            // A new mirror starts wherever the source starts.
-            return (end == 0 && !hasMatchedSource) || sourceStart <= skipTo
+            return sourceStart <= skipTo
                 ? new StartLogAt(sourceStart)
                 : new StopMirror(MirrorStopReason.RetentionGap, sourceStart,
                     $"The source deleted offsets {end} to {sourceStart - 1} before they were mirrored.");
@@ -134,7 +132,7 @@ internal sealed class MirrorCursor(IMirrorLog log, long skipTo)
             return SearchFurther();
         }
 
-        (IsVerified, hasMatchedSource, FetchOffset) = (true, true, end);
+        (IsVerified, FetchOffset) = (true, end);
         suspicion = suspicion?.Reason == MirrorStopReason.InvalidBatch ? suspicion : null;
         return Copy(records, at, nowMs);
     }

@@ -173,7 +173,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
             return null;
         }
 
-        var cursor = open?.Replica == replica ? open.Value.Cursor : new(new ReplicaMirrorLog(replica), Assignment.State.SkipTo);
+        var cursor = open?.Replica == replica ? open.Value.Cursor : new(new ReplicaMirrorLog(replica), Assignment.SkipTo);
         try
         {
             cursor.Restart();

@@ -33,7 +33,8 @@ internal static class MirrorTopicPlanner
 
         // For example, two links to one cluster both select its schemas.
         bool HasSameSource(MirrorTopic? mirror, TopicDescription topic) => mirror is { IsReadOnly: true }
-            && mirror.SourceName == topic.Name && image.FindClusterLink(mirror.LinkId)?.SourceClusterId == link.SourceClusterId;
+            && mirror.SourceName == topic.Name && (mirror.SourceId == TopicId.Zero || mirror.SourceId.Value == topic.TopicId)
+            && image.FindClusterLink(mirror.LinkId)?.SourceClusterId == link.SourceClusterId;
     }
 
     /// <summary>Returns why a mirror cannot be created; null if it can.</summary>

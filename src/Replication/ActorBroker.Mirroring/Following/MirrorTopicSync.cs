@@ -22,7 +22,9 @@ internal sealed class MirrorTopicSync(FollowingSession session)
         var missing = MirrorTopicPlanner.Missing(image, link, session.Scope, source.Topics.Values).ToList();
         var echoes = missing is []
             ? []
-            : await session.Catalog.LoadMirrorsOfAsync(session.Context.Cluster.ClusterId, cancellation).ConfigureAwait(false);
+            : await session.Catalog.LoadMirrorsOfAsync(
+                session.Context.Cluster.ClusterId, id => session.Image.FindTopic(new TopicId(id)) is not null, cancellation)
+                .ConfigureAwait(false);
         var accepted = new List<FollowedTopic>();
         foreach (var topic in missing.Where(topic => !echoes.Contains(topic.Source.Name)))
         {
@@ -50,6 +52,7 @@ internal sealed class MirrorTopicSync(FollowingSession session)
     {
         var existing = MirrorTopicPlanner.Existing(session.Image, link, source.Topics).Where(IsFollowed).ToList();
         var (create, warnings) = await PlanAsync(source, cancellation).ConfigureAwait(false);
+        create = await PinStartsAsync(create, warnings, cancellation).ConfigureAwait(false);
         await CreateAsync(create, warnings, cancellation).ConfigureAwait(false);
         foreach (var topics in existing.Chunk(TopicsPerRequest))
         {
@@ -58,6 +61,21 @@ internal sealed class MirrorTopicSync(FollowingSession session)
         }
 
         return warnings;
+    }
+
+    /// <summary>Adds the source's log start offsets, so that every later leader can tell them from a retention gap.</summary>
+    private async Task<List<NewMirrorTopic>> PinStartsAsync(
+        List<NewMirrorTopic> mirrors, List<string> warnings, CancellationToken cancellation)
+    {
+        var starts = await session.Catalog.LoadStartsAsync(
+            mirrors.SelectMany(SourcesOf), session.Context.Options.StatusTimeoutMs, cancellation).ConfigureAwait(false);
+        var isKnown = mirrors.ToLookup(mirror => SourcesOf(mirror).All(starts.ContainsKey));
+        warnings.AddRange(isKnown[false].Select(static mirror =>
+            $"The source topic {mirror.SourceName} is not mirrored yet: not all of its partitions have a responding leader."));
+        return [.. isKnown[true].Select(mirror => mirror with { SourceStarts = [.. SourcesOf(mirror).Select(id => starts[id])] })];
+
+        static IEnumerable<TopicPartition> SourcesOf(NewMirrorTopic mirror) =>
+            Enumerable.Range(0, mirror.Topic.Partitions).Select(index => new TopicPartition(mirror.SourceName, index));
     }
 
     private async Task CreateAsync(List<NewMirrorTopic> mirrors, List<string> warnings, CancellationToken cancellation)

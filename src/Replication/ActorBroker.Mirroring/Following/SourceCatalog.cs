@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
@@ -43,8 +44,30 @@ internal sealed class SourceCatalog(ClusterClient source, string clusterId)
                 .ToArray());
     }
 
+    /// <summary>Returns the log start offsets of the partitions whose leaders respond in time.</summary>
+    public async Task<Dictionary<TopicPartition, long>> LoadStartsAsync(
+        IEnumerable<TopicPartition> partitions, int timeoutMs, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(timeoutMs);
+        var specs = partitions.ToDictionary(static partition => partition, static _ => OffsetSpec.Earliest);
+        var found = new List<OffsetListing>();
+        try
+        {
+            await OffsetLookup.ListAsync(source, specs, readCommitted: false, deadline.Token, found.Add).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            // An offline partition must not hold up other topics.
+        }
+
+        return found.Where(static start => start.Error == ErrorCode.None)
+            .ToDictionary(static start => start.Partition, static start => start.Offset);
+    }
+
     /// <summary>Returns the source's topics that mirror the given cluster; none if the source cannot or may not report them.</summary>
-    public async Task<HashSet<string>> LoadMirrorsOfAsync(string localClusterId, CancellationToken cancellation)
+    public async Task<HashSet<string>> LoadMirrorsOfAsync(
+        string localClusterId, Func<Guid, bool> isLocalTopic, CancellationToken cancellation)
     {
         var admin = new ClusterLinkAdmin(source);
         try
@@ -52,7 +75,11 @@ internal sealed class SourceCatalog(ClusterClient source, string clusterId)
             var links = await admin.IsSupportedAsync(cancellation).ConfigureAwait(false)
                 ? await admin.ListAsync(cancellation).ConfigureAwait(false)
                 : [];
-            return [.. links.Where(link => link.SourceClusterId == localClusterId).SelectMany(static link => link.Topics)
+
+            // Clusters that were formatted with the same voters have the same id, so a topic id must match too.
+            // One match covers the whole link, so that a topic that was deleted here does not come back.
+            return [.. links.Where(link => link.SourceClusterId == localClusterId)
+                .Where(link => link.Topics.Any(topic => isLocalTopic(topic.SourceTopicId))).SelectMany(static link => link.Topics)
                 .Where(static topic => topic.State != MirrorStateNames.Writable).Select(static topic => topic.Name)];
         }
         catch (KafkaException error) when (error.Error is ErrorCode.ClusterAuthorizationFailed or ErrorCode.UnsupportedVersion)

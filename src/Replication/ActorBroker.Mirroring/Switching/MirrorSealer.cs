@@ -59,7 +59,7 @@ internal sealed class MirrorSealer(MirroringContext context)
         }
 
         // The floor comes first, because the last report lets the topic open.
-        var floor = SwitchRules.ProducerIdFloorAbove(seals.Max(static seal => seal.HighestProducerId));
+        var floor = SwitchRules.ProducerIdFloorAbove(seals.Max(static seal => seal.HighestProducerId), link.Id);
         if (floor > context.Cluster.Image.ProducerIdFloor)
         {
             await context.ApplyAsync(new RaiseProducerIdFloor(floor), cancellation).ConfigureAwait(false);

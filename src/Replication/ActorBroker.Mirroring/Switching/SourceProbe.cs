@@ -22,6 +22,7 @@ internal sealed class SourceProbe(MirroringContext context, ClusterLink link) : 
     public void Dispose() => Admin.Dispose();
 
     /// <summary>Returns an offset of every source partition of the topics, by local topic name. Recreated topics are left out.</summary>
+    /// <remarks>The latest offset is the log end, because a record with acks=1 is acknowledged before it is replicated.</remarks>
     public Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(
         IReadOnlyList<MirrorView> topics, OffsetSpec spec, CancellationToken cancellation) => QueryAsync(
         async token =>
@@ -31,7 +32,7 @@ internal sealed class SourceProbe(MirroringContext context, ClusterLink link) : 
             var specs = described.Where(source => source.Error == ErrorCode.None && mirrors[source.Name].Any(topic => Is(topic, source)))
                 .SelectMany(static source => source.Partitions.Select((_, index) => new TopicPartition(source.Name, index)))
                 .ToDictionary(static partition => partition, _ => spec);
-            var offsets = await Admin.ListOffsetsAsync(specs, cancellation: token).ConfigureAwait(false);
+            var offsets = await Admin.ListUnreplicatedOffsetsAsync(specs, token).ConfigureAwait(false);
             return offsets.SelectMany(
                 found => mirrors[found.Partition.Topic],
                 static (found, topic) => (found.Partition with { Topic = topic.Name }, found.Error == ErrorCode.None ? found.Offset : -1))

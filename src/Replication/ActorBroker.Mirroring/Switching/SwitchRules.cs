@@ -9,7 +9,7 @@ internal static class SwitchRules
     private const long ProducerIdRange = 1L << 40;
 
     /// <summary>Returns what keeps a topic from being promoted without loss; empty if nothing does.</summary>
-    /// <param name="sourceEnds">The source's high watermarks, by local topic name.</param>
+    /// <param name="sourceEnds">The source's log end offsets, by local topic name.</param>
     public static IEnumerable<string> Blockers(
         MirrorView topic, IReadOnlyDictionary<TopicPartition, MirrorLeaderStatus> leaders,
         IReadOnlyDictionary<TopicPartition, long> sourceEnds)
@@ -46,10 +46,25 @@ internal static class SwitchRules
     public static bool CanOpen(MirrorView topic) =>
         topic.State == MirrorState.Sealing && topic.Partitions.All(partition => topic.StateOf(partition).SwitchOffset >= 0);
 
-    /// <summary>Returns the start of the next range of producer ids, which the source does not reach even if it keeps running.</summary>
-    public static long ProducerIdFloorAbove(long highestSourceId) =>
+    /// <summary>Returns a floor in the next range of producer ids, which the source does not reach even if it keeps running.</summary>
+    /// <param name="linkId">Selects a point in the range's lower half, to separate clusters that do not know each other's floors.</param>
+    public static long ProducerIdFloorAbove(long highestSourceId, Guid linkId) =>
         // A client can put any id in a batch, and must not use up the cluster's ids that way.
-        ((Math.Clamp(highestSourceId, 0, long.MaxValue / 2) / ProducerIdRange) + 1) * ProducerIdRange;
+        (((Math.Clamp(highestSourceId, 0, long.MaxValue / 2) / ProducerIdRange) + 1) * ProducerIdRange)
+        + (BitConverter.ToInt64(linkId.ToByteArray()) & ((ProducerIdRange / 2) - 1));
+
+    /// <summary>Returns the source's last known end for a failover; null if the partition does not fetch and knows of no lag.</summary>
+    public static long? LastSourceEnd(ClusterLink link, MirrorView topic, TopicPartition id, MirrorLeaderStatus? leader)
+    {
+        var state = topic.StateOf(id);
+        if (!link.IsPaused && topic.State is MirrorState.Mirroring or MirrorState.Promoting && state.StopReason == MirrorStopReason.None)
+        {
+            return leader?.SourceEndOffset;
+        }
+
+        var end = Math.Max(leader?.SourceEndOffset ?? -1, state.StopReason == MirrorStopReason.RetentionGap ? state.StopOffset : -1);
+        return end > leader?.EndOffset ? end : null;
+    }
 
     private static string? BlockerOf(MirrorPartition state, MirrorLeaderStatus? leader, long sourceEnd) => leader switch
     {

@@ -109,4 +109,31 @@ public sealed class TopicFollowingTests
 
         await clusters.WarnsAsync("users exceeds half of delete.retention.ms");
     }
+
+    [Fact]
+    public async Task A_mirror_of_a_third_cluster_with_the_same_id_is_not_an_echo()
+    {
+        await using var clusters = await Switching.LinkOperator.MirrorOrdersAsync();
+        var link = clusters.Image.FindClusterLink(LinkedClusters.Link)!;
+        var origin = clusters.Image.FindMirror("orders")!.SourceId.Value;
+        await using var client = new ClusterClient(new() { BootstrapServers = clusters.Target.BootstrapServers }, autoCreateTopics: false);
+        var catalog = new SourceCatalog(client, clusters.Target.Nodes[0].State!.ClusterId);
+
+        Assert.Equal(["orders"], await catalog.LoadMirrorsOfAsync(link.SourceClusterId, id => id == origin, default));
+        Assert.Empty(await catalog.LoadMirrorsOfAsync(link.SourceClusterId, id => id != origin, default));
+    }
+
+    [Fact]
+    public async Task A_topic_of_a_second_source_with_the_same_cluster_id_is_a_name_conflict()
+    {
+        await using var clusters = await Switching.LinkOperator.MirrorOrdersAsync();
+        var second = clusters.Image.FindClusterLink(LinkedClusters.Link)! with { Id = Guid.NewGuid() };
+        var same = (await clusters.Source.Admin.DescribeTopicsAsync(["orders"]))[0];
+        var other = same with { TopicId = Guid.NewGuid() };
+
+        var missing = Assert.Single(MirrorTopicPlanner.Missing(clusters.Image, second, new(second.Settings, new()), [same, other]));
+
+        Assert.Same(other, missing.Source);
+        Assert.NotNull(MirrorTopicPlanner.ConflictOf(clusters.Image, second, missing));
+    }
 }

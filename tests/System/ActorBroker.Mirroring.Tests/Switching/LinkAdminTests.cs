@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Mirroring.Tests.Following;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using static ActorBroker.Mirroring.Tests.Switching.LinkOperator;
@@ -102,12 +103,31 @@ public sealed class LinkAdminTests
         await using var clusters = await MirrorOrdersAsync();
         await clusters.Source.Admin.DeleteTopicsAsync(["orders"]);
         await clusters.Source.Admin.CreateTopicsAsync([new NewTopic("orders", 3)]);
+        await clusters.Source.WriteAsync("expired");
         await clusters.Source.WriteAsync("new");
+        await clusters.Source.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Orders] = 1 });
         await clusters.Target.ExpectMirrorAsync(static topic => topic.Partitions[0].StopReason is not null);
 
         await clusters.Target.CallAsync(ClusterLinkAction.Resume, East with { Resolution = ClusterLinkResolution.Truncate });
 
         await clusters.CaughtUpAsync("orders");
         Assert.Equal("new"u8.ToArray(), Assert.Single(await clusters.Target.RecordsAsync("orders")).Value!.Value.ToArray());
+    }
+
+    [Fact]
+    public async Task A_viewer_sees_only_the_number_of_warnings()
+    {
+        await using var clusters = await LinkedClusters.StartAsync(
+            static options => options.Topic("merger"),
+            static options => options.User("root", "r").User("viewer", "v").Topic("merger")
+                .Acl(new(new(AclResourceType.Cluster, "kafka-cluster"), "User:viewer", AclOperation.Describe)));
+        await clusters.LinkAsync(owner: "User:root");
+        await clusters.WarnsAsync("merger");
+        await using var viewer = new KafkaAdmin(
+            new() { BootstrapServers = clusters.Target.BootstrapServers, Security = clusters.Target.SecurityOf("viewer") });
+
+        var link = Assert.Single(await viewer.Links.DescribeAsync(null));
+
+        Assert.Matches(@"^The link has \d+ warning\(s\)\. Reading them needs Alter on the cluster\.$", Assert.Single(link.Warnings));
     }
 }

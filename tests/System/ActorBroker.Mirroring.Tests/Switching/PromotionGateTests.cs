@@ -1,5 +1,6 @@
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Mirroring.Tests.Switching;
 
@@ -10,6 +11,16 @@ public sealed class PromotionGateTests
     [Fact]
     public void A_growing_source_is_not_switched_even_at_a_lag_of_zero() =>
         Assert.All(Enumerable.Range(0, 10), step => Assert.Equal(PromotionStep.Wait, Observe(end: step / 2, nowMs: step * 400)));
+
+    [Fact]
+    public void The_default_quiet_period_outlasts_a_linger_of_one_second()
+    {
+        var standard = new PromotionGate(new MirroringOptions().PromoteQuietMs);
+        var ends = new Dictionary<TopicPartition, long> { [LinkOperator.Orders] = 7 };
+        standard.Observe(ends, isCaughtUp: true, nowMs: 0);
+
+        Assert.Equal(PromotionStep.Wait, standard.Observe(ends, isCaughtUp: true, nowMs: 1_200));
+    }
 
     [Theory]
     [InlineData(8, true)]

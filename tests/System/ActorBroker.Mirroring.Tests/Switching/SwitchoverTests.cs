@@ -101,4 +101,62 @@ public sealed class SwitchoverTests
         await clusters.Source.CompleteAsync(ClusterLinkAction.Reverse, From(clusters.Target) with { MaxLostRecords = 1 });
         await clusters.Source.ExpectTailAsync("12=first");
     }
+
+    [Fact]
+    public async Task A_gap_in_an_empty_mirror_is_found_after_a_restart_and_counted_by_a_failover()
+    {
+        await using var clusters = await MirrorOrdersAsync();
+        await clusters.Target.Nodes[0].KillAsync();
+        await clusters.ProduceAsync("orders", 2, partition: 1);
+        await clusters.Source.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("orders", 1)] = 2 });
+        await clusters.Target.Nodes[0].StartAsync();
+
+        await clusters.Target.ExpectMirrorAsync(static topic => topic.Partitions[1].StopReason == "retention-gap");
+
+        Assert.Equal(2, (await clusters.Target.CompleteAsync(ClusterLinkAction.Failover)).Partitions[1].LostRecords);
+    }
+
+    [Fact]
+    public async Task A_failover_does_not_claim_that_a_paused_partition_is_complete()
+    {
+        await using var clusters = await MirrorOrdersAsync();
+        await clusters.Target.CallAsync(ClusterLinkAction.Pause);
+
+        Assert.Null((await clusters.Target.CallAsync(ClusterLinkAction.Failover, East with { DryRun = true })).Partitions[0].LostRecords);
+        Assert.Null((await clusters.Target.CompleteAsync(ClusterLinkAction.Failover)).Partitions[0].LostRecords);
+    }
+
+    [Fact]
+    public async Task A_fail_back_that_sees_no_producers_of_the_other_cluster_uses_a_higher_id_range()
+    {
+        await using var clusters = await MirrorOrdersAsync();
+        await clusters.Source.CompleteAsync(ClusterLinkAction.Reverse, From(clusters.Target));
+
+        await clusters.Source.CompleteAsync(ClusterLinkAction.Failover);
+
+        Assert.Equal((1, 2), (clusters.Image.ProducerIdFloor >> 40, clusters.Source.Nodes[0].Image!.ProducerIdFloor >> 40));
+    }
+
+    [Fact]
+    public async Task A_promotion_waits_for_acknowledged_records_above_the_high_watermark()
+    {
+        await using var clusters = await LinkedClusters.StartAsync(
+            static source => source.Topic("orders", 1, 3, ("min.insync.replicas", "3")).Brokers = 3);
+        await clusters.ProduceAsync("orders", 10);
+        await clusters.LinkAsync();
+        await clusters.CaughtUpAsync("orders");
+        var leader = (await clusters.Source.Admin.DescribeTopicsAsync(["orders"]))[0].Partitions[0].Leader;
+        var follower = clusters.Source.Nodes.Last(node => node.Id != leader);
+        await follower.KillAsync();
+        await using var producer = new KafkaProducer(
+            new() { BootstrapServers = clusters.Source.BootstrapServers, Acks = Acks.Leader, EnableIdempotence = false });
+        await producer.ProduceAsync(new ProducerRecord("orders", "key", "held-back"));
+
+        await Eventually.Holds(
+            async () => (await clusters.Target.CallAsync(ClusterLinkAction.Promote)).Pending.Contains("orders-0 has a lag of 1."));
+
+        await follower.StartAsync();
+        await clusters.Target.CompleteAsync(ClusterLinkAction.Promote);
+        await clusters.Target.ExpectTailAsync("10=held-back");
+    }
 }

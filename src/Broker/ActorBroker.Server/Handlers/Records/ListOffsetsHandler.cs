@@ -18,6 +18,7 @@ namespace ActorBroker.Server.Handlers;
 public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffsetsRequest>(ListOffsetsRequest.MinVersion, ListOffsetsRequest.MaxVersion)
 {
     private const short FirstVersionWithOffsetNotAvailable = 5;
+    private const int DebuggingReplicaId = -2;
     private const long Latest = -1;
     private const long Earliest = -2;
     private const long MaxTimestamp = -3;
@@ -59,7 +60,7 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
             return Failed(asked, ErrorCode.UnsupportedVersion);
         }
 
-        var isConsumer = request.ReplicaId < 0;
+        var isConsumer = request.ReplicaId is < 0 and not DebuggingReplicaId;
         var isolation = !isConsumer ? ReadIsolation.LogEnd : request.IsolationLevel == 1 ? ReadIsolation.Committed : ReadIsolation.HighWatermark;
         if (partition!.Offsets is not { } offsets)
         {

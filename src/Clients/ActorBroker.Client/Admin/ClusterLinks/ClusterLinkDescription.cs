@@ -6,7 +6,11 @@ namespace ActorBroker.Client;
 /// <param name="Warnings">What needs the operator's attention, such as an unreachable source or a topic name conflict.</param>
 internal sealed record ClusterLinkDescription(
     string Name, string Source, string SourceClusterId, bool Paused, IReadOnlyDictionary<string, string?> Settings,
-    IReadOnlyList<MirrorTopicDescription> Topics, IReadOnlyList<string> Warnings);
+    IReadOnlyList<MirrorTopicDescription> Topics, IReadOnlyList<string> Warnings)
+{
+    /// <summary>Gets the lowest producer id that the link's cluster assigns.</summary>
+    public long ProducerIdFloor { get; init; }
+}
 
 /// <summary>A topic that a link mirrors, or mirrored until a switch.</summary>
 /// <param name="State">One of <see cref="MirrorStateNames"/>.</param>
