@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Metadata.Balancing;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -78,10 +79,8 @@ internal sealed class ReassignCommand(CommandContext context)
             throw new CommandException($"there is no broker {string.Join(", ", missing)}.");
         }
 
-        var targets = known.Select(broker => (broker.NodeId, arguments.GetValue(ignoreRacks) ? null : broker.Rack)).ToArray();
+        var targets = known.Select(broker => new BrokerLoad(broker.NodeId, arguments.GetValue(ignoreRacks) ? null : broker.Rack)).ToArray();
         var now = new Dictionary<TopicPartition, Placement>();
-        var proposed = new Dictionary<TopicPartition, Placement>();
-        var start = Random.Shared.Next(targets.Length);
         foreach (var topic in await admin.DescribeTopicsAsync(names, cancellation))
         {
             if (topic.Error != ErrorCode.None)
@@ -89,21 +88,24 @@ internal sealed class ReassignCommand(CommandContext context)
                 throw new KafkaException(topic.Error, $"topic {topic.Name}");
             }
 
-            var replicas = topic.Partitions[0].Replicas.Count;
+            var replicas = topic.Partitions.Max(static partition => partition.Replicas.Count);
             if (replicas > targets.Length)
             {
                 throw new CommandException(
                     $"{topic.Name} has a replication factor of {replicas}, but --broker-list has only {targets.Length} broker(s).");
             }
 
-            var placed = Proposal.Place(targets, topic.Partitions.Count, replicas, start);
             foreach (var partition in topic.Partitions)
             {
                 now.Add(new TopicPartition(topic.Name, partition.Partition), new Placement(partition.Replicas));
-                proposed.Add(new TopicPartition(topic.Name, partition.Partition), new Placement(placed[partition.Partition]));
             }
+        }
 
-            start += topic.Partitions.Count;
+        var plan = BalancePlanner.SpreadOver(targets, [.. now.Select(static one => new PartitionLoad(one.Key, [.. one.Value.Brokers], 0))]);
+        var proposed = new Dictionary<TopicPartition, Placement>(now);
+        foreach (var move in plan.Moves)
+        {
+            proposed[move.Partition] = new Placement(move.To);
         }
 
         context.Line("Current partition replica assignment");

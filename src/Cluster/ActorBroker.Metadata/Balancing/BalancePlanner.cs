@@ -26,6 +26,14 @@ internal static class BalancePlanner
         return layout.ToPlan();
     }
 
+    /// <summary>Spreads partitions over the brokers that an operator chose, even if those span fewer racks.</summary>
+    public static BalancePlan SpreadOver(IReadOnlyList<BrokerLoad> brokers, IReadOnlyList<PartitionLoad> partitions)
+    {
+        var others = partitions.SelectMany(static partition => partition.Replicas).Except(brokers.Select(static broker => broker.Id))
+            .Select(static id => new BrokerLoad(id, null, BrokerAvailability.Draining));
+        return Rebalance(new ClusterLoad([.. brokers, .. others], partitions), new PlannerOptions { AllowFewerRacks = true });
+    }
+
     /// <summary>Empties draining and lost brokers and copies nothing else. If any replica moves, leaders are evened out too.</summary>
     public static BalancePlan Drain(ClusterLoad cluster, PlannerOptions? options = null)
     {

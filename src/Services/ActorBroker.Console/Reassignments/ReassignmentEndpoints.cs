@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Metadata.Balancing;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
@@ -62,18 +63,20 @@ internal static class ReassignmentEndpoints
 
         var sizes = (await admin.DescribeLogDirsAsync(cancellation: cancellation).ConfigureAwait(false)).SelectMany(static directory => directory.Replicas)
             .GroupBy(static replica => replica.Partition).ToDictionary(static one => one.Key, static one => one.Max(static replica => replica.SizeBytes));
-        var partitions = topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Partition) is var name ? new PlacedPartition(name, partition.Replicas, sizes.GetValueOrDefault(name)) : null!)).ToList();
-        try
+        var partitions =
+            from topic in topics.DistinctBy(static topic => topic.Name)
+            from partition in topic.Partitions
+            let name = new TopicPartition(topic.Name, partition.Partition)
+            select new PartitionLoad(name, [.. partition.Replicas], sizes.GetValueOrDefault(name));
+        var targets = brokers.Where(broker => wanted.Contains(broker.NodeId)).Select(static one => new BrokerLoad(one.NodeId, one.Rack));
+        var plan = BalancePlanner.SpreadOver([.. targets], [.. partitions]);
+        if (plan.Refusals is [var refusal, ..])
         {
-            var placed = new ReplicaSpread(brokers.Where(broker => wanted.Contains(broker.NodeId)).Select(static broker => (broker.NodeId, broker.Rack))).Place(partitions);
-            PlannedMove[] moves = [.. partitions.Zip(placed).Where(static one => !one.First.Replicas.SequenceEqual(one.Second)).Select(static one => new PlannedMove(
-                one.First.Partition.Topic, one.First.Partition.Partition, one.First.Replicas, one.Second, one.First.Bytes * one.Second.Except(one.First.Replicas).Count()))];
-            return new Plan(moves, moves.Sum(static move => move.Bytes));
+            throw ProblemException.BadInput(refusal.Message);
         }
-        catch (ArgumentException problem)
-        {
-            throw ProblemException.BadInput(problem.Message);
-        }
+
+        var moves = plan.Moves.Select(static one => new PlannedMove(one.Partition.Topic, one.Partition.Partition, one.From, one.To, one.Bytes));
+        return new Plan([.. moves], plan.Bytes);
     }
 
     private static async Task<IReadOnlyList<PartitionResult>> StartAsync(ConsoleRequest request, MovesBody body)

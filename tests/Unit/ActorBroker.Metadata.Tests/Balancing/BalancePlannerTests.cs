@@ -6,6 +6,23 @@ namespace ActorBroker.Metadata.Tests.Balancing;
 public sealed class BalancePlannerTests
 {
     [Fact]
+    public void A_new_broker_gets_its_share_and_nothing_else_moves()
+    {
+        var plan = BalancePlanner.SpreadOver(Brokers(4), Placed("t", 3, 30, 2, static () => 100));
+
+        Assert.Equal([15, 15, 15, 15], plan.Brokers.Select(static row => row.After.Replicas));
+        Assert.Equal(15 * 100, plan.Bytes);
+    }
+
+    [Fact]
+    public void A_broker_that_is_not_chosen_loses_all_replicas()
+    {
+        var plan = BalancePlanner.SpreadOver(Brokers(4)[1..], Placed("t", 2, 12, 2, static () => 100));
+
+        Assert.Equal([0, 8, 8, 8], plan.Brokers.Select(static row => row.After.Replicas));
+    }
+
+    [Fact]
     public void Replicas_that_share_a_rack_are_separated()
     {
         var move = Assert.Single(BalancePlanner.Rebalance(new([new(1, "a"), new(2, "a"), new(3, "b")], Topic("t", 5, [1, 2]))).Moves);
