@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Model;
 
 namespace ActorBroker.Metadata;
 
@@ -9,6 +10,8 @@ public sealed partial record ClusterImage
 {
     public ImmutableDictionary<ConfigResource, ImmutableSortedDictionary<string, string>> Configs { get; init; } =
         ImmutableDictionary<ConfigResource, ImmutableSortedDictionary<string, string>>.Empty;
+
+    internal BrokerModes Modes => BrokerModes.From(ConfigOf(ConfigResource.AllBrokers));
 
     /// <summary>The settings made on a resource itself; empty when there are none.</summary>
     public ImmutableSortedDictionary<string, string> ConfigOf(ConfigResource resource) =>

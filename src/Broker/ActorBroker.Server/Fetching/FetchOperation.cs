@@ -226,6 +226,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             else if (data.Records is { Size: > 0 and var bytes })
             {
                 traffic.Add(TopicCount.BytesOut, bytes);
+                target.Consumed?.Add(bytes, Environment.TickCount64);
             }
         }
     }

@@ -85,6 +85,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
     {
         var error = Find(target, out var partition);
         target.Traffic = partition?.Traffic;
+        target.Consumed = partition?.Consumed;
         if (error == ErrorCode.None && context.ApiVersion < FirstVersionWithZstd && partition!.IsZstdTopic)
         {
             error = ErrorCode.UnsupportedCompressionType;

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Metrics;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Server.Access;
@@ -32,6 +33,8 @@ internal sealed class FetchTarget
 
     /// <summary>Where the partition's fetches are counted; null while it was not found here.</summary>
     public TopicTraffic? Traffic { get; set; }
+
+    internal RecentRate? Consumed { get; set; }
 
     public FetchTargetKey Key => new(TopicId == TopicId.Zero ? Topic : null, TopicId, Partition);
 

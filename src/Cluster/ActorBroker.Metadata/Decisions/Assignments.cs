@@ -7,7 +7,15 @@ namespace ActorBroker.Metadata.Decisions;
 internal static class Assignments
 {
     /// <summary>The brokers on which the controller may place replicas by itself.</summary>
-    public static IEnumerable<BrokerImage> Open(ClusterImage image) => image.Brokers.Values.Where(static broker => !broker.IsCordoned);
+    /// <remarks>Brokers in maintenance appear as stopping, so that they get replicas only if the others are too few.</remarks>
+    public static IEnumerable<BrokerImage> Open(ClusterImage image)
+    {
+        var modes = image.Modes;
+        var open = image.Brokers.Values.Where(broker => !broker.IsCordoned && !modes.Draining.Contains(broker.Id)).ToList();
+        return open.Any(broker => broker.IsActive && !modes.Maintenance.Contains(broker.Id))
+            ? open.Select(broker => modes.Maintenance.Contains(broker.Id) ? broker with { InControlledShutdown = true } : broker)
+            : open;
+    }
 
     /// <summary>Whether there are brokers for so many partitions with so many replicas.</summary>
     public static Verdict CheckCounts(ClusterImage image, int partitions, short replication)
@@ -23,12 +31,15 @@ internal static class Assignments
         }
 
         var open = Open(image).Count();
+        var restriction = !image.Modes.Draining.IsEmpty ? " that are neither cordoned nor being decommissioned"
+            : open < image.Brokers.Count ? " that have a log directory which is not cordoned"
+            : "";
         return replication > open
             ? new Verdict(
                 MetadataError.InvalidReplicationFactor,
                 $"Unable to replicate the partition {replication} time(s): The target replication factor of {replication} cannot be "
                 + $"reached because only {open} broker(s) are "
-                + $"registered{(open < image.Brokers.Count ? " that have a log directory which is not cordoned" : "")}. Request fewer "
+                + $"registered{restriction}. Request fewer "
                 + "replicas, or start more brokers.")
             : Open(image).Any(broker => broker.IsActive) ? Verdict.Ok
             : new Verdict(MetadataError.InvalidReplicationFactor, $"Unable to replicate the partition {replication} time(s): All brokers are currently fenced or in controlled shutdown.");
@@ -38,6 +49,7 @@ internal static class Assignments
     public static Verdict CheckNew(ClusterImage image, IReadOnlyList<ImmutableArray<NodeId>> assignments, int firstPartition, int replication)
     {
         var verdict = Check(image, assignments, replication);
+        verdict = verdict.IsOk ? BrokerModeRules.CheckTargets(image, assignments.SelectMany(static replicas => replicas)) : verdict;
         for (var i = 0; i < assignments.Count && verdict.IsOk; i++)
         {
             if (assignments[i].Select(id => image.Brokers[id]).FirstOrDefault(static broker => broker.IsCordoned) is { } cordoned)
@@ -95,6 +107,8 @@ internal static class Assignments
     public static PartitionCreated Begin(Draft draft, TopicId topic, int index, ImmutableArray<NodeId> replicas)
     {
         ImmutableArray<NodeId> isr = [.. replicas.Where(id => draft.Image.IsActive(id))];
-        return new(topic, new PartitionImage(index, replicas, isr, isr.FirstOrDefault(id => draft.Steadiness.IsSteady(id, draft.Now), isr[0]), new LeaderEpoch(0), new PartitionEpoch(0)));
+        var modes = draft.Image.Modes;
+        var leader = isr.MinBy(id => (modes.Of(id) == BrokerMode.Normal ? 0 : 2) + (draft.Steadiness.IsSteady(id, draft.Now) ? 0 : 1));
+        return new(topic, new PartitionImage(index, replicas, isr, leader, new LeaderEpoch(0), new PartitionEpoch(0)));
     }
 }

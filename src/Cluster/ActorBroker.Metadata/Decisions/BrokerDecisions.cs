@@ -31,6 +31,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             }));
         if (!isRepeated)
         {
+            BrokerModeRules.OnRegistered(draft, command);
             NoteBreak(draft, existing);
             draft.Sessions = draft.Sessions.Begin(command.Id, draft.Now);
             partitions.OnRestarted(draft, command.Id, existing is null ? null : new RestartLoss(command, existing));
@@ -207,6 +208,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         }
 
         draft.Add(new BrokerUnregistered(command.Id, broker.Epoch));
+        BrokerModeRules.OnUnregistered(draft, broker);
         partitions.RemoveFromIsrs(draft, command.Id, RecordLoss.Everything);
         draft.Sessions = draft.Sessions.End(command.Id);
         draft.Steadiness = draft.Steadiness.Forget(command.Id);

@@ -25,7 +25,9 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
 
         if (!command.ValidateOnly)
         {
+            var modes = draft.Image.Modes;
             draft.AddRange(events);
+            BrokerModeRules.MoveLeaders(draft, modes, partitions);
             ApplyRules(draft, events);
             DiscardRemoteData(draft, events);
         }
@@ -90,8 +92,10 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
                 $"{changed} does not have the expected value: another client has changed it.");
         }
 
+        // A tool that replaces all settings does not mean to end a broker's mode.
         var changes = edits.Replace
-            ? before.Keys.Except(edits.Edits.Select(edit => edit.Name)).Select(name => new ConfigChanged(resource, name, null)).ToList()
+            ? before.Keys.Except(edits.Edits.Select(edit => edit.Name)).Where(static name => !BrokerModes.IsConfig(name))
+                .Select(name => new ConfigChanged(resource, name, null)).ToList()
             : [];
         foreach (var edit in edits.Edits)
         {
@@ -101,9 +105,11 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
                 return verdict;
             }
 
+            value = BrokerModes.IsConfig(edit.Name) ? BrokerModes.Format(BrokerModes.Parse(value)) : value;
             if (value != before.GetValueOrDefault(edit.Name))
             {
-                if (SchemaValidationSupport.ProblemOf(image, edit.Name, value) is { } unsupported)
+                if ((SchemaValidationSupport.ProblemOf(image, edit.Name, value) ?? BrokerModeRules.ProblemOf(image, edit.Name, value))
+                    is { } unsupported)
                 {
                     return new Verdict(MetadataError.InvalidConfig, unsupported);
                 }
@@ -225,6 +231,11 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             return options.IsOfSingleBrokers(name)
                 ? new Verdict(MetadataError.InvalidRequest, $"Cannot update these configs at default cluster level, broker id must be specified: [{name}]")
                 : null;
+        }
+
+        if (BrokerModes.IsConfig(name))
+        {
+            return new Verdict(MetadataError.InvalidConfig, $"Broker-level {name} cannot be altered: set it for all brokers.");
         }
 
         // Leaders and the controller have to agree on them: the high watermark would pass replicas that are still eligible (KIP-966), and elections are the cluster's.

@@ -50,6 +50,10 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
         }
     }
 
+    /// <summary>Sets a setting, or removes it for null. Adds no event if it already has that value.</summary>
+    public void SetConfig(ConfigResource resource, string name, string? value) =>
+        Add(Image.ConfigOf(resource).GetValueOrDefault(name) == value ? null : new ConfigChanged(resource, name, value));
+
     public Decision Answer(ControllerReply reply) => new(
         events.DrainToImmutable(), ThrottleTimeMs > 0 ? reply with { ThrottleTimeMs = ThrottleTimeMs } : reply, new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations });
 }

@@ -49,6 +49,13 @@ internal sealed class ElectionDecisions(ControllerOptions options, PartitionRule
             return new Verdict(MetadataError.PreferredLeaderNotAvailable, $"The preferred leader {partition.Replicas[0]} of {id} is not alive.");
         }
 
+        if (isPreferred && draft.Image.Modes.Of(partition.Replicas[0]) is var mode and not BrokerMode.Normal)
+        {
+            var state = mode == BrokerMode.Draining ? "being decommissioned" : "in maintenance";
+            return new Verdict(
+                MetadataError.PreferredLeaderNotAvailable, $"The preferred leader {partition.Replicas[0]} of {id} is {state}.");
+        }
+
         var change = partitions.Change(draft, topic, partition);
         change.Election = isPreferred ? LeaderElection.Preferred : LeaderElection.Unclean;
         var elected = change.Build();

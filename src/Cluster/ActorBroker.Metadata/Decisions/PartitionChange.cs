@@ -45,6 +45,8 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
     /// <summary>Whether a broker stays: one that comes and goes is elected only where nobody else can lead. A leader stays leader.</summary>
     public Func<NodeId, bool> IsSteady { get; init; } = static _ => true;
 
+    public required BrokerModes Modes { get; init; }
+
     public ImmutableArray<NodeId> Isr { get; set; } = before.Isr;
 
     public ImmutableArray<NodeId> Replicas { get; set; } = before.Replicas;
@@ -137,9 +139,21 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
     private NodeId Elect(out bool unclean)
     {
         unclean = false;
-        if (Election == LeaderElection.Preferred && IsGoodLeader(Replicas[0]))
+        if (Election == LeaderElection.Preferred && IsInService(Replicas[0]))
         {
             return Replicas[0];
+        }
+
+        // A draining broker gives up each leadership together with its replica.
+        if (IsGoodLeader(before.Leader) && !Modes.Maintenance.Contains(before.Leader))
+        {
+            return before.Leader;
+        }
+
+        if ((FirstReplica(id => IsInService(id) && IsSteady(id)) ?? FirstReplica(IsInService)
+            ?? FirstReplica(id => IsGoodLeader(id) && !Modes.Maintenance.Contains(id))) is { } available)
+        {
+            return available;
         }
 
         if (IsGoodLeader(before.Leader))
@@ -147,7 +161,7 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
             return before.Leader;
         }
 
-        if ((FirstReplica(id => IsGoodLeader(id) && IsSteady(id)) ?? FirstReplica(IsGoodLeader)) is { } good)
+        if (FirstReplica(IsGoodLeader) is { } good)
         {
             return good;
         }
@@ -188,6 +202,8 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
     private bool IsCleanLeader(NodeId id) => (Isr.Contains(id) || (Isr.IsEmpty && Elr.Contains(id))) && mayLead(id);
 
     private bool IsGoodLeader(NodeId id) => IsCleanLeader(id) && HasRoom(id);
+
+    private bool IsInService(NodeId id) => IsGoodLeader(id) && Modes.Of(id) == BrokerMode.Normal;
 
     /// <summary>The last leader of a partition without one, unless its records are gone. A replica that is alone leads again whatever it has.</summary>
     private ImmutableArray<NodeId> LastKnown(NodeId leader)

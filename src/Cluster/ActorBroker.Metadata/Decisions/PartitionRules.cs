@@ -56,6 +56,7 @@ internal sealed class PartitionRules(ControllerOptions options)
         {
             Election = ElectionOf(draft.Image, topic.Name),
             HasRoom = draft.Sessions.HasRoom,
+            Modes = draft.Image.Modes,
             IsSteady = id => draft.Steadiness.IsSteady(id, draft.Now),
         };
 

@@ -318,6 +318,8 @@ internal static class BrokerConfigTable
         new(FollowerThrottledRate, ConfigType.Long, "The maximum bytes per second that throttled replicas of this broker receive.",
             options =>
                 Format(options.Cluster.Replication.FollowerThrottledBytesPerSecond)) { HasDefault = false, Unset = Format(long.MaxValue) },
+        new(BrokerModes.DrainingConfig, ConfigType.List, "The brokers that are being decommissioned.", _ => null) { HasDefault = false },
+        new(BrokerModes.MaintenanceConfig, ConfigType.List, "The brokers that are in maintenance.", _ => null) { HasDefault = false },
         .. OfLogins,
         .. TopicConfigs.All.Where(topic => topic.Synonyms.Length > 0).SelectMany(OfTopics),
     ];

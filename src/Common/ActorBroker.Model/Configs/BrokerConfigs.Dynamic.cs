@@ -52,6 +52,9 @@ public static partial class BrokerConfigs
             (options, value) => WithReplication(options, options.Cluster.Replication with { LeaderThrottledBytesPerSecond = Long(value) })),
         new(new(FollowerThrottledRate, ConfigType.Long, null, "") { Min = 0 },
             (options, value) => WithReplication(options, options.Cluster.Replication with { FollowerThrottledBytesPerSecond = Long(value) })),
+        // The controller reads these from the metadata.
+        new(new(BrokerModes.DrainingConfig, ConfigType.List, null, "") { Rule = BrokerModes.ProblemOf }, (options, _) => options),
+        new(new(BrokerModes.MaintenanceConfig, ConfigType.List, null, "") { Rule = BrokerModes.ProblemOf }, (options, _) => options),
     }
         .Concat(TopicConfigs.All.Where(topic => topic.Synonyms.Length > 0 && !WithoutEffect.Contains(topic.Name)).Select(ForTopics))
         .ToDictionary(dynamic => dynamic.Definition.Name);

@@ -84,6 +84,7 @@ internal sealed class AppendWriter(ReplicaContext replica, AppendQueue appends) 
 
         replica.Partition.Traffic.Add(TopicCount.MessagesIn, records);
         replica.Partition.Traffic.Add(TopicCount.BytesIn, bytes);
+        replica.Partition.Produced.Add(bytes, Environment.TickCount64);
     }
 
     private AppendOutcome Refuse(AppendStatus status)

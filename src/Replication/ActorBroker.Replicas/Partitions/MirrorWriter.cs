@@ -137,6 +137,7 @@ internal readonly struct MirrorWriter(ReplicaContext replica, AppendQueue append
 
             replica.Partition.Traffic.Add(TopicCount.MessagesIn, records);
             replica.Partition.Traffic.Add(TopicCount.BytesIn, bytes);
+            replica.Partition.Produced.Add(bytes, Environment.TickCount64);
             writer.Replicate(leader, [new AppendRequest(batches[..bytes])], [result], from);
             writer.RequestFlush();
             batches = batches[bytes..];
