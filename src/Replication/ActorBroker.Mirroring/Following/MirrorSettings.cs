@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ActorBroker.Client;
 using ActorBroker.Model.Configs;
+using ConfigChange = ActorBroker.Client.ConfigChange;
+using ConfigOperation = ActorBroker.Client.ConfigOperation;
 using N = ActorBroker.Model.Configs.TopicConfigNames;
 
 namespace ActorBroker.Mirroring.Following;
