@@ -95,9 +95,19 @@ internal static class BalancePlanner
             return striped;
         }
 
-        // An incomplete round, or racks of different sizes, leave the followers uneven.
+        // An incomplete round, or racks of different sizes, leave the followers uneven. The search breaks ties by id, so the
+        // brokers are renumbered: otherwise the same ones would get the spare replicas of every topic.
+        var order = ring.From(start + (start / ring.ActiveCount));
+        var numbers = order.Index().ToDictionary(static entry => entry.Item.Id, static entry => entry.Index);
         var cluster = new ClusterLoad(
-            brokers, [.. striped.Select(static (replicas, index) => new PartitionLoad(new TopicPartition("", index), replicas, 0))]);
-        return cluster.After(Rebalance(cluster).Moves).Partitions.Select(static partition => partition.Replicas);
+            [.. order.Select(static (broker, number) => broker with { Id = number })],
+            [.. striped.Select((ids, index) => new PartitionLoad(new TopicPartition("", index), [.. ids.Select(id => numbers[id])], 0))]);
+        var layout = new WorkingLayout(cluster, null);
+        while (ReplicaLeveler.ImproveFollowers(layout))
+        {
+            // The leaders stay in the ring's order, which the next topic continues.
+        }
+
+        return layout.Partitions.Select(partition => partition.Replicas.Select(broker => order[broker.Index].Id).ToImmutableArray());
     }
 }

@@ -10,6 +10,9 @@ internal sealed class BrokerRing(IReadOnlyList<BrokerLoad> brokers)
 
     public int ActiveCount => active.Length;
 
+    /// <summary>Returns the active brokers in the ring's order, starting at a position.</summary>
+    public BrokerLoad[] From(int position) => [.. active[(position % active.Length)..], .. active[..(position % active.Length)]];
+
     public ImmutableArray<int> ReplicasAt(int position, int factor)
     {
         // The followers' distance from the leader changes with every round, so that a failed broker's load spreads widely.

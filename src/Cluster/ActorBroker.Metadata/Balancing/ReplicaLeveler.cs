@@ -10,7 +10,7 @@ internal sealed class ReplicaLeveler
     private const int MaxBytesPerGain = 10;
 
     private readonly WorkingLayout layout;
-    private readonly bool redirectOnly;
+    private readonly Func<WorkingPartition, WorkingBroker, bool> mayLeave;
     private readonly int toleratedReplicas;
 
     /// <summary>The replicas on each broker that the current pass may move.</summary>
@@ -19,9 +19,9 @@ internal sealed class ReplicaLeveler
     /// <summary>Where the next search of each list starts, so that rejected replicas are not tried first again.</summary>
     private readonly int[] cursors;
 
-    private ReplicaLeveler(WorkingLayout layout, bool redirectOnly)
+    private ReplicaLeveler(WorkingLayout layout, Func<WorkingPartition, WorkingBroker, bool> mayLeave)
     {
-        (this.layout, this.redirectOnly) = (layout, redirectOnly);
+        (this.layout, this.mayLeave) = (layout, mayLeave);
         held = Array.ConvertAll(layout.Brokers, static _ => new List<WorkingPartition>());
         cursors = new int[held.Length];
         var meanReplicas = layout.Open.Sum(static broker => broker.Replicas) / Math.Max(1, layout.Open.Length);
@@ -30,10 +30,15 @@ internal sealed class ReplicaLeveler
     }
 
     /// <summary>Finds better targets for the replicas that move anyway, which copies no more bytes. Returns whether any changed.</summary>
-    public static bool Redirect(WorkingLayout layout) => new ReplicaLeveler(layout, redirectOnly: true).Pass();
+    public static bool Redirect(WorkingLayout layout) =>
+        new ReplicaLeveler(layout, static (partition, broker) => !partition.WasOn(broker)).Pass();
 
     /// <summary>Makes one pass over all replicas. Returns whether any moved.</summary>
-    public static bool Improve(WorkingLayout layout) => new ReplicaLeveler(layout, redirectOnly: false).Pass();
+    public static bool Improve(WorkingLayout layout) => new ReplicaLeveler(layout, static (_, _) => true).Pass();
+
+    /// <summary>Makes one pass over all replicas except the preferred leaders. Returns whether any moved.</summary>
+    public static bool ImproveFollowers(WorkingLayout layout) =>
+        new ReplicaLeveler(layout, static (partition, broker) => partition.Replicas[0] != broker).Pass();
 
     private bool Pass()
     {
@@ -63,7 +68,7 @@ internal sealed class ReplicaLeveler
         {
             foreach (var broker in partition.Replicas)
             {
-                if (partition.IsMovable && !(redirectOnly && partition.WasOn(broker)))
+                if (partition.IsMovable && mayLeave(partition, broker))
                 {
                     held[broker.Index].Add(partition);
                 }
@@ -157,7 +162,7 @@ internal sealed class ReplicaLeveler
     {
         Collect(layout.Partitions);
         var changed = false;
-        var ranked = layout.Open.OrderBy(static broker => broker.Fullness).ToList();
+        var ranked = layout.Open.Where(broker => held[broker.Index].Count > 0).OrderBy(static broker => broker.Fullness).ToList();
         for (var high = ranked.Count - 1; high > 0; high--)
         {
             for (var low = 0; low < high; low++)
@@ -172,7 +177,11 @@ internal sealed class ReplicaLeveler
     private bool TrySwap(WorkingBroker high, WorkingBroker low)
     {
         var disksDiffer = (long)high.Fullness > (long)low.Fullness;
-        var returning = Candidates(low, high);
+        if ((!disksDiffer && layout.Topics.Length == 1) || Candidates(low, high) is not [_, ..] returning)
+        {
+            return false;
+        }
+
         (WorkingPartition Sent, WorkingPartition Returned, MoveReason Goal, (int, int, Int128) Rank)? best = null;
         foreach (var sent in Candidates(high, low))
         {

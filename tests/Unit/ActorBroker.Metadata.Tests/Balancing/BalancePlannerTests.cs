@@ -5,6 +5,23 @@ namespace ActorBroker.Metadata.Tests.Balancing;
 
 public sealed class BalancePlannerTests
 {
+    [Theory]
+    [InlineData(4, 2, 2)]
+    [InlineData(5, 3, 3)]
+    [InlineData(6, 3, 3)]
+    [InlineData(12, 3, 3)]
+    [InlineData(20, 4, 3)]
+    public void Many_small_topics_favour_no_broker(int brokers, int partitions, int factor)
+    {
+        var placed = Enumerable.Range(0, 600)
+            .SelectMany(topic => BalancePlanner.Place(Brokers(brokers), partitions, factor, topic * partitions)).ToList();
+
+        Assert.All(placed.SelectMany(static ids => ids).CountBy(static id => id), one => AssertNearMean(one.Value, factor));
+        Assert.All(placed.CountBy(static ids => ids[0]), one => AssertNearMean(one.Value, 1));
+
+        void AssertNearMean(double count, int perPartition) => Assert.InRange(count * brokers / placed.Count / perPartition, 0.95, 1.05);
+    }
+
     [Fact]
     public void A_new_broker_gets_its_share_and_nothing_else_moves()
     {
