@@ -90,7 +90,8 @@ internal sealed class SimTieredReplica(NodeId id, long graceMs)
             LastStableOffset = new(HighWatermark),
             HighWatermark = new(HighWatermark),
             EndOffset = new(Records.Count),
-            Epochs = LeaderEpochCache.From(Records.Select(static (record, offset) => new EpochStart(record.Epoch, new(offset))).Skip(Start)),
+            Epochs = LeaderEpochCache.From(
+                Records.Select(static (record, offset) => new EpochStart(record.Epoch, new(offset))).Skip(Start)),
             Uncopied = [.. Bases
                 .Zip(Bases.Skip(1), (from, end) =>
                     new UncopiedSegment(new(from), new(end), end - from, end - Math.Max(from, copied), Records[end - 1].TimestampMs))

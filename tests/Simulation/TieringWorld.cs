@@ -15,7 +15,8 @@ internal sealed class TieringWorld(int seed, Action<string>? trace = null)
     private const string Topic = "orders";
 
     private static readonly TopicIdPartition Partition = new(new TopicId(IdOf(-1)), 0);
-    private static readonly ControllerCore Controller = new(new(1, 1, TopicConfigs.Problem, static (_, _) => null) { HasRemoteStore = true });
+    private static readonly ControllerCore Controller =
+        new(new(1, 1, TopicConfigs.Problem, static (_, _) => null) { HasRemoteStore = true });
 
     private readonly Random random = new(seed);
     private readonly SimTieredReplica[] replicas = [new(new(0), GraceMs), new(new(1), GraceMs), new(new(2), GraceMs)];
@@ -307,7 +308,7 @@ internal sealed class TieringWorld(int seed, Action<string>? trace = null)
         Require(FindLastUnreadable() < released, "a record is in neither tier");
     }
 
-    /// <summary>Returns the last offset below the leader's local start that the store does not return correctly; -1 if there is none.</summary>
+    /// <summary>Returns the last offset below the leader's local start that the store does not return correctly, or -1.</summary>
     private int FindLastUnreadable()
     {
         var (offset, last) = (leader.Start, -1);

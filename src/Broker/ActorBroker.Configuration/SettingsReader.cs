@@ -185,7 +185,7 @@ internal sealed class SettingsReader
             else if (text != definition.Default)
             {
                 defaults.Add(definition.Name, text!);
-                if (InertConfigs.TopicWarning(definition.Name, text) is { } warning)
+                if (InertConfigs.TopicWarning(definition.Name, text, OptionalText("tiering.store") is { Length: > 0 }) is { } warning)
                 {
                     Warn(name, warning);
                 }

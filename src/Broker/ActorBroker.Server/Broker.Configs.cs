@@ -19,7 +19,7 @@ public sealed partial class Broker
     internal void WarnIfInert(ConfigResource resource, string name, string? value)
     {
         var isBroker = resource.Type == ConfigResourceType.Broker;
-        if ((isBroker ? InertConfigs.BrokerWarning(name) : InertConfigs.TopicWarning(name, value)) is { } warning)
+        if ((isBroker ? InertConfigs.BrokerWarning(name) : InertConfigs.TopicWarning(name, value, Options.Tiering.IsEnabled)) is { } warning)
         {
             ConfigTrace.InertSetting(
                 ConfigLog, $"{resource.Type}", resource.Name is "" ? "default" : resource.Name, AclText.Visible(warning));

@@ -60,7 +60,8 @@ internal sealed record RemoteLog
     /// <summary>Returns whether a replica's records below an offset are stored, so that it may delete them.</summary>
     /// <param name="lastEpoch">The replica's epoch at the preceding offset. Logs that agree there agree on all earlier records.</param>
     public bool Covers(Offset endOffset, LeaderEpoch lastEpoch) =>
-        From(endOffset - 1).FirstOrDefault() is { } segment && segment.BaseOffset < endOffset && segment.EpochAt(endOffset - 1) == lastEpoch;
+        From(endOffset - 1).FirstOrDefault() is { } segment
+        && segment.BaseOffset < endOffset && segment.EpochAt(endOffset - 1) == lastEpoch;
 
     public RemoteLog With(RemoteSegment segment)
     {

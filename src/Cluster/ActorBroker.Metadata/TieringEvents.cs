@@ -128,7 +128,8 @@ internal static class TieringEvents
         foreach (var segment in after.Segments.Values)
         {
             // Nothing else of a segment changes.
-            if (!before.Segments.TryGetValue(segment.Id, out var known) || (known.State, known.EndOffset) != (segment.State, segment.EndOffset))
+            if (!before.Segments.TryGetValue(segment.Id, out var known)
+                || (known.State, known.EndOffset) != (segment.State, segment.EndOffset))
             {
                 yield return new RemoteSegmentSet(partition, segment);
             }

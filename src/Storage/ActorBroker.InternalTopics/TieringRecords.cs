@@ -18,7 +18,8 @@ internal static class TieringRecords
         MetadataRecordKind.Of<RemoteTopicDiscarded, DiscardRemoteTopicRecord>(
             static topic => (new() { TopicId = topic.Id.Value }, 0), static record => new(new TopicId(record.TopicId))),
         MetadataRecordKind.Of<RemoteLogSet, RemoteLogRecord>(
-            Of, static record => new(new(new TopicId(record.TopicId), record.PartitionId), record.Revision, new Offset(record.StartOffset))),
+            Of,
+            static record => new(new(new TopicId(record.TopicId), record.PartitionId), record.Revision, new Offset(record.StartOffset))),
         MetadataRecordKind.Of<RemoteSegmentSet, RemoteSegmentRecord>(static change => Of(change.Partition, change.Segment), Read),
         MetadataRecordKind.Of<RemoteSegmentRemoved, RemoveRemoteSegmentRecord>(
             Of, static record => new(new(new TopicId(record.TopicId), record.PartitionId), record.SegmentId)),

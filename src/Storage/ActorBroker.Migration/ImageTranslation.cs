@@ -117,7 +117,7 @@ internal static class ImageTranslation
                 + "you need, and set remote.storage.enable=false,remote.log.delete.on.disable=true on the topic first");
         }
 
-        notes.AddRange(image.RemoteTopics.Values.Select(static topic => $"topic {topic.Name}: unused objects may remain in tiered storage"));
+        notes.AddRange(image.RemoteTopics.Values.Select(static topic => $"topic {topic.Name}: objects may remain in tiered storage"));
         return image with { RemoteTopics = image.RemoteTopics.Clear(), RemoteSegmentCount = 0, HasRemovedRemoteTopics = false };
     }
 

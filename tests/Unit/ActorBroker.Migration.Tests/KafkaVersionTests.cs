@@ -131,6 +131,21 @@ public sealed class KafkaVersionTests : IDisposable
         Assert.Empty(MirrorEvents.Kinds.SelectMany(kind => kind.Difference(ClusterImage.Empty, exported)));
     }
 
+    [Fact]
+    public void An_export_waits_until_the_remote_records_are_given_up()
+    {
+        var image = Read(kafka.Source).Image;
+        var topic = image.TopicNames.Keys.First();
+        var segment = new RemoteSegment(Guid.NewGuid(), new(0), new(1), 1, 0, default, []) { State = RemoteSegmentState.Finished };
+        image = image.Apply(new RemoteTopicAdded(topic, "t")).Apply(new RemoteSegmentSet(new(topic, 0), segment));
+        Assert.Throws<MigrationException>(() => ImageTranslation.ToKafka(image, ExportTarget.Latest, []));
+
+        var exported = ImageTranslation.ToKafka(image.Apply(new RemoteTopicDiscarded(topic)), ExportTarget.Latest, []);
+
+        Assert.False(exported.HasUsedTiering);
+        Assert.DoesNotContain("tiering.version", exported.Features.Keys);
+    }
+
     private ClusterImage WithMirror(MirrorState state)
     {
         var (image, link) = (Read(kafka.Source).Image, Guid.NewGuid());

@@ -149,7 +149,7 @@ internal sealed class ConfigsCommand(CommandContext context)
         {
             context.Warn(type == ConfigResourceType.Broker
                 ? Model.Configs.InertConfigs.BrokerWarning(change.Name)
-                : Model.Configs.InertConfigs.TopicWarning(change.Name, change.Value));
+                : await TopicSettingWarnings.FindAsync(admin, change.Name, change.Value, cancellation));
         }
 
         if (!arguments.GetValue(json))

@@ -99,7 +99,7 @@ internal sealed class TopicsCommand(CommandContext context)
         result.ThrowIfFailed();
         foreach (var (key, value) in arguments.GetRequiredValue(configs).Select(static text => CommonOptions.Assignment(text, "--config")))
         {
-            context.Warn(Model.Configs.InertConfigs.TopicWarning(key, value));
+            context.Warn(await TopicSettingWarnings.FindAsync(admin, key, value, cancellation));
         }
 
         if (arguments.GetValue(json))

@@ -8,7 +8,8 @@ namespace ActorBroker.Metadata.Decisions;
 /// <summary>
 /// Kafka's rules for the settings of a tiered topic. They apply once there is a store, because earlier releases accepted any combination.
 /// </summary>
-internal sealed class TieredTopicRules(ControllerOptions options, ClusterImage image, string topic, IReadOnlyDictionary<string, string> settings)
+internal sealed class TieredTopicRules(
+    ControllerOptions options, ClusterImage image, string topic, IReadOnlyDictionary<string, string> settings)
 {
     private const long Unlimited = -1;
     private const long SameAsTotal = -2;
@@ -52,8 +53,11 @@ internal sealed class TieredTopicRules(ControllerOptions options, ClusterImage i
                 ? "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list."
             : image.TieringProblem;
         string?[] conflicts = obstacle is not null ? [isRequested ? obstacle : null]
-            : IsEnabled
-                ? [Conflict(N.RetentionMs, N.LocalRetentionMs, N.RemoteCopyLagMs), Conflict(N.RetentionBytes, N.LocalRetentionBytes, N.RemoteCopyLagBytes)]
+            : IsEnabled ?
+            [
+                Conflict(N.RetentionMs, N.LocalRetentionMs, N.RemoteCopyLagMs),
+                Conflict(N.RetentionBytes, N.LocalRetentionBytes, N.RemoteCopyLagBytes),
+            ]
             : [];
         return conflicts.OfType<string>();
     }
@@ -79,7 +83,9 @@ internal sealed class TieredTopicRules(ControllerOptions options, ClusterImage i
     private string ValueOf(string name)
     {
         var definition = TopicConfigs.Find(name)!;
-        var clusterWide = definition.Synonyms is [var synonym, ..] ? image.ConfigOf(ConfigResource.AllBrokers).GetValueOrDefault(synonym.Name) : null;
+        var clusterWide = definition.Synonyms is [var synonym, ..]
+            ? image.ConfigOf(ConfigResource.AllBrokers).GetValueOrDefault(synonym.Name)
+            : null;
         return (settings.GetValueOrDefault(name) ?? clusterWide ?? options.TopicConfigDefault(name) ?? definition.Default!).Trim();
     }
 }

@@ -114,7 +114,8 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
 
     private static Verdict Forget(Draft draft, TopicId topic)
     {
-        draft.Add(draft.Image.RemoteTopics.ContainsKey(topic) && draft.Image.FindTopic(topic) is null ? new RemoteTopicRemoved(topic) : null);
+        var isDeleted = draft.Image.RemoteTopics.ContainsKey(topic) && draft.Image.FindTopic(topic) is null;
+        draft.Add(isDeleted ? new RemoteTopicRemoved(topic) : null);
         return Verdict.Ok;
     }
 
@@ -122,7 +123,8 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
     {
         var topic = command.Topic;
         var trial = new Draft(new ControllerState(draft.Image, draft.Sessions, draft.Steadiness), draft.Now);
-        var creation = trial.Answer(topics.Decide(trial, new CreateTopics([topic], ValidateOnly: draft.Image.FindTopic(topic.Id) is not null)));
+        var creation = trial.Answer(
+            topics.Decide(trial, new CreateTopics([topic], ValidateOnly: draft.Image.FindTopic(topic.Id) is not null)));
         var created = ((CreateTopicsReply)creation.Reply).Topics[0];
         var verdict = created.Verdict.IsOk ? Check(draft.Image, command, created.Partitions) : created.Verdict;
         if (!verdict.IsOk || command.ValidateOnly)
@@ -141,7 +143,8 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
             var partition = new TopicIdPartition(topic.Id, log.Partition);
             foreach (var segment in log.Segments)
             {
-                Set(draft, partition, segment, segment.EndOffset > log.StartOffset ? RemoteSegmentState.Finished : RemoteSegmentState.Deleting);
+                var isRetained = segment.EndOffset > log.StartOffset;
+                Set(draft, partition, segment, isRetained ? RemoteSegmentState.Finished : RemoteSegmentState.Deleting);
             }
 
             Revise(draft, partition, log.StartOffset);
@@ -154,7 +157,8 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
     {
         bool IsValid(RestoredRemoteLog log) => log.Partition >= 0 && log.Partition < partitions
             && log.Segments.DistinctBy(static segment => segment.Id).Count() == log.Segments.Length
-            && log.Segments.Index().All(entry => Extends(entry.Item, entry.Index == 0 ? Offset.Zero : log.Segments[entry.Index - 1].EndOffset));
+            && log.Segments.Index().All(entry =>
+                Extends(entry.Item, entry.Index == 0 ? Offset.Zero : log.Segments[entry.Index - 1].EndOffset));
 
         return image.FindTopic(command.Topic.Id) is { } known
                 ? new Verdict(MetadataError.TopicAlreadyExists, $"Topic '{known.Name}' already exists.")

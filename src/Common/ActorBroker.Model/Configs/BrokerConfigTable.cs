@@ -320,6 +320,8 @@ internal static class BrokerConfigTable
                 Format(options.Cluster.Replication.FollowerThrottledBytesPerSecond)) { HasDefault = false, Unset = Format(long.MaxValue) },
         new(BrokerModes.DrainingConfig, ConfigType.List, "The brokers that are being decommissioned.", _ => null) { HasDefault = false },
         new(BrokerModes.MaintenanceConfig, ConfigType.List, "The brokers that are in maintenance.", _ => null) { HasDefault = false },
+        new(InertConfigs.RemoteStoreIndicator, ConfigType.Boolean, "Whether tiering.store is set, so that topics can be tiered.",
+            options => Format(options.Tiering.IsEnabled)),
         .. OfLogins,
         .. TopicConfigs.All.Where(topic => topic.Synonyms.Length > 0).SelectMany(OfTopics),
     ];

@@ -10,8 +10,6 @@ public static partial class BrokerConfigs
     private static readonly string[] WithoutEffect =
     [
         TopicConfigNames.MessageFormatVersion, TopicConfigNames.MessageDownconversionEnable, TopicConfigNames.Preallocate,
-        TopicConfigNames.LocalRetentionBytes, TopicConfigNames.LocalRetentionMs,
-        TopicConfigNames.RemoteCopyLagBytes, TopicConfigNames.RemoteCopyLagMs,
     ];
 
     private static readonly Dictionary<string, Dynamic> Dynamics = new List<Dynamic>
@@ -83,7 +81,7 @@ public static partial class BrokerConfigs
             : ProblemOfInterval(ConsumerAssignmentInterval, options.Groups.Consumer)
                 ?? ProblemOfInterval(StreamsAssignmentInterval, options.Groups.Streams)
                 ?? ProblemOfInterval(ShareAssignmentInterval, options.ShareGroups)
-                ?? TopicConfigs.Problem(new Dictionary<string, string>(), options.Topics.Defaults);
+                ?? TopicConfigs.Problem(IgnoredWithoutStore(options), options.Topics.Defaults);
 
     /// <summary>The options with settings made at run time; what is not one of those is passed over, since an older or newer node may have set it.</summary>
     public static BrokerOptions With(BrokerOptions options, IEnumerable<KeyValuePair<string, string>> settings)
@@ -114,6 +112,11 @@ public static partial class BrokerConfigs
 
         return defaults;
     }
+
+    /// <summary>Returns overrides that exempt local retention from validation, since earlier releases accepted any value.</summary>
+    private static Dictionary<string, string> IgnoredWithoutStore(BrokerOptions options) => options.Tiering.IsEnabled
+        ? []
+        : new() { [TopicConfigNames.LocalRetentionMs] = "-2", [TopicConfigNames.LocalRetentionBytes] = "-2" };
 
     /// <summary>The broker setting of the same meaning supplies the topics' default.</summary>
     private static Dynamic ForTopics(ConfigDefinition topic) => new(

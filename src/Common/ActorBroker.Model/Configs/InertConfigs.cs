@@ -6,6 +6,9 @@ namespace ActorBroker.Model.Configs;
 /// </summary>
 internal static class InertConfigs
 {
+    /// <summary>The read-only broker setting that reports whether the topic settings of tiered storage take effect.</summary>
+    internal const string RemoteStoreIndicator = "remote.log.storage.system.enable";
+
     private const string Documentation = "Accepted for compatibility with Kafka. A value that is set at run time has no effect.";
     private const string Package = "org.apache.kafka.common.security.";
 
@@ -20,8 +23,6 @@ internal static class InertConfigs
         .. Define(ConfigType.Long, 1,
             "remote.list.offsets.request.timeout.ms", "remote.log.index.file.cache.total.size.bytes",
             "remote.log.manager.copy.max.bytes.per.second", "remote.log.manager.fetch.max.bytes.per.second"),
-        .. Define(ConfigType.Long, -2, "log.local.retention.bytes", "log.local.retention.ms"),
-        .. Define(ConfigType.Long, -1, "log.remote.copy.lag.bytes", "log.remote.copy.lag.ms"),
         .. Define(ConfigType.Boolean, null,
             "group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable", "group.streams.assignor.offload.enable"),
         .. Define(ConfigType.Double, null, "log.cleaner.io.buffer.load.factor"),
@@ -62,7 +63,7 @@ internal static class InertConfigs
     /// <summary>Returns the warning for a topic or group setting without effect, or null.</summary>
     public static string? TopicWarning(string name, string? value) =>
         name == TopicConfigNames.RemoteStorageEnable && ConfigDefinition.IsTrue(value ?? "")
-            ? $"{name}=true has no effect on ActorBroker, which has no tiered storage. "
+            ? $"{name}=true has no effect yet: the brokers have no tiered storage until tiering.store is set. "
                 + "All records stay on local disks until retention.ms or retention.bytes removes them."
             : name == TopicConfigNames.Preallocate && ConfigDefinition.IsTrue(value ?? "")
                 ? $"{name}=true has no effect on ActorBroker. Segment files grow as records are appended."
@@ -70,6 +71,10 @@ internal static class InertConfigs
                 ? $"{name}=false has no effect on ActorBroker. Records are always converted for consumers that need older formats."
             : name.EndsWith(".assignor.offload.enable", StringComparison.Ordinal) ? $"{name} is stored, but has no effect, as in Kafka 4.4."
             : null;
+
+    /// <summary>Returns the same warning on a node that knows whether it has a store for tiered storage.</summary>
+    internal static string? TopicWarning(string name, string? value, bool hasRemoteStore) =>
+        hasRemoteStore && name == TopicConfigNames.RemoteStorageEnable ? null : TopicWarning(name, value);
 
     private static ConfigDefinition? Find(ConfigDefinition[] definitions, string name)
     {

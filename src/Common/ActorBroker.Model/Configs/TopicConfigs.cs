@@ -99,9 +99,11 @@ public static class TopicConfigs
             { Min = 1, Synonyms = [new("min.insync.replicas")] },
         new(N.Preallocate, ConfigType.Boolean, "false", "Accepted for compatibility, but has no effect: segment files grow as needed.")
             { Synonyms = [new("log.preallocate")] },
-        new(N.RemoteCopyLagBytes, ConfigType.Long, "-1", "Accepted for compatibility, but has no effect: there is no tiered storage.")
+        new(N.RemoteCopyLagBytes, ConfigType.Long, "-1",
+            "The bytes of newer records after which a tiered segment is uploaded; -1 is local.retention.bytes. Either lag suffices.")
             { Min = -1, Synonyms = [new("log.remote.copy.lag.bytes")] },
-        new(N.RemoteCopyLagMs, ConfigType.Long, "0", "Accepted for compatibility, but has no effect: there is no tiered storage.")
+        new(N.RemoteCopyLagMs, ConfigType.Long, "0",
+            "The age in milliseconds at which a tiered segment is uploaded; -1 is local.retention.ms. Either lag suffices.")
             { Min = -1, Synonyms = [new("log.remote.copy.lag.ms")] },
         new(N.RemoteLogCopyDisable, ConfigType.Boolean, "false", "Whether a tiered topic stops copying to remote storage."),
         new(N.RemoteLogDeleteOnDisable, ConfigType.Boolean, "false",

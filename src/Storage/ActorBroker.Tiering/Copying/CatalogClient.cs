@@ -7,7 +7,8 @@ internal static class CatalogClient
 {
     /// <summary>Returns true once this node's image shows the change, and false if it was outdated or its outcome is unknown.</summary>
     /// <exception cref="InvalidOperationException">The controller rejected the change for a reason that an operator should see.</exception>
-    public static async Task<bool> TryChangeCatalogAsync(this TieringContext context, TieringCommand command, CancellationToken cancellation)
+    public static async Task<bool> TryChangeCatalogAsync(
+        this TieringContext context, TieringCommand command, CancellationToken cancellation)
     {
         if (await context.AskControllerAsync(command, cancellation).ConfigureAwait(false) is not VerdictReply reply)
         {

@@ -19,7 +19,8 @@ internal static class CopyRules
             return new TruncateRemoteLog(log.Fence, divergence);
         }
 
-        if (remote.Started is { } upload && (upload.LeaderEpoch != log.LeaderEpoch || !log.IsCopying || upload.EndOffset <= log.StartOffset))
+        if (remote.Started is { } upload
+            && (upload.LeaderEpoch != log.LeaderEpoch || !log.IsCopying || upload.EndOffset <= log.StartOffset))
         {
             return new TruncateRemoteLog(log.Fence, remote.EndOffset);
         }
@@ -83,7 +84,7 @@ internal static class CopyRules
         }
     }
 
-    /// <summary>Returns the first remote offset that is not in the leader's history, as after an unclean election; null if all are.</summary>
+    /// <summary>Returns the first remote offset that is not in the leader's history, as after an unclean election, or null.</summary>
     private static Offset? FindDivergence(LeaderLog log)
     {
         if (log.Remote.Finished.Max is not { } newest || !Differs(log, newest, newest.EndOffset - 1))

@@ -118,7 +118,8 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
 
         if (segment != log.Remote.Started)
         {
-            await context.TryChangeCatalogAsync(new StartRemoteCopy(log.Fence, segment, log.StartOffset), cancellation).ConfigureAwait(false);
+            var start = new StartRemoteCopy(log.Fence, segment, log.StartOffset);
+            await context.TryChangeCatalogAsync(start, cancellation).ConfigureAwait(false);
             return reader.Remote.Revision != log.Remote.Revision;
         }
 

@@ -15,12 +15,12 @@ internal sealed class RemoteDeleter(TieringContext context)
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = context.Options.MaxConcurrentCopies, CancellationToken = cancellation };
+        var limits = new ParallelOptions { MaxDegreeOfParallelism = context.Options.MaxConcurrentCopies, CancellationToken = cancellation };
         while (true)
         {
             var before = failures;
             var due = schedule.FindDue(context.Cluster.Image, Now, context.Time.GetUtcNow().ToUnixTimeMilliseconds());
-            await Parallel.ForEachAsync(due, parallel, DeleteAsync).ConfigureAwait(false);
+            await Parallel.ForEachAsync(due, limits, DeleteAsync).ConfigureAwait(false);
             failures = failures == before ? 0 : failures;
             await Task.Delay(TimeSpan.FromMilliseconds(context.Options.TaskIntervalMs), context.Time, cancellation).ConfigureAwait(false);
         }

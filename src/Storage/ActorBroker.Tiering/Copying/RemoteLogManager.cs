@@ -32,7 +32,8 @@ internal sealed class RemoteLogManager
             while (true)
             {
                 StartCopiers(uploads, cleanups, stopping.Token);
-                await Task.Delay(TimeSpan.FromMilliseconds(context.Options.TaskIntervalMs), context.Time, cancellation).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(context.Options.TaskIntervalMs), context.Time, cancellation)
+                    .ConfigureAwait(false);
             }
         }
         finally

@@ -133,11 +133,20 @@ public sealed class BrokerConfigsTests
         Assert.All(BrokerConfigs.Describe(new BrokerOptions(), Nothing, Nothing).Where(config => !config.IsReadOnly), config => Assert.NotEqual("read-only", modes.GetValueOrDefault(config.Name)));
     }
 
+    [Fact]
+    public void Local_retention_is_compared_with_retention_only_with_a_store()
+    {
+        var options = BrokerConfigs.With(new BrokerOptions(), new Dictionary<string, string> { ["log.local.retention.ms"] = "-1" });
+
+        Assert.Null(BrokerConfigs.Problem(options));
+        Assert.Contains("local.retention.ms", BrokerConfigs.Problem(options with { Tiering = new() { Store = "/store" } }));
+    }
+
     /// <summary>What Kafka can change at run time and this broker cannot: docs/operations/settings.md says why.</summary>
     private static readonly string[] Fixed =
     [
         "background.threads", "config.providers", "cordoned.log.dirs", "follower.fetch.last.tiered.offset.enable", "group.coordinator.cached.buffer.max.bytes", "listener.security.protocol.map", "listeners",
-        "log.cleaner.io.buffer.load.factor", "log.cleaner.io.buffer.size", "log.cleaner.threads", "log.local.retention.bytes", "log.local.retention.ms", "log.preallocate", "metric.reporters", "num.io.threads",
+        "log.cleaner.io.buffer.load.factor", "log.cleaner.io.buffer.size", "log.cleaner.threads", "log.preallocate", "metric.reporters", "num.io.threads",
         "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers", "principal.builder.class", "share.coordinator.cached.buffer.max.bytes",
     ];
 
