@@ -372,6 +372,10 @@ internal static class SettingKeys
         Int("tiering.max-segments", 1, int.MaxValue),
         Time("tiering.request-timeout", 100, 60L * Minute),
         Size("tiering.chunk-size", 4096, 16 << 20),
+        Size("tiering.cache-size", 1 << 20, 16L << 30),
+        Size("tiering.read-ahead", 0, 1 << 30),
+        Int("tiering.max-concurrent-reads", 1, 1024),
+        Time("tiering.fetch-max-wait", 0, Minute),
 
         Time("producers.id-expiration", 1, int.MaxValue, "producer.id.expiration.ms"),
         Time("producers.id-expiration-check-interval", 1, int.MaxValue, "producer.id.expiration.check.interval.ms"),

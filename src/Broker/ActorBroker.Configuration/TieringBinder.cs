@@ -32,6 +32,10 @@ internal static class TieringBinder
             MaxSegments = read.Int("tiering.max-segments"),
             RequestTimeoutMs = read.Int("tiering.request-timeout"),
             ChunkBytes = read.Int("tiering.chunk-size"),
+            CacheBytes = read.Number("tiering.cache-size"),
+            ReadAheadBytes = read.Int("tiering.read-ahead"),
+            MaxConcurrentReads = read.Int("tiering.max-concurrent-reads"),
+            FetchMaxWaitMs = read.Int("tiering.fetch-max-wait"),
         };
     }
 

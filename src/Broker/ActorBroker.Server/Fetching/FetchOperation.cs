@@ -29,7 +29,8 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
     private Timer? deadline;
     private CancellationTokenRegistration stopping;
     private int state = Evaluating;
-    private readonly int minBytes;
+    private int minBytes;
+    private bool isExtended;
     private volatile bool expired;
 
     public FetchOperation(Broker broker, RequestContext context, FetchRequest request, FetchSessionCache sessions, FetchSession? session, bool incremental, List<FetchTarget> targets)
@@ -57,7 +58,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         }
 
         var read = reader.Read(targets);
-        if (request.MaxWaitMs <= 0 || targets.Count == 0 || read.Satisfies(minBytes))
+        if ((request.MaxWaitMs <= 0 && !read.AwaitsStore) || targets.Count == 0 || read.Satisfies(minBytes))
         {
             Respond(read);
             return;
@@ -114,7 +115,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         // A connection whose client is gone is noticed when its answer is sent: nobody waits longer than a connection may be idle.
         var longestMs = broker.Options.Limits.ConnectionsMaxIdleMs;
         var waitMs = longestMs < 0 ? request.MaxWaitMs : Math.Min(request.MaxWaitMs, longestMs);
-        deadline = new Timer(static operation => ((FetchOperation)operation!).Expire(), this, waitMs, Timeout.Infinite);
+        deadline = new Timer(static operation => ((FetchOperation)operation!).Expire(), this, Math.Max(0, waitMs), Timeout.Infinite);
         stopping = context.Connection.Stopping.UnsafeRegister(static operation => ((FetchOperation)operation!).Expire(), this);
         // What came before this was not counted.
         Evaluate();
@@ -151,7 +152,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             {
                 waiting!.BeginLook();
                 var read = reader.Read(targets);
-                if (expired || context.Connection.IsClosed || read.Satisfies(minBytes))
+                if (context.Connection.IsClosed || read.Satisfies(minBytes) || (expired && !TryExtend(read)))
                 {
                     Volatile.Write(ref state, Done);
                     Dispose();
@@ -160,7 +161,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
                 }
 
                 read.Release();
-                waiting.Await(minBytes - read.Bytes);
+                waiting.Await(Math.Max(1, minBytes - read.Bytes));
             }
             else
             {
@@ -174,6 +175,20 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
 
             Volatile.Write(ref state, Evaluating);
         }
+    }
+
+    /// <summary>Waits longer for the remote store than the client would wait for new records (KIP-1018).</summary>
+    private bool TryExtend(FetchRead read)
+    {
+        var extraMs = broker.Options.Tiering.FetchMaxWaitMs - Math.Max(0, request.MaxWaitMs);
+        if (!read.AwaitsStore || isExtended || extraMs <= 0)
+        {
+            return false;
+        }
+
+        (isExtended, expired, minBytes) = (true, false, 0);
+        deadline!.Change(extraMs, Timeout.Infinite);
+        return !context.Connection.Stopping.IsCancellationRequested;
     }
 
     private void Respond(FetchRead read)

@@ -19,7 +19,16 @@ internal sealed class FetchRead(int count)
     /// <summary>Something that the client must hear of now, whatever its minimum of bytes.</summary>
     public bool IsUrgent { get; set; }
 
-    public bool Satisfies(int minBytes) => IsUrgent || Bytes >= minBytes;
+    public long RemoteBytes { get; set; }
+
+    /// <summary>Gets or sets whether records are being loaded from the remote store.</summary>
+    public bool IsLoading { get; set; }
+
+    /// <summary>Gets whether the response would be empty only because the remote store has not responded yet.</summary>
+    public bool AwaitsStore => IsLoading && Bytes == 0 && !IsUrgent;
+
+    /// <summary>Remote records end with their cache entry, so waiting would not add to them.</summary>
+    public bool Satisfies(int minBytes) => IsUrgent || RemoteBytes > 0 || (Bytes >= minBytes && !AwaitsStore);
 
     public void Release()
     {
@@ -40,6 +49,9 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
     private const short FirstVersionWithRack = 11;
     private const short FirstVersionWithLeader = 16;
 
+    /// <summary>A response holds its part of the cache until it is sent, so a slow client must not get much of it.</summary>
+    private const int MaxRemoteBytes = 8 << 20;
+
     private readonly ReadIsolation isolation = request.IsolationLevel == 1 ? ReadIsolation.Committed : ReadIsolation.HighWatermark;
 
     /// <summary>Whether the client knows that followers serve it as well, up to their own high watermark (KIP-392).</summary>
@@ -54,9 +66,13 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         foreach (var target in targets)
         {
             var left = (int)Math.Max(0, MaxBytes - read.Bytes);
-            var data = ReadOne(target, Math.Min(target.MaxBytes, left), atLeastOneBatch: read.Bytes == 0);
+            var data = ReadOne(target, Math.Min(target.MaxBytes, left), read, out var isRemote);
             read.Bytes += data.Records?.Size ?? 0;
-            read.IsUrgent |= data.ErrorCode != ErrorCode.None || data.DivergingEpoch.EndOffset >= 0 || data.PreferredReadReplica >= 0;
+            read.RemoteBytes += isRemote ? data.Records?.Size ?? 0 : 0;
+
+            // Clients retry without a backoff, so an outage of the store is reported only after their wait.
+            read.IsUrgent |= (data.ErrorCode != ErrorCode.None && !isRemote)
+                || data.DivergingEpoch.EndOffset >= 0 || data.PreferredReadReplica >= 0;
             read.Partitions.Add(data);
         }
 
@@ -81,8 +97,9 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         }
     }
 
-    private FetchResponse.PartitionData ReadOne(FetchTarget target, int limit, bool atLeastOneBatch)
+    private FetchResponse.PartitionData ReadOne(FetchTarget target, int limit, FetchRead read, out bool isRemote)
     {
+        isRemote = false;
         var error = Find(target, out var partition);
         target.Traffic = partition?.Traffic;
         target.Consumed = partition?.Consumed;
@@ -101,7 +118,11 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
             return Redirected(target, preferred, offsets);
         }
 
-        var found = partition!.Read(new Offset(target.FetchOffset), limit, isolation, atLeastOneBatch, target.LastFetchedEpoch);
+        var from = new Offset(target.FetchOffset);
+        var maxBytes = read.RemoteBytes >= MaxRemoteBytes && partition!.IsRemote(from) ? 0 : limit;
+        var found = partition!.Read(from, maxBytes, isolation, atLeastOneBatch: read.Bytes == 0, target.LastFetchedEpoch);
+        isRemote = found.IsRemote;
+        read.IsLoading |= found.Pending is not null;
         if ((found.Error == ReplicaError.OffsetOutOfRange || found.Diverging is not null) && MayBeBehindClient(target, partition))
         {
             return Failed(target, ErrorCode.NotLeaderOrFollower, namesLeader: false);

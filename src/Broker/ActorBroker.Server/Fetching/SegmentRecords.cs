@@ -10,6 +10,12 @@ internal sealed class SegmentRecords(FetchedBatches records) : RecordsPayload
 {
     public override int Size => records.Size;
 
+    public override bool TryGetMemory(out ReadOnlyMemory<byte> memory)
+    {
+        memory = records.Cached?.Bytes ?? default;
+        return records.Cached is not null;
+    }
+
     public override bool TryGetFile([NotNullWhen(true)] out SafeFileHandle? handle, out long position) => records.TryGetFile(out handle, out position);
 
     public override void CopyTo(Span<byte> destination) => records.CopyTo(destination);

@@ -24,6 +24,14 @@ internal sealed record TieringOptions
     public int RequestTimeoutMs { get; init; } = 30_000;
 
     public int ChunkBytes { get; init; } = 1 << 20;
+
+    public long CacheBytes { get; init; } = 256 << 20;
+
+    public int ReadAheadBytes { get; init; } = 16 << 20;
+
+    public int MaxConcurrentReads { get; init; } = 16;
+
+    public int FetchMaxWaitMs { get; init; } = 500;
 }
 
 /// <param name="Prefix">Empty, or ends with '/'.</param>

@@ -17,9 +17,21 @@ internal sealed class BatchReader(Partition partition, ReadIsolation isolation)
     public delegate bool Visitor(LogBatch known, RecordBatchView batch);
 
     /// <summary>Reads some batches from the one that holds <paramref name="from"/> on; none at the end of the log.</summary>
-    public ReplicaError Read(Offset from, Visitor visit)
+    public ReplicaError Read(Offset from, Visitor visit) =>
+        Visit(partition.Read(from, ReadBytes, isolation, atLeastOneBatch: true, LeaderEpoch.Unknown), visit);
+
+    /// <summary>Reads like <see cref="Read"/>, but waits for remote batches.</summary>
+    /// <exception cref="RemoteReadException">The remote batches are unavailable.</exception>
+    public async Task<ReplicaError> ReadAsync(Offset from, Visitor visit)
     {
-        var read = partition.Read(from, ReadBytes, isolation, atLeastOneBatch: true, LeaderEpoch.Unknown);
+        var read = await partition.ReadAsync(from, ReadBytes, isolation, CancellationToken.None).ConfigureAwait(false);
+        return read is { IsRemote: true, Error: not ReplicaError.None }
+            ? throw new RemoteReadException($"Failed to read offset {from} of {partition.Id} from the remote store.")
+            : Visit(read, visit);
+    }
+
+    private static ReplicaError Visit(in PartitionRead read, Visitor visit)
+    {
         if (read.Error != ReplicaError.None)
         {
             return read.Error;

@@ -46,7 +46,7 @@ internal sealed class DeadLetterWriter(
             return new DeadLettersWritten(Offset.Unknown, problem);
         }
 
-        if (ReadFrom(source, letters.First) is not { } log)
+        if (await ReadFromAsync(source, letters.First).ConfigureAwait(false) is not { } log)
         {
             return Failed;
         }
@@ -63,9 +63,9 @@ internal sealed class DeadLetterWriter(
     }
 
     /// <summary>The batches from the one that holds the offset on; null when they cannot be read.</summary>
-    private static byte[]? ReadFrom(Partition source, Offset first)
+    private static async Task<byte[]?> ReadFromAsync(Partition source, Offset first)
     {
-        var read = source.Read(first, ReadBytes, ReadIsolation.HighWatermark, atLeastOneBatch: true, LeaderEpoch.Unknown);
+        var read = await source.ReadAsync(first, ReadBytes, ReadIsolation.HighWatermark, CancellationToken.None).ConfigureAwait(false);
         if (read.Error != ReplicaError.None)
         {
             return null;

@@ -16,17 +16,18 @@ internal static class EarlierIds
 
     /// <param name="state">What is stored of the group. Records that it has never been given do not count.</param>
     /// <param name="nowMs">Milliseconds since 1970.</param>
-    public static DuplicateWindow Read(Partition partition, ShareGroupConfig config, ShareState state, long nowMs)
+    public static async Task<DuplicateWindow> ReadAsync(Partition partition, ShareGroupConfig config, ShareState state, long nowMs)
     {
         var window = new DuplicateWindow(config.DuplicateWindowMs);
         var isolation = config.ToIsolation();
         var end = state.Batches.IsEmpty ? state.StartOffset : Offset.Max(state.StartOffset, state.Batches[^1].Last + 1);
         var header = Encoding.UTF8.GetBytes(config.DuplicateIdHeader);
-        var next = FindStart(partition, Math.Max(BeganMs(config, state), TimeOf(partition, isolation, state.StartOffset, nowMs) - config.DuplicateWindowMs), isolation);
+        var startMs = await TimeOfAsync(partition, isolation, state.StartOffset, nowMs).ConfigureAwait(false) - config.DuplicateWindowMs;
+        var next = await FindStartAsync(partition, Math.Max(BeganMs(config, state), startMs), isolation).ConfigureAwait(false);
         for (var from = Offset.Unknown; next > from && next < end;)
         {
             from = next = Offset.Max(next, end - DuplicateWindow.DefaultMaxIds);
-            var error = new BatchReader(partition, isolation).Read(from, (known, batch) =>
+            var error = await new BatchReader(partition, isolation).ReadAsync(from, (known, batch) =>
             {
                 next = known.Last + 1;
                 if (!known.IsAborted && !batch.IsControl)
@@ -35,7 +36,7 @@ internal static class EarlierIds
                 }
 
                 return next < end;
-            });
+            }).ConfigureAwait(false);
             if (error != ReplicaError.None)
             {
                 break;
@@ -49,27 +50,29 @@ internal static class EarlierIds
     private static long BeganMs(ShareGroupConfig config, ShareState state) => config.Start == ShareGroupStart.Earliest ? 0 : state.CreatedMs - (long)config.StartAge.TotalMilliseconds;
 
     /// <summary>The time of the first record that the group is not done with, from which ids still count; now, when there is none.</summary>
-    private static long TimeOf(Partition partition, ReadIsolation isolation, Offset offset, long nowMs)
+    private static async Task<long> TimeOfAsync(Partition partition, ReadIsolation isolation, Offset offset, long nowMs)
     {
         var timeMs = nowMs;
         if (offset != Offset.Unknown)
         {
-            new BatchReader(partition, isolation).Read(offset, (_, batch) =>
+            await new BatchReader(partition, isolation).ReadAsync(offset, (_, batch) =>
             {
                 timeMs = Math.Min(nowMs, batch.BaseTimestamp);
                 return false;
-            });
+            }).ConfigureAwait(false);
         }
 
         return timeMs;
     }
 
     /// <summary>The first record that is so young; unknown when there is none, or nobody can tell.</summary>
-    private static Offset FindStart(Partition partition, long notBeforeMs, ReadIsolation isolation)
+    private static async Task<Offset> FindStartAsync(Partition partition, long notBeforeMs, ReadIsolation isolation)
     {
         try
         {
-            return partition.Offsets?.ForTimestamp(notBeforeMs, isolation).Offset ?? Offset.Unknown;
+            return partition.Offsets is { } offsets
+                ? (await offsets.ForTimestampAsync(notBeforeMs, isolation).ConfigureAwait(false)).Offset
+                : Offset.Unknown;
         }
         catch (IOException)
         {

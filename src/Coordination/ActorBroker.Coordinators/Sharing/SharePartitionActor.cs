@@ -218,7 +218,7 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
         }
 
         var isNew = state.StartOffset == Offset.Unknown;
-        if (!IsLeader || (isNew && partition.Offsets is null))
+        if (!IsLeader || loaded.StartOffset == Offset.Unknown)
         {
             End();
             return;
@@ -226,7 +226,7 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
 
         stateEpoch = state.StateEpoch;
         reader = new SharePartitionReader(partition, reader.Config, loaded.Duplicates, parts.Time);
-        core = new SharePartition(isNew ? reader.FindStart(partition.Offsets!) : state.StartOffset, state.Batches, reader.Config.ToSettings(), Now);
+        core = new SharePartition(loaded.StartOffset, state.Batches, reader.Config.ToSettings(), Now);
         if (isNew)
         {
             core.MarkStart(); // the next leader is to begin at the same place

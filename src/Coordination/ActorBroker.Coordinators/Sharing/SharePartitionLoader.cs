@@ -9,7 +9,8 @@ namespace ActorBroker.Coordinators.Sharing;
 /// <summary>What a leader knows of a share partition when it begins.</summary>
 /// <param name="State">Null when there was an error.</param>
 /// <param name="Duplicates">The ids that there were; null while records have none.</param>
-internal sealed record LoadedSharePartition(ShareError Error, ShareState? State, DuplicateWindow? Duplicates);
+/// <param name="StartOffset">Where the group continues or starts; unknown if the log has closed.</param>
+internal sealed record LoadedSharePartition(ShareError Error, ShareState? State, DuplicateWindow? Duplicates, Offset StartOffset = default);
 
 /// <summary>Finds what a new leader has to know of a share partition.</summary>
 internal static class SharePartitionLoader
@@ -23,17 +24,50 @@ internal static class SharePartitionLoader
         }
 
         var nowMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var duplicates = config.DuplicateIdHeader.Length == 0 ? null : await Task.Run(() => ReadIds(partition, config, state, nowMs)).ConfigureAwait(false);
-        return new LoadedSharePartition(ShareError.None, state, duplicates);
+        try
+        {
+            var duplicates = config.DuplicateIdHeader.Length == 0
+                ? null
+                : await Task.Run(() => ReadIdsAsync(partition, config, state, nowMs)).ConfigureAwait(false);
+            var start = state.StartOffset == Offset.Unknown && partition.Offsets is { } offsets
+                ? await FindStartAsync(offsets, config, nowMs).ConfigureAwait(false)
+                : state.StartOffset;
+            return new LoadedSharePartition(ShareError.None, state, duplicates, start);
+        }
+        catch (RemoteReadException)
+        {
+            return new LoadedSharePartition(ShareError.Unreadable, null, null);
+        }
     }
 
-    private static DuplicateWindow ReadIds(Partition partition, ShareGroupConfig config, ShareState state, long nowMs)
+    /// <summary>Where a group begins that has never read the partition.</summary>
+    private static async Task<Offset> FindStartAsync(PartitionOffsets offsets, ShareGroupConfig config, long nowMs)
+    {
+        var latest = offsets.Latest(config.ToIsolation()).Offset;
+        if (config.Start != ShareGroupStart.ByDuration)
+        {
+            return config.Start == ShareGroupStart.Earliest ? offsets.Earliest.Offset : latest;
+        }
+
+        try
+        {
+            var startMs = Math.Max(0, nowMs - (long)config.StartAge.TotalMilliseconds);
+            var found = (await offsets.ForTimestampAsync(startMs, ReadIsolation.HighWatermark).ConfigureAwait(false)).Offset;
+            return found == Offset.Unknown ? latest : found;
+        }
+        catch (IOException)
+        {
+            return offsets.Earliest.Offset;
+        }
+    }
+
+    private static async Task<DuplicateWindow> ReadIdsAsync(Partition partition, ShareGroupConfig config, ShareState state, long nowMs)
     {
         try
         {
-            return EarlierIds.Read(partition, config, state, nowMs);
+            return await EarlierIds.ReadAsync(partition, config, state, nowMs).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (e is not (OutOfMemoryException or RemoteReadException))
         {
             return new DuplicateWindow(config.DuplicateWindowMs);
         }

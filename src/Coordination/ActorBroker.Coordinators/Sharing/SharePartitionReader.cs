@@ -23,27 +23,6 @@ internal sealed class SharePartitionReader(Partition partition, ShareGroupConfig
     public SharePartitionReader With(ShareGroupConfig latest) => new(
         partition, latest, (latest.DuplicateIdHeader, latest.DuplicateWindowMs) == (config.DuplicateIdHeader, config.DuplicateWindowMs) ? duplicates : new DuplicateWindow(latest.DuplicateWindowMs), time);
 
-    /// <summary>Where a group begins that has never read the partition.</summary>
-    public Offset FindStart(PartitionOffsets offsets)
-    {
-        var latest = offsets.Latest(config.ToIsolation()).Offset;
-        if (config.Start != ShareGroupStart.ByDuration)
-        {
-            return config.Start == ShareGroupStart.Earliest ? offsets.Earliest.Offset : latest;
-        }
-
-        try
-        {
-            var startMs = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - (long)config.StartAge.TotalMilliseconds);
-            var found = offsets.ForTimestamp(startMs, ReadIsolation.HighWatermark).Offset;
-            return found == Offset.Unknown ? latest : found;
-        }
-        catch (IOException)
-        {
-            return offsets.Earliest.Offset;
-        }
-    }
-
     /// <param name="isMore">Whether there was nothing so far, but may be something behind what nobody gets.</param>
     /// <returns>Null when there is nothing to be had.</returns>
     public SharedRecords? Acquire(SharePartition core, in AcquireRequest wanted, int maxBytes, out bool isMore)
@@ -108,6 +87,12 @@ internal sealed class SharePartitionReader(Partition partition, ShareGroupConfig
 
         var read = Read(core.FindNext(now), maxBytes);
         read.Records.Release();
+        if (read is { IsRemote: true, Records.Size: > 0 })
+        {
+            // Remote records end with their cache entry, so waiting would not add to them.
+            return int.MaxValue;
+        }
+
         return read.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange ? read.Records.Size : int.MaxValue;
     }
 

@@ -15,9 +15,10 @@ internal sealed class ReplicaMirrorLog(Partition replica) : IMirrorLog
         var read = replica.Read(new Offset(offset), 1, ReadIsolation.LogEnd, atLeastOneBatch: true, LeaderEpoch.Unknown);
         try
         {
-            return read.Error == ReplicaError.None
+            return read is { Error: ReplicaError.None, Pending: null }
                 ? read.Records.ToArray()
-                : throw new IOException($"Failed to read offset {offset} of {replica.Id}: {read.Error}.");
+                : throw new IOException(
+                    $"Failed to read offset {offset} of {replica.Id}: {(read.IsRemote ? "it has left the disk" : read.Error)}.");
         }
         finally
         {

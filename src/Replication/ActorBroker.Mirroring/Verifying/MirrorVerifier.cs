@@ -79,7 +79,8 @@ internal sealed class MirrorVerifier(MirroringContext context)
         }
 
         var started = context.Time.GetTimestamp();
-        var comparison = new LogComparison(ReadSourceAsync, at => Task.FromResult(ReadMirror(partition, at)), partition.Config.IsCompacted);
+        var comparison = new LogComparison(
+            ReadSourceAsync, at => ReadMirrorAsync(partition, at, cancellation), partition.Config.IsCompacted);
         return await comparison.RunAsync(range.From, range.End, sourceEnd, () => context.Time.GetElapsedTime(started) > CallDuration)
             .ConfigureAwait(false);
 
@@ -113,9 +114,9 @@ internal sealed class MirrorVerifier(MirroringContext context)
         }
     }
 
-    private VerifiedChunk ReadMirror(Partition partition, long offset)
+    private async Task<VerifiedChunk> ReadMirrorAsync(Partition partition, long offset, CancellationToken cancellation)
     {
-        var read = partition.Read(new(offset), MaxChunkBytes, ReadIsolation.HighWatermark, atLeastOneBatch: true, LeaderEpoch.Unknown);
+        var read = await partition.ReadAsync(new(offset), MaxChunkBytes, ReadIsolation.HighWatermark, cancellation).ConfigureAwait(false);
         try
         {
             return read.Error switch

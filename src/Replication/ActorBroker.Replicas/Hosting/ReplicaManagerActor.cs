@@ -245,7 +245,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
             ?? new Partition(new TopicPartition(topic.Name, assigned.Index), topic.Id, assigned, config, settings.NodeId, mirror)
             {
                 IsNew = isNew, Region = region, Failover = partitions.Failover, Traffic = partitions.Traffic.Enter(topic.Name),
-                Cluster = cluster,
+                Cluster = cluster, Host = partitions,
             };
         replicas.Set(partition, assigned.Replicas);
         Begin(partition, PartitionStates.From(image, assigned));

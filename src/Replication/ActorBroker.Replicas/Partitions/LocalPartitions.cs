@@ -28,6 +28,9 @@ public sealed class LocalPartitions
     /// <summary>What clients write and read here.</summary>
     internal NodeTraffic Traffic { get; } = new();
 
+    /// <summary>Gets or sets the reader of the remote store, before the node serves clients.</summary>
+    internal IRemoteTier? RemoteTier { get; set; }
+
     internal void Add(Partition partition)
     {
         byName[partition.Id] = partition;

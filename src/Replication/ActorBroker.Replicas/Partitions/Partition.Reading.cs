@@ -29,6 +29,7 @@ public sealed partial class Partition
     public string? DataDirectory => Log?.Directory.Path;
 
     /// <summary>Reads whole batches from the one that holds <paramref name="from"/> on.</summary>
+    /// <remarks>Returns no records while they are loaded from the remote store, and wakes waiting fetches afterwards.</remarks>
     /// <param name="atLeastOneBatch">Even when it is larger than <paramref name="maxBytes"/>, so that readers always get on (KIP-74).</param>
     /// <param name="lastFetchedEpoch">The epoch of the record before <paramref name="from"/> as the reader has it; unknown: not checked.</param>
     public PartitionRead Read(Offset from, int maxBytes, ReadIsolation isolation, bool atLeastOneBatch, LeaderEpoch lastFetchedEpoch)
@@ -66,7 +67,7 @@ public sealed partial class Partition
 
             return result.Status switch
             {
-                ReadStatus.OffsetOutOfRange => PartitionRead.Failed(ReplicaError.OffsetOutOfRange),
+                ReadStatus.OffsetOutOfRange => ReadRemote(offsets, from, maxBytes, isolation, atLeastOneBatch),
                 ReadStatus.Corrupt => Damaged(from),
                 _ when result.Slice.IsEmpty => offsets,
                 _ => WithRecords(offsets, view, result.Slice, from, upTo, isolation),
@@ -87,7 +88,7 @@ public sealed partial class Partition
 
     /// <summary>The log as it is now, for several questions about one state of it; null while the partition is not served here.</summary>
     public PartitionOffsets? Offsets => standing is { Log.View: { } view } now
-        ? new PartitionOffsets(view, now.Image.LeaderEpoch) { MaxRecordBytes = now.Log.Config.MaxDecompressedMessageBytes }
+        ? new PartitionOffsets(this, view, now.Image.LeaderEpoch) { MaxRecordBytes = now.Log.Config.MaxDecompressedMessageBytes }
         : null;
 
     internal static Offset End(LogView view, ReadIsolation isolation) => isolation switch

@@ -28,6 +28,12 @@ public readonly record struct PartitionRead(
     (LeaderEpoch Epoch, Offset EndOffset)? Diverging = null,
     IReadOnlyList<AbortedRange>? Aborted = null)
 {
+    /// <summary>Gets whether the records, or the error, come from the remote store.</summary>
+    internal bool IsRemote { get; init; }
+
+    /// <summary>Gets a task that completes when a read without records is worth repeating; null unless they are being loaded.</summary>
+    internal Task? Pending { get; init; }
+
     public static PartitionRead Failed(ReplicaError error) => new(error, Offset.Unknown, Offset.Unknown, Offset.Unknown, default);
 }
 

@@ -34,16 +34,40 @@ public readonly record struct SlicedBatch(Offset First, Offset Last, int At, int
                 throw new IOException($"no batch starts {at} bytes after position {slice.Position}");
             }
 
-            var first = header.Magic == RecordBatch.CurrentMagic ? header.BaseOffset : batches.Count == 0 ? Offset.Zero : batches[^1].Last + 1;
-            if (first > upTo)
+            if (!TryAdd(batches, header, at, upTo))
             {
                 break;
             }
 
-            batches.Add(new SlicedBatch(first, header.LastOffset, at, header.Size, header.IsTransactional ? header.ProducerId : ProducerId.None, header.IsControl));
             at += header.Size;
         }
 
         return batches;
+    }
+
+    /// <summary>Reads the headers of verified batches in memory.</summary>
+    internal static List<SlicedBatch> ReadAll(ReadOnlySpan<byte> bytes, Offset upTo)
+    {
+        var batches = new List<SlicedBatch>();
+        var at = 0;
+        while (BatchHeader.TryRead(bytes[at..], out var header) && TryAdd(batches, header, at, upTo))
+        {
+            at += header.Size;
+        }
+
+        return batches;
+    }
+
+    private static bool TryAdd(List<SlicedBatch> batches, in BatchHeader header, int at, Offset upTo)
+    {
+        var first = header.Magic == RecordBatch.CurrentMagic ? header.BaseOffset : batches.Count == 0 ? Offset.Zero : batches[^1].Last + 1;
+        if (first > upTo)
+        {
+            return false;
+        }
+
+        var producer = header.IsTransactional ? header.ProducerId : ProducerId.None;
+        batches.Add(new SlicedBatch(first, header.LastOffset, at, header.Size, producer, header.IsControl));
+        return true;
     }
 }

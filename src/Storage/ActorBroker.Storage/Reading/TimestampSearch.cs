@@ -14,7 +14,7 @@ public readonly record struct OffsetAtTime(Offset Offset, long TimestampMs, Lead
 internal readonly struct TimestampSearch(LogContent content, Offset logStartOffset, int maxRecordBytes)
 {
     /// <summary>Limit on a batch's records after decompression when one is looked into.</summary>
-    private const int MaxDecompressedBytes = 256 * 1024 * 1024;
+    public const int MaxDecompressedBytes = 256 * 1024 * 1024;
 
     /// <summary>The first record whose timestamp is not below <paramref name="timestampMs"/>; null when there is none.</summary>
     public OffsetAtTime? FindFirst(long timestampMs)

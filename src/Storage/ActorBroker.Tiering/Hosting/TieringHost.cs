@@ -1,13 +1,23 @@
 using ActorBroker.Tiering.Copying;
+using ActorBroker.Tiering.Reading;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Hosting;
 
 /// <summary>Runs the parts of tiered storage on one broker.</summary>
-internal sealed class TieringHost(TieringContext context) : IAsyncDisposable
+internal sealed class TieringHost : IAsyncDisposable
 {
     private readonly CancellationTokenSource stopping = new();
     private readonly List<Task> tasks = [];
+    private readonly TieringContext context;
+    private readonly SegmentCache cache;
+
+    public TieringHost(TieringContext context)
+    {
+        this.context = context;
+        cache = new SegmentCache(context);
+        context.Partitions.RemoteTier = new RemoteLogReader(context, cache);
+    }
 
     public TieringContext Context => context;
 
@@ -15,6 +25,7 @@ internal sealed class TieringHost(TieringContext context) : IAsyncDisposable
     public void Start()
     {
         Run("monitoring", new RemoteStoreMonitor(context).RunAsync);
+        Run("cache expiry", cache.ExpireAsync);
         Run("copying", new RemoteLogManager(context).RunAsync);
         Run("deleting", new RemoteDeleter(context).RunAsync);
     }
@@ -23,6 +34,7 @@ internal sealed class TieringHost(TieringContext context) : IAsyncDisposable
     {
         await stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cache.Dispose();
         context.Store.Dispose();
     }
 

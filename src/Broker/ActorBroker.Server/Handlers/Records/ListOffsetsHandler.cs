@@ -10,7 +10,7 @@ namespace ActorBroker.Server.Handlers;
 /// <summary>
 /// ListOffsets, versions 0 to 11: the earliest, latest, or first offset at or after a timestamp; isolation from 2; leader epochs from 4
 /// (KIP-320); the offset of the largest timestamp from 7 (KIP-734); earliest local from 8 (KIP-405), latest tiered from 9 (KIP-1005), earliest
-/// not yet tiered from 11 (KIP-1023): nothing is tiered here.
+/// not yet tiered from 11 (KIP-1023). A search in the remote store blocks no thread and ends with REQUEST_TIMED_OUT (KIP-1075).
 /// Version 0 lists offsets of segments. Errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
 /// UNKNOWN_LEADER_EPOCH, OFFSET_NOT_AVAILABLE (before 5 LEADER_NOT_AVAILABLE) on a new leader that is not sure of the end yet (KIP-207), KAFKA_STORAGE_ERROR, UNSUPPORTED_VERSION for a special timestamp newer than the request's version.
 /// INVALID_RECORD if a search by timestamp meets a record above max.decompressed.message.bytes.
@@ -28,26 +28,46 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
 
     public override IReadOnlyList<Need> Needs { get; } = [Checks(AclOperation.Describe, ResourceType.Topic)];
 
-    protected override ValueTask<IApiResponse?> HandleAsync(RequestContext context, ListOffsetsRequest request)
+    protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, ListOffsetsRequest request)
     {
         var twice = request.Topics
             .SelectMany(topic => topic.Partitions.Select(partition => (topic.Name, partition.PartitionIndex)))
             .GroupBy(entry => entry).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
-        return new(new ListOffsetsResponse
+        using var timeout = StartRemoteTimeout(context, request);
+
+        // All searches start before the first is awaited.
+        var searches = request.Topics.ConvertAll(topic => Task.WhenAll(topic.Partitions.Select(asked =>
         {
-            Topics = [.. request.Topics.Select(topic => new ListOffsetsResponse.ListOffsetsTopicResponse
-            {
-                Name = topic.Name,
-                Partitions = [.. topic.Partitions.Select(asked => twice.Contains((topic.Name, asked.PartitionIndex))
-                    ? Failed(asked, ErrorCode.InvalidRequest)
-                    : context.Check(AclOperation.Describe, Resource.Topic(topic.Name)) is var refusal and not ErrorCode.None ? Failed(asked, refusal)
-                    : Answer(context.ApiVersion, request, topic.Name, asked))],
-            })],
-        });
+            var error = twice.Contains((topic.Name, asked.PartitionIndex))
+                ? ErrorCode.InvalidRequest
+                : context.Check(AclOperation.Describe, Resource.Topic(topic.Name));
+            return error == ErrorCode.None
+                ? SearchAsync(context.ApiVersion, request, topic.Name, asked, timeout?.Token ?? default)
+                : Task.FromResult(Failed(asked, error));
+        })));
+        var response = new ListOffsetsResponse();
+        foreach (var (topic, search) in request.Topics.Zip(searches))
+        {
+            response.Topics.Add(new() { Name = topic.Name, Partitions = [.. await search.ConfigureAwait(false)] });
+        }
+
+        return response;
     }
 
-    private ListOffsetsResponse.ListOffsetsPartitionResponse Answer(
-        short version, ListOffsetsRequest request, string topic, ListOffsetsRequest.ListOffsetsPartition asked)
+    private CancellationTokenSource? StartRemoteTimeout(RequestContext context, ListOffsetsRequest request)
+    {
+        if (broker.Options.Tiering is not { IsEnabled: true } tiering)
+        {
+            return null;
+        }
+
+        var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.Connection.Stopping);
+        timeout.CancelAfter(request.TimeoutMs > 0 ? request.TimeoutMs : tiering.RequestTimeoutMs);
+        return timeout;
+    }
+
+    private async Task<ListOffsetsResponse.ListOffsetsPartitionResponse> SearchAsync(
+        short version, ListOffsetsRequest request, string topic, ListOffsetsRequest.ListOffsetsPartition asked, CancellationToken timeout)
     {
         var error = broker.FindLeader(topic, asked.PartitionIndex, new LeaderEpoch(asked.CurrentLeaderEpoch), out var partition);
         if (error != ErrorCode.None)
@@ -72,10 +92,11 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
         {
             if (version == 0)
             {
-                return new() { PartitionIndex = asked.PartitionIndex, OldStyleOffsets = OldStyle(offsets, asked, isolation) };
+                var starts = await OldStyleAsync(offsets, asked, isolation, timeout).ConfigureAwait(false);
+                return new() { PartitionIndex = asked.PartitionIndex, OldStyleOffsets = starts };
             }
 
-            var found = Find(offsets, asked.Timestamp, isolation);
+            var found = await FindAsync(offsets, asked.Timestamp, isolation, timeout).ConfigureAwait(false);
             if (isConsumer && offsets.IsBehindItsEpoch && (asked.Timestamp == Latest || (asked.Timestamp is >= 0 or MaxTimestamp && found.Offset == Offset.Unknown)))
             {
                 // A new leader does not know yet how much of what it holds is committed: an end that lies before what consumers have seen would set them back (KIP-207).
@@ -94,7 +115,11 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
         {
             return Failed(asked, ErrorCode.InvalidRecord);
         }
-        catch (IOException)
+        catch (OperationCanceledException)
+        {
+            return Failed(asked, ErrorCode.RequestTimedOut);
+        }
+        catch (Exception failure) when (failure is IOException or RemoteReadException)
         {
             return Failed(asked, ErrorCode.KafkaStorageError);
         }
@@ -110,23 +135,28 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
         _ => short.MaxValue,
     };
 
-    private static FoundOffset Find(PartitionOffsets offsets, long timestamp, ReadIsolation isolation) => timestamp switch
+    private static ValueTask<FoundOffset> FindAsync(
+        PartitionOffsets offsets, long timestamp, ReadIsolation isolation, CancellationToken timeout) => timestamp switch
     {
-        Latest => offsets.Latest(isolation),
-        Earliest or EarliestLocal => offsets.Earliest,
-        MaxTimestamp => offsets.OfMaxTimestamp(isolation),
-        LatestTiered or EarliestPendingUpload => FoundOffset.None,
-        _ => offsets.SearchWithinLimit(timestamp, isolation),
+        Latest => new(offsets.Latest(isolation)),
+        Earliest => new(offsets.Earliest),
+        EarliestLocal => new(offsets.EarliestLocal),
+        LatestTiered => new(offsets.LatestTiered),
+        EarliestPendingUpload => new(offsets.EarliestPendingUpload),
+        MaxTimestamp => offsets.OfMaxTimestampAsync(isolation, timeout),
+        _ => offsets.ForTimestampAsync(timestamp, isolation, limitsRecords: true, timeout),
     };
 
     /// <summary>Of a time: the starts of segments with nothing newer before them. A time after all records means all of them.</summary>
-    private static List<long> OldStyle(PartitionOffsets offsets, ListOffsetsRequest.ListOffsetsPartition asked, ReadIsolation isolation)
+    private static async Task<List<long>> OldStyleAsync(
+        PartitionOffsets offsets, ListOffsetsRequest.ListOffsetsPartition asked, ReadIsolation isolation, CancellationToken timeout)
     {
         var found = asked.Timestamp switch
         {
             Earliest => [offsets.Earliest.Offset.Value],
             Latest => offsets.SegmentStarts(isolation),
-            _ => offsets.ForTimestamp(asked.Timestamp, isolation).Offset is var first && first != Offset.Unknown
+            _ => await offsets.ForTimestampAsync(asked.Timestamp, isolation, limitsRecords: false, timeout).ConfigureAwait(false)
+                is { Offset: var first } && first != Offset.Unknown
                 ? offsets.SegmentStarts(isolation).Where(offset => offset <= first.Value)
                 : offsets.SegmentStarts(isolation),
         };
