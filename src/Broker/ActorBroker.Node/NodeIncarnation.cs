@@ -270,9 +270,12 @@ internal sealed class NodeIncarnation : IDisposable
         var clients = environment.HasConsole && options.Console.ClientMetrics ? new ClientMetricsTable(receiver, environment.Clocks.Waits) : null;
         await using var mirroring = new NodeMirroring(node, new NodeGateway(options, () => GatewayTarget), environment.Loggers);
         var handlers = ServedApis.Create(node.Broker, node.Groups, node.Transactions, node.Shares, clientMetrics: clients ?? receiver);
+        handlers = new HandlerTable((environment.BeforeHandlers?.Invoke(handlers) ?? handlers).Handlers)
+        {
+            Unlisted = [mirroring.CreateHandler(), new Server.Handlers.RestoreTopicHandler(node.Broker)],
+        };
         await using var host = new ListenerHost(
-            options.Listeners, options.Network, options.Limits, mirroring.AddHandler(environment.BeforeHandlers?.Invoke(handlers) ?? handlers),
-            environment.Loggers, live: node.Broker.Live,
+            options.Listeners, options.Network, options.Limits, handlers, environment.Loggers, live: node.Broker.Live,
             rules: new ClientRules
             {
                 Authorizer = access.Authorizer,

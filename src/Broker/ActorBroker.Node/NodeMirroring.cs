@@ -32,8 +32,8 @@ internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, ILogge
         }
     });
 
-    /// <summary>Returns the handlers together with that of the ClusterLinks API.</summary>
-    public HandlerTable AddHandler(HandlerTable table) => new(table.Handlers) { Unlisted = new ClusterLinksHandler(node.Broker, RunAsync) };
+    /// <summary>Creates the handler of the ClusterLinks API.</summary>
+    public IApiHandler CreateHandler() => new ClusterLinksHandler(node.Broker, RunAsync);
 
     public ValueTask DisposeAsync()
     {

@@ -22,6 +22,7 @@ internal sealed class NodeTiering : IAsyncDisposable
             Partitions = broker.Partitions,
             Controller = async command => (await broker.AskController<ControllerReply>(command).ConfigureAwait(false)).Reply,
         });
+        broker.RemoteStore = Host.Admin;
     }
 
     public TieringHost Host { get; }

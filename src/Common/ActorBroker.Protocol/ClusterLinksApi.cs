@@ -8,9 +8,6 @@ internal static class ClusterLinksApi
 {
     public const ApiKey Key = (ApiKey)1100;
     public const string Name = "ClusterLinks";
-
-    /// <summary>Returns the name of an API for logs and metrics.</summary>
-    public static string DisplayName(this ApiKey key) => key == Key ? Name : key.ToString();
 }
 
 /// <summary>The operations of the ClusterLinks API, by their number on the wire.</summary>
@@ -60,35 +57,8 @@ internal sealed class ClusterLinksRequest : IApiRequest
 }
 
 /// <summary>The result of an action, or its error.</summary>
-internal sealed class ClusterLinksResponse : IErrorResponse, IThrottledResponse
+internal sealed class ClusterLinksResponse() : JsonApiResponse(ClusterLinksApi.Key)
 {
-    public ApiKey ApiKey => ClusterLinksApi.Key;
-
-    public int ThrottleTimeMs { get; set; }
-
-    public ErrorCode ErrorCode { get; set; }
-
-    public string? ErrorMessage { get; set; }
-
     /// <summary>Gets or sets the audit entry of a change, without secrets. It is not sent.</summary>
     public (string Link, string Change)? Audit { get; set; }
-
-    public byte[] Json { get; set; } = [];
-
-    public void Read(ref ProtocolReader reader, short version)
-    {
-        reader.EnterMessage(nameof(ClusterLinksResponse));
-        ThrottleTimeMs = reader.ReadInt32();
-        ErrorCode = reader.ReadErrorCode();
-        ErrorMessage = reader.ReadNullableString(compact: true);
-        Json = reader.ReadBytes(compact: true).ToArray();
-    }
-
-    public void Write(ProtocolWriter writer, short version)
-    {
-        writer.WriteInt32(ThrottleTimeMs);
-        writer.WriteErrorCode(ErrorCode);
-        writer.WriteNullableString(ErrorMessage, compact: true);
-        writer.WriteBytes(Json, compact: true);
-    }
 }

@@ -21,7 +21,7 @@ public static class ProtocolFrames
         var key = (ApiKey)reader.ReadInt16();
         var version = reader.ReadInt16();
         var correlationId = reader.ReadInt32();
-        if (!ApiCatalog.TryGet(key, out _) && key != ClusterLinksApi.Key)
+        if (!ApiCatalog.TryGet(key, out _) && !key.IsPrivate())
         {
             return new RequestPrelude(key, version, correlationId, null);
         }

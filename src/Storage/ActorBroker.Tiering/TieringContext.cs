@@ -24,7 +24,7 @@ internal sealed class TieringContext
     {
         (Live, Meter, Clocks, Log) = (live, meter, clocks, log);
         Metrics = new TieringMetrics(meter);
-        Health = new RemoteStoreHealth(log, Time);
+        Health = new RemoteStoreHealth(log, Time, IsInUse);
         Store = new MonitoredStore(openStore, Options, Health, Time);
         Archive = new SegmentArchive(Store, Options.ChunkBytes, Metrics, Health);
     }
@@ -70,6 +70,11 @@ internal sealed class TieringContext
     /// <summary>Waits until the image is no longer <paramref name="seen"/>, or until the timeout expires.</summary>
     public Task WhenImageChangesAsync(ClusterImage seen, TimeSpan timeout, CancellationToken cancellation) =>
         Cluster.WhenAsync(image => !ReferenceEquals(image, seen), timeout, Time).WaitAsync(cancellation);
+
+    /// <summary>Returns whether an object belongs to a finished segment in the catalog.</summary>
+    public bool IsInUse(string key) => SegmentKey.Parse(key) is { } segment
+        && Cluster.Image.RemoteLogOf(new(segment.Topic.Id, segment.Partition)).Segments.GetValueOrDefault(segment.Id)
+            is { State: RemoteSegmentState.Finished };
 
     public TopicManifest ManifestOf(TopicImage topic)
     {

@@ -120,6 +120,7 @@ internal sealed class DoctorCommand(CommandContext context)
 
         found.AddRange(await health.AuthenticationAsync(cancellation));
         found.AddRange([.. (await ServiceChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation)).Except(found)]);
+        found.AddRange(await TieringHealth.RunAsync(admin, cluster.Brokers, cancellation));
         context.Progress("checking disks and transactions");
         found.AddRange(await new DiskHealth(admin, topics, directories).RunAsync(TimeProvider.System, cancellation));
         var search = new HangingTransactionSearch(admin, TimeSpan.FromMinutes(LongestTransactionMinutes));

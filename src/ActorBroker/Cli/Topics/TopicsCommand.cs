@@ -18,15 +18,18 @@ internal sealed class TopicsCommand(CommandContext context)
     private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show topics with their partitions.");
     private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Delete topics.");
     private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Increase the number of partitions.");
+    private readonly Option<bool> restore = CommonOptions.Flag(
+        "--restore", "Rebuild a tiered topic from the remote store. Without --topic: list the topics in the store.");
+    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "With --restore: show the result without changing anything.");
     private readonly Option<string?> topic = CommonOptions.Text(
         "--topic", "topic", "The topic name. With --list, --describe, --delete and --alter: a regular expression.");
-    private readonly Option<string?> topicId = CommonOptions.Text("--topic-id", "uuid", "With --describe: the topic's id.");
+    private readonly Option<string?> topicId = CommonOptions.Text("--topic-id", "uuid", "With --describe and --restore: the topic's id.");
     private readonly Option<int?> partitions = CommonOptions.Number(
         "--partitions", "The number of partitions. With --alter: the new total.");
     private readonly Option<int?> replicationFactor = CommonOptions.Number("--replication-factor", "The number of replicas per partition.");
     private readonly Option<string?> assignment = CommonOptions.Text(
         "--replica-assignment", "b:b,b:b", "The broker ids for each partition's replicas, instead of partition and replica counts.");
-    private readonly Option<string[]> configs = CommonOptions.Texts("--config", "key=value", "With --create: a topic setting.");
+    private readonly Option<string[]> configs = CommonOptions.Texts("--config", "key=value", "With --create and --restore: a topic setting.");
     private readonly Option<bool> ifExists = CommonOptions.Flag(
         "--if-exists", "With --delete, --alter and --describe: do not fail if the topic does not exist.");
     private readonly Option<bool> ifNotExists = CommonOptions.Flag(
@@ -51,7 +54,8 @@ internal sealed class TopicsCommand(CommandContext context)
         var self = new TopicsCommand(context);
         var command = new Command("topics", "Create, list, describe, alter and delete topics.")
         {
-            self.create, self.list, self.describe, self.alter, self.delete, self.topic, self.topicId, self.partitions, self.replicationFactor, self.assignment,
+            self.create, self.list, self.describe, self.alter, self.delete, self.restore, self.dryRun,
+            self.topic, self.topicId, self.partitions, self.replicationFactor, self.assignment,
             self.configs, self.ifExists, self.ifNotExists, self.excludeInternal, self.underReplicated, self.unavailable, self.underMinIsr, self.atMinIsr, self.withOverrides, self.lines, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
@@ -60,7 +64,12 @@ internal sealed class TopicsCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var action = CommonOptions.Single(arguments, create, list, describe, alter, delete);
+        var action = CommonOptions.Single(arguments, create, list, describe, alter, delete, restore);
+        if (arguments.GetValue(dryRun) && action != restore)
+        {
+            throw CommandException.Usage("--dry-run can only be used with --restore.");
+        }
+
         if (action == create || action == delete || action == alter)
         {
             CommonOptions.Required(arguments, topic);
@@ -71,6 +80,7 @@ internal sealed class TopicsCommand(CommandContext context)
             : action == list ? ListAsync(admin, arguments, cancellation)
             : action == describe ? DescribeAsync(admin, arguments, cancellation)
             : action == alter ? AlterAsync(admin, arguments, cancellation)
+            : action == restore ? RestoreAsync(admin, arguments, cancellation)
             : DeleteAsync(admin, arguments, cancellation));
         return ExitCode.Ok;
     }
@@ -110,6 +120,24 @@ internal sealed class TopicsCommand(CommandContext context)
         {
             context.Line($"Created topic {name}.");
         }
+    }
+
+    private Task RestoreAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    {
+        if (arguments.GetValue(partitions) is not null || arguments.GetValue(assignment) is not null)
+        {
+            throw CommandException.Usage("--restore cannot be used with --partitions or --replica-assignment.");
+        }
+
+        var wanted = new Model.Services.TopicRestoreArguments(Guid.NewGuid(), arguments.GetValue(topic))
+        {
+            SourceId = arguments.GetValue(topicId),
+            ReplicationFactor = arguments.GetValue(replicationFactor) is { } factor ? short.CreateSaturating(factor) : null,
+            Configs = arguments.GetRequiredValue(configs).Select(static config => CommonOptions.Assignment(config, "--config"))
+                .Reverse().DistinctBy(static config => config.Key).ToDictionary(),
+            DryRun = arguments.GetValue(dryRun),
+        };
+        return new TopicRestoreAction(context, arguments.GetValue(json)).RunAsync(admin, wanted, cancellation);
     }
 
     private async Task ListAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)

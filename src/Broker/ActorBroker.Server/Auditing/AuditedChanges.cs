@@ -62,6 +62,9 @@ internal static class AuditedChanges
             topic.Partitions.Select(partition => new AuditedChange($"replica {topic.TopicName}-{partition.PartitionIndex}", "moved to another directory", partition.ErrorCode)))),
         Of<ClusterLinksRequest, ClusterLinksResponse>(static (_, response) =>
             response.Audit is var (link, change) ? [new AuditedChange($"link {AclText.Short(link)}", change, response.ErrorCode)] : []),
+        Of<RestoreTopicRequest, RestoreTopicResponse>(static (_, response) => response.AuditedTopic is { } topic
+            ? [new AuditedChange($"topic {AclText.Short(topic)}", "restore requested", response.ErrorCode)]
+            : []),
     }.ToFrozenDictionary(static teller => teller.Key, static teller => teller.Value);
 
     /// <summary>Whether the requests of an API change something that is told.</summary>

@@ -34,8 +34,8 @@ public sealed class HandlerTable
     /// <summary>All handlers, by ascending API key.</summary>
     public IReadOnlyList<IApiHandler> Handlers { get; }
 
-    /// <summary>Gets the handler of a private API, which ApiVersions does not list.</summary>
-    internal IApiHandler? Unlisted { get; init; }
+    /// <summary>Gets the handlers of the private APIs, which ApiVersions does not list.</summary>
+    internal IApiHandler[] Unlisted { get; init; } = [];
 
     /// <summary>The versions that a handler knows, as ApiVersions tells clients.</summary>
     public static ApiVersionsResponse.ApiVersion VersionsOf(IApiHandler handler) =>
@@ -44,7 +44,9 @@ public sealed class HandlerTable
     /// <summary>The handler of an API, whatever the version.</summary>
     public bool TryGet(ApiKey key, [NotNullWhen(true)] out IApiHandler? handler)
     {
-        handler = (uint)key < (uint)byKey.Length ? byKey[(int)key] : key == Unlisted?.ApiKey ? Unlisted : null;
+        handler = (uint)key < (uint)byKey.Length ? byKey[(int)key] : FindUnlisted(key);
         return handler is not null;
     }
+
+    private IApiHandler? FindUnlisted(ApiKey key) => Array.Find(Unlisted, handler => handler.ApiKey == key);
 }

@@ -432,7 +432,7 @@ internal sealed class KafkaConnection
     /// <summary>With the error where the version has a place for it.</summary>
     private static IApiResponse RefusalOf(in RequestPrelude prelude)
     {
-        var response = prelude.ApiKey == ClusterLinksApi.Key ? new ClusterLinksResponse() : ApiCatalog.CreateResponse(prelude.ApiKey);
+        var response = PrivateApis.CreateResponse(prelude.ApiKey);
         if (response is IErrorResponse refusal)
         {
             refusal.ErrorCode = ErrorCode.IllegalSaslState;

@@ -13,7 +13,7 @@ internal sealed class RequestMetrics
     /// <summary>Kafka also tells fetches of consumers from those of followers, of which there are none here.</summary>
     private const string FetchConsumer = "FetchConsumer";
 
-    private readonly OfApi?[] apis = new OfApi?[1 + (int)ClusterLinksApi.Key];
+    private readonly OfApi?[] apis = new OfApi?[1 + (int)PrivateApis.MaxKey];
     private readonly ConcurrentDictionary<(ApiKey Api, ErrorCode Error), Tally> errors = new();
     private readonly RequestTraces? traces;
 

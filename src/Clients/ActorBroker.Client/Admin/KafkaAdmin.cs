@@ -50,6 +50,8 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     /// <summary>Gets the cluster link operations.</summary>
     internal ClusterLinkAdmin Links => new(cluster);
 
+    internal TopicRestoreAdmin Restores => new(cluster);
+
     /// <summary>Closes the connections.</summary>
     public void Dispose() => cluster.Dispose();
 

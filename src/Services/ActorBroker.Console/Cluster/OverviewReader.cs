@@ -62,6 +62,7 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
             .. await TryAsync(async () => (await health.UpgradeAsync(patience.Token).ConfigureAwait(false)).ToArray()).ConfigureAwait(false) ?? [],
             .. (await TryAsync(() => admin.Links.DescribeAsync(null, patience.Token)).ConfigureAwait(false) ?? [])
                 .SelectMany(ClusterLinkHealth.Of),
+            .. await TryAsync(() => TieringHealth.RunAsync(admin, cluster.Brokers, patience.Token)).ConfigureAwait(false) ?? [],
         ];
         return new Slow(findings, disks, least, features?.FirstOrDefault(static feature => feature.Name == "metadata.version")?.Level.ToString(CultureInfo.InvariantCulture) ?? "");
     }

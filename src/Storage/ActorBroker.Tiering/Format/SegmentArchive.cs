@@ -34,12 +34,13 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
         {
             var bytes = await store.GetAsync(key.Manifest, cancellation).ConfigureAwait(false);
             var manifest = SegmentManifestCodec.Decode(key, bytes);
+            health.OnIntact(key.Manifest, 0, bytes.Length);
             request.Complete(bytes.Length);
             return manifest;
         }
-        catch (CorruptObjectException error)
+        catch (ObjectStoreException error) when (error.IsDamage)
         {
-            health.OnDamaged(error.Key, error.Message);
+            health.OnDamaged(key.Manifest, 0, error.Message);
             throw;
         }
     }
@@ -51,6 +52,7 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
         using var request = metrics.Begin(RemoteOperation.Fetch, key.Topic.Name, cancellation);
         var (start, last) = (manifest.Chunks[first].Position, manifest.Chunks[first + count - 1]);
         var bytes = destination[..(int)(last.Position + last.Size - start)];
+        var suspect = last.Position;
         try
         {
             await store.ReadAsync(key.Log, start, bytes, cancellation).ConfigureAwait(false);
@@ -58,17 +60,28 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
             {
                 if (Crc32C.Compute(bytes.Span.Slice((int)(chunk.Position - start), chunk.Size)) != chunk.Crc)
                 {
+                    suspect = chunk.Position;
                     throw new CorruptObjectException(key.Log, $"the chunk that ends before offset {chunk.NextOffset} has a wrong checksum");
                 }
             }
         }
-        catch (CorruptObjectException error)
+        catch (ObjectStoreException error) when (error.IsDamage)
         {
-            health.OnDamaged(error.Key, error.Message);
+            health.OnDamaged(key.Log, suspect, error.Message);
             throw;
         }
 
+        health.OnIntact(key.Log, start, bytes.Length);
         request.Complete(bytes.Length);
+    }
+
+    /// <summary>Copies a segment to another topic within the store, and returns its manifest.</summary>
+    public async Task<SegmentManifest> CopyAsync(SegmentKey key, TopicKey topic, CancellationToken cancellation)
+    {
+        var (manifest, target) = (await ReadManifestAsync(key, cancellation).ConfigureAwait(false), key with { Topic = topic });
+        await store.CopyAsync(key.Log, target.Log, manifest.Size, manifest.Crc, cancellation).ConfigureAwait(false);
+        await PutAsync(target.Manifest, SegmentManifestCodec.Encode(target, manifest), cancellation).ConfigureAwait(false);
+        return manifest;
     }
 
     /// <summary>Deletes whatever exists of a segment. The manifest goes first, so that it never outlives its batches.</summary>
@@ -98,7 +111,7 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
             (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
     }
 
-    /// <summary>Writes a topic's manifest, unless this node has recently written the same.</summary>
+    /// <summary>Writes a topic's manifest, unless this node has already written the same.</summary>
     public async Task WriteTopicAsync(TopicKey topic, TopicManifest manifest, CancellationToken cancellation)
     {
         var bytes = DocumentEnvelope.Encode(manifest, ArchiveJson.Default.TopicManifest);
@@ -109,8 +122,44 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
         }
     }
 
-    /// <summary>Makes <see cref="WriteTopicAsync"/> write again, because other nodes may have replaced or deleted a manifest.</summary>
-    public void ForgetWrittenTopics() => writtenTopics.Clear();
+    /// <summary>Forgets the written manifests that are no longer current, because other nodes may have replaced them.</summary>
+    public void ForgetOutdatedTopics(Func<TopicId, TopicManifest?> current)
+    {
+        foreach (var (id, written) in writtenTopics)
+        {
+            if (current(id) is not { } manifest
+                || !written.AsSpan().SequenceEqual(DocumentEnvelope.Encode(manifest, ArchiveJson.Default.TopicManifest)))
+            {
+                writtenTopics.TryRemove(id, out _);
+            }
+        }
+    }
+
+    /// <summary>Returns the folders of all topics, or of those with a name. Long names that start alike also match.</summary>
+    public async Task<List<TopicKey>> ListTopicsAsync(string? name, CancellationToken cancellation)
+    {
+        var prefix = name is null ? "" : TopicKey.PrefixOf(name);
+        var folders = await ListLevelAsync(prefix, cancellation).ConfigureAwait(false);
+        return [.. folders.Select(TopicKey.Parse).OfType<TopicKey>().Where(key => name is null || TopicKey.PrefixOf(key.Name) == prefix)];
+    }
+
+    public async Task<TopicManifest> ReadTopicAsync(TopicKey topic, CancellationToken cancellation) => DocumentEnvelope.Decode(
+        topic.Manifest, await store.GetAsync(topic.Manifest, cancellation).ConfigureAwait(false), ArchiveJson.Default.TopicManifest);
+
+    /// <summary>Returns the recorded log start offset, or zero.</summary>
+    public async Task<Offset> ReadLogStartAsync(TopicKey topic, int partition, CancellationToken cancellation)
+    {
+        var key = topic.LogStartOf(partition);
+        try
+        {
+            var bytes = await store.GetAsync(key, cancellation).ConfigureAwait(false);
+            return new(DocumentEnvelope.Decode(key, bytes, ArchiveJson.Default.LogStartDocument).LogStartOffset);
+        }
+        catch (ObjectNotFoundException)
+        {
+            return Offset.Zero;
+        }
+    }
 
     public Task WriteLogStartAsync(TopicKey topic, int partition, Offset start, CancellationToken cancellation) => PutAsync(
         topic.LogStartOf(partition), DocumentEnvelope.Encode(new(start.Value), ArchiveJson.Default.LogStartDocument), cancellation);

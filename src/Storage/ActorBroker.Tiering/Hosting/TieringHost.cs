@@ -21,6 +21,8 @@ internal sealed class TieringHost : IAsyncDisposable
 
     public TieringContext Context => context;
 
+    public RemoteStoreAdmin Admin => field ??= new(context, stopping.Token);
+
     /// <summary>Starts the background tasks, once the broker has registered.</summary>
     public void Start()
     {

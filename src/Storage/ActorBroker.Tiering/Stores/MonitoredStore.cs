@@ -52,7 +52,7 @@ internal sealed class MonitoredStore(Func<IObjectStore> open, TieringOptions opt
             health.OnSuccess(access);
             return request;
         }
-        catch (Exception error) when (error is not (ObjectNotFoundException or CorruptObjectException))
+        catch (Exception error) when (error is not ObjectStoreException { IsDamage: true })
         {
             cancellation.ThrowIfCancellationRequested();
             var reason = expiry.IsCancellationRequested ? $"No progress within {limit.TotalMilliseconds} ms (tiering.request-timeout)."

@@ -12,13 +12,14 @@ internal enum StoreAccess
 }
 
 /// <summary>Tracks the store's failures for <c>doctor</c>, the metrics and the log. Thread-safe.</summary>
-internal sealed class RemoteStoreHealth(ILogger log, TimeProvider time)
+/// <param name="isInUse">Returns whether the catalog needs an object. Other objects may disappear at any time.</param>
+internal sealed class RemoteStoreHealth(ILogger log, TimeProvider time, Func<string, bool> isInUse)
 {
     private const int MaxDamagedObjects = 10;
 
     private readonly Lock gate = new();
     private readonly SortedDictionary<StoreAccess, (string Message, long Timestamp)> failures = [];
-    private readonly Dictionary<string, string> damaged = [];
+    private readonly List<(string Key, long Position, string Message)> damaged = [];
 
     /// <summary>Gets why the store is unavailable, or null if the latest request of each kind succeeded.</summary>
     public string? Failure
@@ -32,14 +33,15 @@ internal sealed class RemoteStoreHealth(ILogger log, TimeProvider time)
         }
     }
 
-    /// <summary>Gets the errors for the first few corrupt or missing objects, by key.</summary>
-    public IReadOnlyDictionary<string, string> Damaged
+    /// <summary>Gets the errors for the first few corrupt or missing objects.</summary>
+    public IReadOnlyList<string> Damaged
     {
         get
         {
             lock (gate)
             {
-                return damaged.ToDictionary();
+                damaged.RemoveAll(one => !isInUse(one.Key));
+                return damaged.ConvertAll(static one => one.Message);
             }
         }
     }
@@ -78,23 +80,24 @@ internal sealed class RemoteStoreHealth(ILogger log, TimeProvider time)
         }
     }
 
-    public void OnDamaged(string key, string message)
+    public void OnDamaged(string key, long position, string message)
     {
         lock (gate)
         {
-            if (damaged.Count < MaxDamagedObjects && damaged.TryAdd(key, message))
+            if (isInUse(key) && Damaged.Count < MaxDamagedObjects && !damaged.Exists(one => one.Key == key))
             {
+                damaged.Add((key, position, message));
                 RemoteStoreTrace.Damaged(log, message);
             }
         }
     }
 
-    /// <summary>Forgets an object that has been repaired or deleted.</summary>
-    public void ForgetDamage(string key)
+    /// <summary>Forgets the damage in a range that has been read successfully.</summary>
+    public void OnIntact(string key, long position, long length)
     {
         lock (gate)
         {
-            damaged.Remove(key);
+            damaged.RemoveAll(one => one.Key == key && one.Position >= position && one.Position < position + length);
         }
     }
 

@@ -16,4 +16,10 @@ internal static partial class RemoteStoreTrace
 
     [LoggerMessage(8753, LogLevel.Error, "the tiering task '{Task}' failed and will restart")]
     public static partial void TaskFailed(ILogger logger, Exception exception, string task);
+
+    [LoggerMessage(8754, LogLevel.Information, "restoring a topic: copying {Source} to {Target} in the remote store")]
+    public static partial void Restoring(ILogger logger, string source, string target);
+
+    [LoggerMessage(8755, LogLevel.Warning, "the restore to {Target} failed; deleting its objects: {Reason}")]
+    public static partial void RestoreFailed(ILogger logger, string target, string reason);
 }

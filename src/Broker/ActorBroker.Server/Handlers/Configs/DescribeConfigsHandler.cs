@@ -48,6 +48,8 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(CutLinksEntry.Name, ConfigType.List, () => CutLinksEntry.Format(broker.Cluster.Connectivity.CutLinks));
             AddIfRequested(
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
+            AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");
+            AddIfRequested(RemoteStoreEntries.Problems, ConfigType.String, () => ServiceProblemsEntry.Format(broker.RemoteStoreProblems));
             AddIfRequested(
                 PartitionTraffic.EntryName, ConfigType.List,
                 () => PartitionTraffic.Format(broker.Partitions.All.Select(static partition => partition.RecentTraffic)));

@@ -1,0 +1,56 @@
+namespace ActorBroker.Protocol;
+
+/// <summary>ActorBroker's own APIs, which are not in <see cref="ApiCatalog"/>.</summary>
+internal static class PrivateApis
+{
+    public const ApiKey MaxKey = RestoreTopicApi.Key;
+
+    public static bool IsPrivate(this ApiKey key) => key is >= ClusterLinksApi.Key and <= MaxKey;
+
+    /// <summary>Returns the name of an API for logs and metrics.</summary>
+    public static string DisplayName(this ApiKey key) => key switch
+    {
+        ClusterLinksApi.Key => ClusterLinksApi.Name,
+        RestoreTopicApi.Key => RestoreTopicApi.Name,
+        _ => key.ToString(),
+    };
+
+    /// <summary>Creates an empty response of any API.</summary>
+    public static IApiResponse CreateResponse(ApiKey key) => key switch
+    {
+        ClusterLinksApi.Key => new ClusterLinksResponse(),
+        RestoreTopicApi.Key => new RestoreTopicResponse(),
+        _ => ApiCatalog.CreateResponse(key),
+    };
+}
+
+/// <summary>The response of a private API: a JSON result or an error.</summary>
+internal abstract class JsonApiResponse(ApiKey key) : IErrorResponse, IThrottledResponse
+{
+    public ApiKey ApiKey => key;
+
+    public int ThrottleTimeMs { get; set; }
+
+    public ErrorCode ErrorCode { get; set; }
+
+    public string? ErrorMessage { get; set; }
+
+    public byte[] Json { get; set; } = [];
+
+    public void Read(ref ProtocolReader reader, short version)
+    {
+        reader.EnterMessage(GetType().Name);
+        ThrottleTimeMs = reader.ReadInt32();
+        ErrorCode = reader.ReadErrorCode();
+        ErrorMessage = reader.ReadNullableString(compact: true);
+        Json = reader.ReadBytes(compact: true).ToArray();
+    }
+
+    public void Write(ProtocolWriter writer, short version)
+    {
+        writer.WriteInt32(ThrottleTimeMs);
+        writer.WriteErrorCode(ErrorCode);
+        writer.WriteNullableString(ErrorMessage, compact: true);
+        writer.WriteBytes(Json, compact: true);
+    }
+}

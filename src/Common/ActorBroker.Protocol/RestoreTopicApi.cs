@@ -1,0 +1,39 @@
+using System.Text.Json.Serialization;
+using ActorBroker.Model.Services;
+
+namespace ActorBroker.Protocol;
+
+/// <summary>ActorBroker's private API for restoring a tiered topic (docs/formats/remote-store.md). ApiVersions does not list it.</summary>
+internal static class RestoreTopicApi
+{
+    public const ApiKey Key = (ApiKey)1101;
+    public const string Name = "RestoreTopic";
+}
+
+internal sealed class RestoreTopicRequest : IApiRequest
+{
+    public ApiKey ApiKey => RestoreTopicApi.Key;
+
+    /// <summary>Gets or sets the <see cref="TopicRestoreArguments"/>.</summary>
+    public byte[] Json { get; set; } = [];
+
+    public void Read(ref ProtocolReader reader, short version)
+    {
+        reader.EnterMessage(nameof(RestoreTopicRequest));
+        Json = reader.ReadBytes(compact: true).ToArray();
+    }
+
+    public void Write(ProtocolWriter writer, short version) => writer.WriteBytes(Json, compact: true);
+}
+
+/// <summary>Carries a <see cref="TopicRestoreStatus"/>.</summary>
+internal sealed class RestoreTopicResponse() : JsonApiResponse(RestoreTopicApi.Key)
+{
+    /// <summary>Gets the topic whose restore was requested, for the audit trail. It is not sent.</summary>
+    public string? AuditedTopic { get; init; }
+}
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(TopicRestoreArguments))]
+[JsonSerializable(typeof(TopicRestoreStatus))]
+internal sealed partial class RestoreTopicJson : JsonSerializerContext;

@@ -1,0 +1,303 @@
+using System.Collections.Immutable;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ActorBroker.Model.Configs;
+using ActorBroker.Model.Services;
+using ActorBroker.Tiering.Format;
+using ActorBroker.Tiering.Stores;
+
+namespace ActorBroker.Tiering.Restoring;
+
+/// <summary>
+/// Restores one topic: reads the manifests, copies the objects to a new topic id, and creates the topic with its catalog. The source
+/// is only read, so a cluster that still owns it and the restored topic never delete each other's objects.
+/// </summary>
+internal sealed class TopicRestore(TieringContext context, TopicRestoreArguments arguments, CancellationToken cancellation)
+{
+    private const int MaxAttempts = 5;
+    private const int MaxWarnings = 100;
+
+    private readonly SegmentArchive archive = context.Archive;
+    private TopicRestoreStatus status = new();
+
+    /// <summary>The folder to delete after a failure. Null while the controller may have created the topic.</summary>
+    private TopicKey? uncommitted;
+
+    public TopicRestoreStatus Status => Volatile.Read(ref status);
+
+    /// <summary>Runs the restore. A failure is reported in <see cref="Status"/>.</summary>
+    /// <param name="stopping">Also cancels the cleanup after a failure.</param>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        try
+        {
+            await (arguments.Topic is { } name ? RestoreAsync(name) : FindSourcesAsync(null)).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            var reason = cancellation.IsCancellationRequested ? "The restore was interrupted. Run it again." : error.Message;
+            Update(old => old with { Error = reason });
+            await CleanUpAsync(reason, stopping).ConfigureAwait(false);
+        }
+
+        Update(static old => old with { IsDone = true });
+    }
+
+    private async Task RestoreAsync(string name)
+    {
+        var image = context.Cluster.Image;
+        ThrowIf(TopicName.Problem(name) ?? image.TieringProblem);
+        ThrowIf(image.FindTopic(name) is null ? null : $"Topic '{name}' already exists.");
+        var sources = await FindSourcesAsync(name).ConfigureAwait(false);
+        ThrowIf(sources.Count switch
+        {
+            0 => $"The remote store {context.Options.Store} has no topic '{name}'{(arguments.SourceId is null ? "" : " with that id")}. "
+                + "Use --restore without --topic to list its topics.",
+            1 => null,
+            _ => $"The remote store has several topics named '{name}'. Choose one with --topic-id: "
+                + string.Join(", ", Status.Sources.Select(static source => $"{source.Id} (cluster {source.ClusterId})")),
+        });
+
+        var (source, manifest) = sources[0];
+        var command = await PlanAsync(source, manifest).ConfigureAwait(false);
+        var check = await context.AskControllerAsync(command, cancellation).ConfigureAwait(false) as VerdictReply;
+        ThrowIf(check is null ? "The controller did not respond. Run the restore again." : ProblemOf(check.Verdict));
+        if (arguments.DryRun)
+        {
+            return;
+        }
+
+        var target = new TopicKey(name, command.Topic.Id);
+        uncommitted = target;
+        RemoteStoreTrace.Restoring(context.Log, source.Folder, target.Folder);
+        foreach (var log in command.Logs)
+        {
+            command = command with { Logs = command.Logs.Replace(log, await CopyAsync(source, target, log).ConfigureAwait(false)) };
+        }
+
+        // Written last: a folder without it is never in use, and cannot be the source of another restore.
+        manifest = manifest with { ClusterId = context.Cluster.ClusterId };
+        await RetryAsync(() => archive.WriteTopicAsync(target, manifest, cancellation)).ConfigureAwait(false);
+        await CommitAsync(target, command with { ValidateOnly = false }).ConfigureAwait(false);
+        Update(old => old with { TopicId = target.Id.ToString() });
+    }
+
+    private async Task<List<(TopicKey Key, TopicManifest Manifest)>> FindSourcesAsync(string? name)
+    {
+        List<(TopicKey Key, TopicManifest Manifest)> found = [];
+        var keys = await RetryAsync(() => archive.ListTopicsAsync(name, cancellation)).Unwrap().ConfigureAwait(false);
+        foreach (var key in keys.Where(key => arguments.SourceId is null || arguments.SourceId == key.Id.ToString()))
+        {
+            try
+            {
+                var manifest = await RetryAsync(() => archive.ReadTopicAsync(key, cancellation)).Unwrap().ConfigureAwait(false);
+                found.AddRange(name is null || manifest.Name == name ? [(key, manifest)] : []);
+            }
+            catch (CorruptObjectException error) when (name is null)
+            {
+                Warn(error.Message);
+            }
+            catch (ObjectNotFoundException)
+            {
+                if ((await archive.ListAsync(key, null, cancellation).ConfigureAwait(false)).Count > 0)
+                {
+                    Warn($"The folder {key.Folder} has no topic.json. A restore or deletion is in progress or was interrupted.");
+                }
+            }
+        }
+
+        var sources = found.ConvertAll(
+            static one => new StoredTopic(one.Manifest.Name, $"{one.Key.Id}", one.Manifest.ClusterId, one.Manifest.Partitions));
+        Update(old => old with { Sources = sources });
+        return found;
+    }
+
+    private async Task<RestoreRemoteTopic> PlanAsync(TopicKey source, TopicManifest manifest)
+    {
+        var keys = await RetryAsync(() => archive.ListAsync(source, null, cancellation)).Unwrap().ConfigureAwait(false);
+        var copies = (await MapAsync(keys, DescribeAsync).ConfigureAwait(false)).OfType<StoredCopy>().ToList();
+        var byPartition = copies.ToLookup(static copy => copy.Partition);
+        var count = copies.Select(static copy => copy.Partition + 1).Append(manifest.Partitions).Max();
+        var logs = await MapAsync([.. Enumerable.Range(0, count)], async index =>
+        {
+            var start = await RetryAsync(() => archive.ReadLogStartAsync(source, index, cancellation)).Unwrap().ConfigureAwait(false);
+            start = byPartition[index].Select(static copy => copy.LogStart).Append(start).Max();
+            return RestoreRules.Rebuild(index, start, byPartition[index].Select(static copy => copy.Segment));
+        }).ConfigureAwait(false);
+
+        var topic = NewTopicOf(manifest with { Partitions = count });
+        Report(topic, logs);
+        var producerIdFloor = copies.Max(static copy => (long?)copy.MaxProducerId) + 1 ?? 0;
+        return new(topic, [.. logs.Where(static log => !log.Segments.IsEmpty)], producerIdFloor, ValidateOnly: true);
+    }
+
+    /// <summary>Returns null for an upload that did not finish.</summary>
+    private async Task<StoredCopy?> DescribeAsync(SegmentKey key)
+    {
+        try
+        {
+            var stored = await RetryAsync(() => archive.ReadManifestAsync(key, cancellation)).Unwrap().ConfigureAwait(false);
+            var segment = new RemoteSegment(
+                key.Id, key.BaseOffset, stored.NextOffset, stored.Size, stored.MaxTimestamp, stored.LeaderEpoch,
+                [.. stored.Epochs.Select(static entry => new RemoteEpoch(entry.Epoch, entry.StartOffset))]);
+            return new(key.Partition, segment, stored.LogStartOffset, stored.MaxProducerId);
+        }
+        catch (ObjectNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    private NewTopic NewTopicOf(TopicManifest manifest)
+    {
+        var brokers = context.Cluster.Image.Brokers.Values.Count(static broker => broker.IsActive);
+        if (arguments.ReplicationFactor is null && brokers < manifest.ReplicationFactor)
+        {
+            Warn($"The replication factor is {brokers} instead of {manifest.ReplicationFactor}, because the cluster has too few brokers.");
+        }
+
+        // Throttles name the brokers of the old cluster.
+        var configs = manifest.Configs.ToImmutableSortedDictionary(static config => config.Key, static string? (config) => config.Value)
+            .RemoveRange([TopicConfigNames.LeaderThrottledReplicas, TopicConfigNames.FollowerThrottledReplicas])
+            .SetItem(TopicConfigNames.RemoteStorageEnable, "true")
+            .SetItems(arguments.Configs?.Select(static config => KeyValuePair.Create(config.Key, (string?)config.Value)) ?? []);
+        ThrowIf(ConfigDefinition.IsTrue(configs[TopicConfigNames.RemoteStorageEnable] ?? "")
+            ? null
+            : $"A restored topic needs {TopicConfigNames.RemoteStorageEnable}=true.");
+        var replicationFactor = arguments.ReplicationFactor ?? (short)Math.Min(brokers, manifest.ReplicationFactor);
+        return new(
+            manifest.Name, TopicId.NewRandom(), manifest.Partitions, replicationFactor,
+            ImmutableSortedDictionary<int, ImmutableArray<NodeId>>.Empty, configs);
+    }
+
+    private void Report(NewTopic topic, RestoredRemoteLog[] logs)
+    {
+        var nowMs = context.Clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds();
+        if (long.TryParse(topic.Configs.GetValueOrDefault(TopicConfigNames.RetentionMs), out var retentionMs) && retentionMs >= 0
+            && logs.Any(log => log.Segments is [var oldest, ..] && nowMs - oldest.MaxTimestampMs > retentionMs))
+        {
+            Warn("Some records are older than retention.ms and will expire. To keep them, restore with --config retention.ms=-1.");
+        }
+
+        foreach (var log in logs)
+        {
+            foreach (var (first, last) in RestoreRules.GapsOf(log))
+            {
+                Warn($"The store does not have offsets {first} to {last} of partition {log.Partition}.");
+            }
+        }
+
+        var partitions = Array.ConvertAll(logs, static log => new RestoredPartition(
+            log.Partition, log.StartOffset.Value, log.Segments.LastOrDefault()?.EndOffset.Value ?? 0, log.Segments.Length,
+            log.Segments.Sum(static segment => segment.SizeBytes)));
+        Update(old => old with { Partitions = partitions });
+    }
+
+    private async Task<RestoredRemoteLog> CopyAsync(TopicKey source, TopicKey target, RestoredRemoteLog log)
+    {
+        var segments = await MapAsync([.. log.Segments.Index()], async entry =>
+        {
+            var (index, segment) = entry;
+            var key = new SegmentKey(source, log.Partition, segment.BaseOffset, segment.Id);
+            var stored = await RetryAsync(() => archive.CopyAsync(key, target, cancellation)).Unwrap().ConfigureAwait(false);
+            Update(old => old with { CopiedBytes = old.CopiedBytes + segment.SizeBytes });
+            if (index == 0 || (log.Segments[index - 1].EndOffset is var covered && covered <= segment.BaseOffset))
+            {
+                return segment;
+            }
+
+            // Rounded up to a chunk, so that retention never counts an offset twice.
+            var shared = stored.Chunks.FirstOrDefault(chunk => chunk.NextOffset >= covered, stored.Chunks[^1]);
+            return segment with { OverlapBytes = shared.Position + shared.Size };
+        }).ConfigureAwait(false);
+        await RetryAsync(() => archive.WriteLogStartAsync(target, log.Partition, log.StartOffset, cancellation)).ConfigureAwait(false);
+        return log with { Segments = [.. segments] };
+    }
+
+    private async Task CommitAsync(TopicKey target, RestoreRemoteTopic command)
+    {
+        uncommitted = null;
+        for (var attempt = 1; attempt <= MaxAttempts; attempt++)
+        {
+            var reply = await context.AskControllerAsync(command, cancellation).ConfigureAwait(false) as VerdictReply;
+            var image = context.Cluster.Image;
+            if (reply is { Verdict.IsOk: true } || image.FindTopic(target.Id) is not null)
+            {
+                return;
+            }
+
+            if (image.Version >= reply?.Version)
+            {
+                // An earlier attempt without a reply could still take effect.
+                uncommitted = attempt == 1 ? target : null;
+                ThrowIf(ProblemOf(reply!.Verdict));
+            }
+
+            await Task.Delay(context.Backoff(attempt), context.Time, cancellation).ConfigureAwait(false);
+        }
+
+        ThrowIf($"The controller did not respond. If the topic does not appear with id {target.Id}, run the restore again.");
+    }
+
+    private async Task CleanUpAsync(string reason, CancellationToken stopping)
+    {
+        if (uncommitted is not { } target)
+        {
+            return;
+        }
+
+        RemoteStoreTrace.RestoreFailed(context.Log, target.Folder, reason);
+        try
+        {
+            await archive.DeleteTopicAsync(target, stopping).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is ObjectStoreException or OperationCanceledException)
+        {
+            Warn($"The incomplete copy could not be removed. Delete the folder {target.Folder} from the store.");
+        }
+    }
+
+    /// <summary>Maps concurrently. After a failure, running calls complete, so that no write arrives after the cleanup.</summary>
+    private async Task<TResult[]> MapAsync<T, TResult>(List<T> items, Func<T, Task<TResult>> map)
+    {
+        var results = new TResult[items.Count];
+        var limits = new ParallelOptions { MaxDegreeOfParallelism = context.Options.MaxConcurrentCopies, CancellationToken = cancellation };
+        await Parallel.ForAsync(0, items.Count, limits, async (index, _) => results[index] = await map(items[index]).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        return results;
+    }
+
+    private async Task<TTask> RetryAsync<TTask>(Func<TTask> call)
+        where TTask : Task
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var request = call();
+                await request.ConfigureAwait(false);
+                return request;
+            }
+            catch (ObjectStoreException error) when (attempt < MaxAttempts && !error.IsDamage)
+            {
+                await Task.Delay(context.Backoff(attempt), context.Time, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static string? ProblemOf(Verdict verdict) => verdict.IsOk ? null : verdict.Message ?? verdict.Error.ToString();
+
+    private static void ThrowIf(string? problem)
+    {
+        if (problem is not null)
+        {
+            throw new InvalidOperationException(problem);
+        }
+    }
+
+    private void Warn(string warning) => Update(old => old with { Warnings = [.. old.Warnings.Append(warning).Take(MaxWarnings)] });
+
+    private void Update(Func<TopicRestoreStatus, TopicRestoreStatus> change) => ImmutableInterlocked.Update(ref status, change);
+
+    private sealed record StoredCopy(int Partition, RemoteSegment Segment, Offset LogStart, long MaxProducerId);
+}

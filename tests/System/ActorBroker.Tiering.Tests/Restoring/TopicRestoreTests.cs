@@ -1,0 +1,114 @@
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Protocol;
+using ActorBroker.Tiering.Stores;
+
+namespace ActorBroker.Tiering.Tests.Restoring;
+
+public sealed class TopicRestoreTests
+{
+    private const string Restore = "topics --restore --topic orders";
+
+    [Fact]
+    public async Task A_restored_topic_keeps_its_offsets_accepts_writes_and_outlives_its_source()
+    {
+        await using var old = await TieredCluster.StartAsync(1, static options => options.Config("log.retention.ms", "-1"));
+        await old.StoreTopicAsync("orders", 25, partitions: 2);
+        var source = old.Image.FindTopic("orders")!;
+        await old.Kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("orders", 0)] = 3 });
+        await Eventually.Holds(() => File.ReadAllText($"{old.Store.Root}/orders-{source.Id}/0/start.json").Contains(":3}"));
+
+        await using var fresh = await TieredCluster.StartAsync(3, shared: old.Store);
+        Assert.Matches($@"orders +{source.Id} +\S+ +2", await fresh.RunAsync("topics --restore"));
+        Assert.Matches(@"0 +3 +25 ", await fresh.RunAsync(Restore + " --dry-run"));
+        Assert.Single(Directory.GetDirectories(old.Store.Root));
+        Assert.Contains("\"endOffset\": 25", await fresh.RunAsync(Restore + " --replication-factor 3 --json"));
+        await old.Kafka.Admin.DeleteTopicsAsync(["orders"]);
+        await Eventually.Holds(() => old.Image.RemoteTopics.IsEmpty && fresh.Image.FindTopic("orders") is not null);
+
+        var restored = fresh.Image.FindTopic("orders")!;
+        Assert.Equal(2, restored.Partitions.Count);
+        Assert.True(restored.Partitions[0].LeaderEpoch > source.Partitions[0].LeaderEpoch);
+        Assert.Equal("-1", fresh.Image.ConfigOf(Metadata.ConfigResource.Topic("orders"))["retention.ms"]);
+        Assert.True(fresh.Image.ProducerIdFloor > 0);
+        await fresh.ProduceAsync("orders", 5, first: 25);
+        await fresh.WhenStoredAsync("orders", 30);
+        Assert.Equal(
+            Enumerable.Range(3, 27).Select(static index => ((long)index, (string?)TieredCluster.ValueOf(index))),
+            (await fresh.Kafka.RecordsAsync("orders")).Select(static record => (record.Offset, record.ValueText)));
+    }
+
+    [Fact]
+    public async Task A_name_that_exists_is_unknown_or_is_ambiguous_is_rejected()
+    {
+        await using var east = await TieredCluster.StartAsync();
+        await using var west = await TieredCluster.StartAsync(shared: east.Store);
+        await using var fresh = await TieredCluster.StartAsync(shared: east.Store);
+        await east.StoreTopicAsync("orders-old", 1);
+        Assert.Contains("has no topic 'orders'", await fresh.RunAsync(Restore, 1));
+        await Task.WhenAll(east.StoreTopicAsync("orders", 1), west.StoreTopicAsync("orders", 2));
+        Assert.Contains("already exists", await east.RunAsync(Restore, 1));
+        Assert.Contains("--topic-id", await fresh.RunAsync(Restore, 1));
+
+        var chosen = $"{Restore} --topic-id {west.Image.FindTopic("orders")!.Id}";
+        Assert.Contains("cleanup.policy", await fresh.RunAsync(chosen + " --config cleanup.policy=compact", 1));
+        Assert.Contains("will expire", await fresh.RunAsync(chosen + " --config retention.ms=0 --dry-run"));
+        Assert.Matches("0 +0 +2 ", await fresh.RunAsync(chosen));
+    }
+
+    [Theory]
+    [InlineData(".log")]
+    [InlineData(".manifest")]
+    [InlineData("topic.json")]
+    public async Task A_corrupt_object_fails_the_restore_and_leaves_nothing_behind(string suffix)
+    {
+        await using var old = await TieredCluster.StartAsync();
+        await old.StoreTopicAsync("orders", 12);
+        await using var fresh = await TieredCluster.StartAsync(shared: old.Store);
+        var keys = old.Store.Keys;
+        var damaged = keys.Last(key => key.EndsWith(suffix, StringComparison.Ordinal));
+        old.Store.Corrupt(damaged);
+        Assert.Contains($"{damaged} in the remote store is corrupt", await fresh.RunAsync(Restore, 1));
+        Assert.Equal(keys, old.Store.Keys);
+
+        // Once repaired, the restore also survives a failure of every first attempt.
+        old.Store.Corrupt(damaged);
+        var seen = new System.Collections.Concurrent.ConcurrentDictionary<string, bool>();
+        fresh.Store.After = (_, key, _) => seen.TryAdd(key, true) ? throw new IOException("Connection reset") : Task.CompletedTask;
+        Assert.Contains("Restored topic orders", await fresh.RunAsync(Restore));
+    }
+
+    [Fact]
+    public async Task A_restore_whose_client_has_left_is_undone()
+    {
+        await using var old = await TieredCluster.StartAsync();
+        await old.StoreTopicAsync("orders", 1);
+        await using var fresh = await TieredCluster.StartAsync(1, static node => node.Config("tiering.request-timeout", "2s"), old.Store);
+        var keys = old.Store.Keys;
+        using var interrupt = new CancellationTokenSource();
+        fresh.Store.After = (access, _, token) =>
+            access == StoreAccess.Write ? Task.WhenAll(interrupt.CancelAsync(), Task.Delay(Timeout.Infinite, token)) : Task.CompletedTask;
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => fresh.Kafka.Admin.Restores.RunAsync(new(Guid.NewGuid(), "orders"), static _ => { }, interrupt.Token));
+        await Eventually.Holds(() => old.Store.Keys.SequenceEqual(keys));
+        Assert.Null(fresh.Image.FindTopic("orders"));
+    }
+
+    [Fact]
+    public async Task A_restore_needs_permissions_and_a_store()
+    {
+        await using var kafka = await Testing.TestKafka.StartAsync(static options => options.User("root", "r").User("guest", "g")
+            .User("operator", "o").Acl(new(new(AclResourceType.Cluster, "kafka-cluster"), "User:operator", AclOperation.Alter)));
+        Assert.Equal(ErrorCode.ClusterAuthorizationFailed, await ErrorOfAsync("guest"));
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, await ErrorOfAsync("operator"));
+        Assert.Equal(ErrorCode.InvalidConfig, await ErrorOfAsync("root"));
+
+        async Task<ErrorCode> ErrorOfAsync(string user)
+        {
+            await using var admin = new KafkaAdmin(new() { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf(user) });
+            var restore = admin.Restores.RunAsync(new(Guid.NewGuid(), "orders"), static _ => { }, default);
+            return (await Assert.ThrowsAnyAsync<KafkaException>(() => restore)).Error;
+        }
+    }
+}
