@@ -126,9 +126,8 @@ without the kernel's socket buffers.""", ""),
     "catch-up": ("A follower that has lost its logs", """\
 One of three nodes returns without its 512 MiB in eight partitions, while a producer sends 200 requests per second to
 the other two. *Apart* approximates a separate machine: the follower has its logs in memory and the lowest priority.""", """\
-The follower catches up at full speed on the cores and the disk that all nodes share, which delays the producer
-([profile](internals/profiles.md#catching-up)). `catch-up-bytes-per-second` limits the rate. The *apart* rounds vary too much to
-show that the goal is met."""),
+The follower shares the cores and the disk with the other nodes ([profile](internals/profiles.md#catching-up)), and is
+[paced](concepts/replication.md#pacing) by the producer's latency."""),
     "tls": ("TLS", """\
 TLS 1.3 and plaintext on one node, with 64 KiB batches. In *produce* and *consume*, four clients encrypt and decrypt
 outside the measured time. In the other rows they do so on the node's two cores, and use about as much CPU time as it.""", """\

@@ -96,6 +96,8 @@ internal static class ClusterBinder
                 WindowBytes = read.Int("cluster.replication.window-bytes"),
                 PushMaxBytes = read.Int("cluster.replication.push-max-bytes"),
                 CatchUpBytesPerSecond = read.Number("cluster.replication.catch-up-bytes-per-second"),
+                CatchUpLatencyIncreasePercent = read.Int("cluster.replication.catch-up-latency-increase-percent"),
+                CatchUpMinBytesPerSecond = read.Number("cluster.replication.catch-up-min-bytes-per-second"),
             },
         };
     }

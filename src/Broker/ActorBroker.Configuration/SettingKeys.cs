@@ -83,6 +83,8 @@ internal static class SettingKeys
         Size("cluster.replication.window-bytes", 1_024, int.MaxValue),
         Size("cluster.replication.push-max-bytes", 1_024, int.MaxValue),
         Size("cluster.replication.catch-up-bytes-per-second", 0, long.MaxValue),
+        Int("cluster.replication.catch-up-latency-increase-percent", 0, 100_000),
+        Size("cluster.replication.catch-up-min-bytes-per-second", 65_536, long.MaxValue),
 
         new("log-level", SettingKind.Text),
         new("log-format", SettingKind.Text),

@@ -9,6 +9,7 @@ using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Hosting;
 using ActorBroker.Replicas.Metrics;
+using ActorBroker.Replicas.Pacing;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replicas.Streams;
@@ -222,6 +223,9 @@ internal sealed class NodeParts
             ControllerTimeout = TimeSpan.FromMilliseconds(start.Options.Cluster.ControllerTimeoutMs),
             Throttles = new ReplicationThrottles(start.Options.Node.Id, metadata.Cluster, start.Time),
             CatchUp = options.CatchUpBytesPerSecond > 0 ? new BandwidthLimit(options.CatchUpBytesPerSecond) : BandwidthLimit.None,
+            Pacer = options.CatchUpLatencyIncreasePercent > 0
+                ? new CatchUpPacer(new PacingCore(options.CatchUpLatencyIncreasePercent, options.CatchUpMinBytesPerSecond), start.Time)
+                : null,
         };
     }
 

@@ -16,6 +16,7 @@ internal static class LinkCodec
     private const byte TruncateKind = (byte)'T';
     private const byte TieredRestartKind = (byte)'B';
     private const byte RefusalKind = (byte)'R';
+    private const byte CatchUpLimitKind = (byte)'L';
     private const byte RepairQuestionKind = (byte)'Q';
     private const byte RepairAnswerKind = (byte)'W';
 
@@ -27,6 +28,7 @@ internal static class LinkCodec
     private const int StateSize = KeySize + (2 * 4) + (5 * 8);
     private const int TruncateSize = KeySize + 8 + 1;
     private const int RefusalSize = KeySize + 1 + 4;
+    private const int CatchUpLimitSize = KeySize + 8;
     private const int RepairQuestionSize = PartitionSize + 4 + (3 * 8) + 4;
     private const int RepairAnswerSize = PartitionSize + 4 + 8;
 
@@ -42,6 +44,7 @@ internal static class LinkCodec
         TruncateMessage { RemotePrefix.IsEmpty: false } => TieredRestartKind,
         TruncateMessage => TruncateKind,
         RefusalMessage => RefusalKind,
+        CatchUpLimitMessage => CatchUpLimitKind,
         RepairQuestion => RepairQuestionKind,
         RepairAnswer => RepairAnswerKind,
         _ => throw new ArgumentException($"{message.GetType().Name} cannot be sent over a link", nameof(message)),
@@ -64,6 +67,7 @@ internal static class LinkCodec
         StateKind => StateSize,
         TruncateKind or TieredRestartKind => TruncateSize,
         RefusalKind => RefusalSize,
+        CatchUpLimitKind => CatchUpLimitSize,
         RepairQuestionKind => RepairQuestionSize,
         RepairAnswerKind => RepairAnswerSize,
         _ => throw new LinkProtocolException($"a frame of unknown kind {kind}"),
@@ -117,6 +121,10 @@ internal static class LinkCodec
                 writer.Write(refusal.Stream);
                 writer.Write((byte)refusal.Reason);
                 writer.Write(refusal.Known);
+                break;
+            case CatchUpLimitMessage limit:
+                writer.Write(limit.Stream);
+                writer.Write(limit.BytesPerSecond);
                 break;
             case RepairQuestion question:
                 writer.Write(question.Asker.Value);
@@ -179,6 +187,9 @@ internal static class LinkCodec
                 stream, reader.ReadEpoch(), new EpochEnd(reader.ReadEpoch(), reader.ReadOffset()), reader.ReadOffset(), reader.ReadOffset(), reader.ReadOffset(), reader.ReadOffset())),
             TruncateKind or TieredRestartKind =>
                 new TruncateMessage(partition, new Truncate(stream, reader.ReadOffset(), reader.ReadByte() != 0)),
+            CatchUpLimitKind => reader.ReadInt64() is > 0 and var rate
+                ? new CatchUpLimitMessage(partition, stream, rate)
+                : throw new LinkProtocolException("a catch-up limit is not positive"),
             _ => new RefusalMessage(partition, new Refusal(stream, Known((RefusalReason)reader.ReadByte()), reader.ReadEpoch())),
         };
     }

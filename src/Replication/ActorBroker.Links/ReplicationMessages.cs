@@ -44,6 +44,12 @@ public sealed record TruncateMessage(TopicIdPartition Partition, Truncate Trunca
     public ReadOnlyMemory<byte> RemotePrefix { get; init; }
 }
 
+/// <summary>The rate of catch-up traffic that the follower's node accepts from the leader's node, over all partitions.</summary>
+internal sealed record CatchUpLimitMessage(TopicIdPartition Partition, StreamKey Stream, long BytesPerSecond) : MessageToLeader(Partition)
+{
+    public override StreamKey Stream { get; } = Stream;
+}
+
 public sealed record RefusalMessage(TopicIdPartition Partition, Refusal Refusal) : MessageToLeader(Partition)
 {
     public override StreamKey Stream => Refusal.Stream;

@@ -16,6 +16,7 @@ public sealed class LinkCodecTests
         new FollowerStateMessage(Partition, new FollowerState(Key, new(9), new EpochEnd(new(8), new(44)), new(1), new(50), new(40), new(30))),
         new TruncateMessage(Partition, new Truncate(Key, new(12), true)),
         new RefusalMessage(Partition, new Refusal(Key, RefusalReason.StaleBrokerEpoch, new(4))),
+        new CatchUpLimitMessage(Partition, Key, 5_000_000_000),
         new RepairQuestion(Partition, new(2), 9, new(4), new(6), 1000),
         new RepairAnswer(Partition, new(3), 9, default),
     ];
@@ -44,6 +45,14 @@ public sealed class LinkCodecTests
     public void Fields_take_no_more_than_is_counted_for_them(LinkMessage message)
     {
         Assert.InRange(Fields(message).Length, 1, LinkCodec.MaxFieldBytes);
+    }
+
+    [Fact]
+    public void A_catch_up_limit_of_zero_is_rejected()
+    {
+        var limit = new CatchUpLimitMessage(Partition, Key, 0);
+
+        Assert.Throws<LinkProtocolException>(() => LinkCodec.Read(LinkCodec.KindOf(limit), Fields(limit)));
     }
 
     [Fact]

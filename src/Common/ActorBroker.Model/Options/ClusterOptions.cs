@@ -203,6 +203,12 @@ public sealed record ReplicationOptions
 
     /// <summary>Bytes that this node reads from disk in a second for followers that are behind; 0 for no limit.</summary>
     public long CatchUpBytesPerSecond { get; init; }
+
+    /// <summary>Gets the percentage by which catching up may raise the producers' p99 latency; 0 turns pacing off.</summary>
+    public int CatchUpLatencyIncreasePercent { get; init; } = 100;
+
+    /// <summary>Gets the rate below which pacing never slows the node's catch-up traffic.</summary>
+    public long CatchUpMinBytesPerSecond { get; init; } = 8 * 1024 * 1024;
 }
 
 /// <summary>A host name or address (without brackets) and a port.</summary>

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Replicas.Pacing;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Contracts;
 
@@ -7,7 +8,7 @@ namespace ActorBroker.Replicas.Partitions;
 /// <summary>
 /// Appends on their way through a replica: gathered for the next write, then, as they ask for it, waiting for the high watermark or for the flush. Completes each exactly once.
 /// </summary>
-internal sealed class AppendQueue
+internal sealed class AppendQueue(CatchUpPacer? pacer = null)
 {
     private readonly List<Append> gathered = [];
     private readonly AppendWaits<(Append Append, Offset FirstOffset)> waits = new();
@@ -116,8 +117,15 @@ internal sealed class AppendQueue
         ForgetGathered();
     }
 
-    private static void Answer(Append append, Offset firstOffset, in LogSafety log) =>
+    private void Answer(Append append, Offset firstOffset, in LogSafety log)
+    {
+        if (append.QueuedAt != 0)
+        {
+            pacer?.OnProduced(TimeProvider.System.GetElapsedTime(append.QueuedAt));
+        }
+
         append.Complete(new AppendOutcome(ReplicaError.None, firstOffset, append.LogAppendTimeMs, log.LogStartOffset));
+    }
 
     private void ForgetGathered()
     {

@@ -1,5 +1,6 @@
 using ActorBroker.Links;
 using ActorBroker.Model;
+using ActorBroker.Replicas.Pacing;
 using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Files;
@@ -13,14 +14,32 @@ internal sealed class FollowerFeeder(ReplicaContext replica)
 {
     /// <summary>Places in the queues of the two throttled rates, by follower.</summary>
     private readonly Dictionary<NodeId, (double AtLeader, double AtFollower)> places = [];
+    private readonly Dictionary<NodeId, (long Session, FollowerPace Pace)> paces = [];
     private MonotonicTime notBefore;
 
+    public void OnAppended(int bytes)
+    {
+        foreach (var (_, paced) in paces)
+        {
+            paced.Pace.OnAppended(bytes);
+        }
+    }
+
     /// <param name="push">Gets its end, its last epoch and its size.</param>
-    public FeedResult TryRead(in LeaderEffect effect, ref Push push, out PushPayload? payload)
+    public FeedResult TryRead(in LeaderEffect effect, bool isUnderMinIsr, ref Push push, out PushPayload? payload)
     {
         payload = null;
         var bytes = push.Bytes;
         if (effect.IsCatchUp && (replica.Now < notBefore || !MayFeed(effect.Node, ref bytes)))
+        {
+            return FeedResult.Deferred;
+        }
+
+        // A follower that was sent everything committed may join the ISR at any moment, and then producers wait for it.
+        var isPaced = effect.IsCatchUp && push.From < replica.Log.View.HighWatermark;
+        var pace = isPaced ? PaceOf(push.Stream) : null;
+        bytes = Math.Min(bytes, pace?.Acquire(isUrgent: isUnderMinIsr) ?? bytes);
+        if (bytes == 0)
         {
             return FeedResult.Deferred;
         }
@@ -32,6 +51,12 @@ internal sealed class FollowerFeeder(ReplicaContext replica)
             return FeedResult.Failed;
         }
 
+        pace?.OnSent(push.Bytes);
+        if (push.End >= replica.Log.View.LogEndOffset)
+        {
+            paces.Remove(effect.Node);
+        }
+
         if (effect.IsCatchUp)
         {
             notBefore = replica.Now + (long)replica.Replication.CatchUp.Charge(push.Bytes).TotalMilliseconds;
@@ -39,6 +64,23 @@ internal sealed class FollowerFeeder(ReplicaContext replica)
         }
 
         return FeedResult.Sent;
+    }
+
+    private FollowerPace? PaceOf(in StreamKey stream)
+    {
+        if (replica.Replication.Pacer is not { } pacer)
+        {
+            return null;
+        }
+
+        // A deferred read of an earlier session must not reset the current one.
+        if (!paces.TryGetValue(stream.Follower, out var paced) || paced.Session < stream.Session)
+        {
+            var copy = new PacedCopy(stream.Follower, () => replica.Self.Tell(ReplicaActor.ReplicationTick.Instance, ActorRefs.NoSender));
+            paced = paces[stream.Follower] = (stream.Session, new FollowerPace(pacer, copy));
+        }
+
+        return paced.Pace;
     }
 
     private PushPayload? Read(ref Push push)

@@ -1,4 +1,5 @@
 using ActorBroker.Links;
+using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replication;
@@ -83,6 +84,7 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
 
             bytes.Add(message.Payload.Bytes);
             CountThrottled(push.Bytes);
+            ReportCatchUpLimit(push);
             replica.Replication.Counts.BytesIn.Add(push.Bytes);
         }
 
@@ -184,6 +186,18 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
         }
 
         replica.Partition.Readable.WakeAll();
+    }
+
+    /// <summary>Sends the leader the catch-up rate that this node's own producers tolerate.</summary>
+    private void ReportCatchUpLimit(in Push push)
+    {
+        // Releases without tiered storage do not know the message, and would close the link.
+        if (push.From < push.HighWatermark
+            && replica.Replication.Pacer?.OnReceived(push.Stream.Leader, push.Bytes) is { } rate
+            && replica.Partition.Cluster?.Image.LevelOf(Feature.TieringVersion) > 0)
+        {
+            replica.Send(push.Stream.Leader, new CatchUpLimitMessage(replica.WirePartition, push.Stream, rate));
+        }
     }
 
     private void CountThrottled(int count)

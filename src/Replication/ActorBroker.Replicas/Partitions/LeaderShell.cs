@@ -166,7 +166,7 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
 
     protected override FeedResult ReadAndSend(in LeaderEffect effect, ref Push push)
     {
-        var result = feeder.TryRead(effect, ref push, out var payload);
+        var result = feeder.TryRead(effect, Core.IsUnderMinIsr, ref push, out var payload);
         if (result == FeedResult.Sent)
         {
             replica.Replication.Counts.BytesOut.Add(push.Bytes);
@@ -245,6 +245,7 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
 
     private void Push(ReadOnlySpan<AppendRequest> requests, ReadOnlySpan<AppendResult> results, in Appended appended)
     {
+        feeder.OnAppended(appended.Bytes);
         if (TakeAppended(appended))
         {
             tail = Gather(requests, results, appended.Bytes);

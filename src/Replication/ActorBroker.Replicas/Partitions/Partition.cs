@@ -110,6 +110,7 @@ public sealed partial class Partition
     /// <summary>Sends validated batches to the replica; the request is completed exactly once.</summary>
     public void Append(Append append)
     {
+        append.QueuedAt = append.FromClient ? TimeProvider.System.GetTimestamp() : 0;
         if (!Inbox.TryAdd(append))
         {
             append.Complete(AppendOutcome.Failed(standing.Refusal, standing.Failure));

@@ -15,7 +15,7 @@ namespace ActorBroker.Replicas.Partitions;
 internal sealed class Replica
 {
     private readonly ReplicaContext context;
-    private readonly AppendQueue appends = new();
+    private readonly AppendQueue appends;
     private readonly AppendWriter writer;
     private readonly LogUpkeep upkeep;
     private readonly ReplicaTiering tiering;
@@ -36,6 +36,7 @@ internal sealed class Replica
     public Replica(ReplicaContext context)
     {
         this.context = context;
+        appends = new AppendQueue(context.Settings.Replication?.Pacer);
         writer = new AppendWriter(context, appends);
         tiering = new ReplicaTiering(context);
         upkeep = new LogUpkeep(context, tiering);
@@ -183,6 +184,9 @@ internal sealed class Replica
             case FollowerStateMessage told:
                 leader?.OnState(told.State);
                 leader?.CompleteDeletions();
+                break;
+            case CatchUpLimitMessage limit:
+                context.Replication.Pacer?.OnLimit(limit.Stream.Follower, limit.BytesPerSecond);
                 break;
             case RefusalMessage refusal:
                 leader?.OnRefusal(refusal.Refusal);

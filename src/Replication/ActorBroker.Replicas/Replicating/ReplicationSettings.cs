@@ -1,3 +1,4 @@
+using ActorBroker.Replicas.Pacing;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Replication;
 using ActorBroker.Storage.Files;
@@ -34,6 +35,9 @@ public sealed record ReplicationSettings(ReplicationStreams Streams, IActorRef C
     public TimeSpan ControllerTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     public ReplicationCounts Counts { get; init; } = new();
+
+    /// <summary>Gets the pacer of catch-up traffic; null if pacing is off.</summary>
+    internal CatchUpPacer? Pacer { get; init; }
 
     /// <summary>Leaders that want a tick.</summary>
     internal ReplicationTicks Ticks { get; } = new();

@@ -7,6 +7,7 @@ using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Hosting;
+using ActorBroker.Replicas.Pacing;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Replicating;
 using ActorBroker.Replicas.Streams;
@@ -54,6 +55,7 @@ internal sealed class ReplicaNode : IAsyncDisposable
         Links = LinkNetwork.Start(new LinkOptions(id, "cluster", new LinkIncarnation(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), Guid.NewGuid()), new HostPort("127.0.0.1", 0)), receiver);
         Cluster = new ClusterState("cluster", image);
         Throttles = new ReplicationThrottles(id, Cluster, TimeProvider.System);
+        Pacer = new CatchUpPacer(new PacingCore(100, 1 << 20), PacingTime);
         var controllerActor = controller(System);
         var identity = new BrokerIdentity(id, "cluster", image.Brokers[id].IncarnationId, null, new BrokerEpoch(-1), []);
         var replication = new ReplicationSettings(new ReplicationStreams(Links), controllerActor, leader)
@@ -61,6 +63,7 @@ internal sealed class ReplicaNode : IAsyncDisposable
             TickInterval = TimeSpan.FromMilliseconds(20),
             ControllerTimeout = TimeSpan.FromSeconds(2),
             Throttles = Throttles,
+            Pacer = Pacer,
         };
         var settings = new ReplicaSettings(id, TypedConfig, TimeSpan.FromHours(1), TimeProvider.System) { Replication = replication, Restarts = restarts };
         if (sharded is not null)
@@ -95,6 +98,10 @@ internal sealed class ReplicaNode : IAsyncDisposable
     public IActorRef Parts => node;
 
     public ReplicationThrottles Throttles { get; }
+
+    public CatchUpPacer Pacer { get; }
+
+    public ManualTime PacingTime { get; } = new();
 
     public LogManager Logs => logs;
 

@@ -119,13 +119,4 @@ public sealed class ReplicationThrottleTests
 
         int PushBytesAt(int node) => new ReplicationThrottles(new(node), new ClusterState("c", image), time).Follower(new(3)).PushBytes(1 << 20);
     }
-
-    private sealed class ManualTime : TimeProvider
-    {
-        public TimeSpan Now { get; set; } = TimeSpan.FromHours(1);
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Now.Ticks;
-    }
 }
