@@ -1,5 +1,6 @@
 using ActorBroker.Client;
-using ActorBroker.Model.Configs;
+using InertConfigs = ActorBroker.Model.Configs.InertConfigs;
+using TopicConfigNames = ActorBroker.Model.Configs.TopicConfigNames;
 
 namespace ActorBroker.Cli.Options;
 
