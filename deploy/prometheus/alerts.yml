@@ -133,6 +133,18 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "A cluster link is more than a minute behind its source, or cannot reach it" }
 
+      - alert: RemoteStoreUnavailable
+        expr: avg_over_time(actorbroker_tiering_store_available[2m]) < 0.5
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "Requests to the remote store fail, so segments accumulate on disk: actorbroker doctor shows the error" }
+
+      - alert: RemoteObjectsDamaged
+        expr: actorbroker_tiering_objects_damaged > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Objects in the remote store are corrupt or missing: actorbroker doctor names them" }
+
       - alert: FilesUsedUp
         expr: process_open_fds > 0.85 * process_max_fds
         for: 5m

@@ -50,6 +50,12 @@ CASES = {
     "MirrorLagHigh": (
         {f"actorbroker_mirroring_lag_seconds{{{LINK}}}": "90x56 0x3", f"actorbroker_mirroring_lag_seconds{{{MOVED_LINK}}}": "0x56 90x3"},
         {f"actorbroker_mirroring_lag_seconds{{{LINK}}}": "1x56 90x3"}, "link"),
+    "RemoteStoreUnavailable": (
+        {f"actorbroker_tiering_store_available{{{NODE}}}": "1x50 0x9"},
+        {f"actorbroker_tiering_store_available{{{NODE}}}": "1x58 0 1"}, "node"),
+    "RemoteObjectsDamaged": (
+        {f"actorbroker_tiering_objects_damaged{{{NODE}}}": "0x55 1x4"},
+        {f"actorbroker_tiering_objects_damaged{{{NODE}}}": "1x55 0x4"}, "node"),
     "FilesUsedUp": (
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "1024x60"},
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "65536x60"}, "node"),

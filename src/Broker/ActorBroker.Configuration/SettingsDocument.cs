@@ -158,7 +158,10 @@ internal sealed class SettingsDocument
     }
 
     /// <summary>What problems with the value begin with: the assignment, unless it tells a secret.</summary>
-    private static string SourceOf(SettingKey? key, string name, string assignment) => key is { IsSecret: true } ? $"--set {name}=…" : $"--set {assignment}";
+    private static string SourceOf(SettingKey? key, string name, string assignment) =>
+        key is { IsSecret: true } || HasUrlCredentials(assignment) ? $"--set {name}=…" : $"--set {assignment}";
+
+    private static bool HasUrlCredentials(string text) => text.Split("://", 2) is [_, var rest] && rest.Contains('@');
 
     public static string WithoutRoot(string name) => name.StartsWith(SettingKey.Root + ".", StringComparison.Ordinal) ? name[(SettingKey.Root.Length + 1)..] : name;
 

@@ -23,7 +23,7 @@ internal static class TieredCommands
     /// <summary>Creates a topic and waits until the records of partition 0 are in the store.</summary>
     public static async Task StoreTopicAsync(this TieredCluster cluster, string topic, int records, int partitions = 1)
     {
-        await cluster.CreateTopicAsync(topic, partitions);
+        await cluster.CreateTopicAsync(topic, partitions, ("local.retention.ms", "1"));
         await cluster.ProduceAsync(topic, records);
         await cluster.WhenStoredAsync(topic, records);
     }

@@ -31,7 +31,7 @@ public sealed class StoreHealthTests
         await using var cluster = await TieredCluster.StartAsync(1, static options => options.Config("tiering.request-timeout", "1s"));
         cluster.Store.Before = static (access, key, token) =>
             Task.Delay(access == StoreAccess.Write && key.EndsWith(".log", StringComparison.Ordinal) ? Timeout.Infinite : 0, token);
-        await cluster.CreateTopicAsync("orders");
+        await cluster.CreateTopicAsync("orders", 1, ("local.retention.ms", "1"));
         await cluster.ProduceAsync("orders", 1);
         await Eventually.Holds(() => Measure(cluster, Remote + "copyerrors") > 0 && Measure(cluster, Available) == 0);
 
@@ -39,7 +39,7 @@ public sealed class StoreHealthTests
         await cluster.WhenStoredAsync("orders", 1);
         await Eventually.Holds(() => Measure(cluster, Available) == 1);
         Assert.True(Measure(cluster, Remote + "copybytes") > TieredCluster.ValueBytes);
-        Assert.Equal(Measure(cluster, Remote + "copybytes"), Measure(cluster, Remote + "logsizebytes"));
+        Assert.Equal(cluster.Image.RemoteTopics.Values.Single().LogOf(0).SizeBytes, Measure(cluster, Remote + "logsizebytes"));
     }
 
     [Fact]
