@@ -265,7 +265,7 @@ internal sealed class SegmentCache : IDisposable
             if (error is ObjectNotFoundException or not (ObjectStoreException or OperationCanceledException)
                 && catalog.Segments.GetValueOrDefault(key.Id)?.State == RemoteSegmentState.Finished)
             {
-                context.Health.OnDamaged(manifest is null ? key.Manifest : key.Log, error.Message);
+                context.Health.OnDamaged(manifest is null ? key.Manifest : key.Log, 0, error.Message);
             }
 
             return error;
