@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using ActorBroker.Balancing;
+using ActorBroker.Cli.Balancing;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Model;
@@ -7,7 +9,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Cli.Cluster;
 
-/// <summary><c>cluster</c>: nodes, controllers, and what is not as it should be. For scripts, whether a node is in sync.</summary>
+/// <summary><c>cluster</c>: shows the nodes and their health, balances the brokers, and takes them out of service.</summary>
 internal sealed class ClusterCommand(CommandContext context)
 {
     /// <summary>Milliseconds without a word of a controller after which it is named as silent. They speak several times a second.</summary>
@@ -30,16 +32,29 @@ internal sealed class ClusterCommand(CommandContext context)
     private readonly Option<bool> unregister = CommonOptions.Flag("--unregister", "Unregister a broker that has been permanently removed.");
     private readonly Option<bool> unregisterController = CommonOptions.Flag(
         "--unregister-controller", "Unregister a controller that has been permanently removed. The voters do not change.");
-    private readonly Option<int?> id = CommonOptions.Number("--id", "With --unregister or --unregister-controller: the node id.");
+    private readonly Option<string?> id = CommonOptions.Text(
+        "--id", "n", "The node id. With --decommission and --maintenance: one or more ids, separated by commas.");
+    private readonly Option<bool> rebalance = CommonOptions.Flag(
+        "--rebalance", "Move replicas and leaders until the brokers are evenly loaded.");
+    private readonly Option<bool> decommission = CommonOptions.Flag(
+        "--decommission", "Move all replicas off a broker, remove it from the metadata quorum and unregister it.");
+    private readonly Option<bool> maintenance = CommonOptions.Flag(
+        "--maintenance", "Move all leaders off a broker and keep them off until --maintenance --cancel.");
+    private readonly Option<bool> leadersOnly = CommonOptions.Flag("--leaders-only", "With --rebalance: copy no replicas.");
+    private readonly Option<bool> allowOffline = CommonOptions.Flag(
+        "--allow-offline", "With --maintenance: proceed even if some partitions have no other in-sync replica.");
+    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Show the planned moves without changing anything.");
+    private readonly BalanceArguments balancing = new("--rebalance, --decommission or --maintenance");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
     {
         var self = new ClusterCommand(context);
-        var command = new Command("cluster", "Show the nodes, the metadata quorum and under-replicated partitions.")
+        var command = new Command("cluster", "Show the nodes and their health, rebalance the cluster, and decommission brokers.")
         {
             self.tree, self.inSync, self.waitMs, self.clusterId, self.endpoints, self.unregister, self.unregisterController,
-            self.id, self.yes, self.access, self.json,
+            self.rebalance, self.decommission, self.maintenance, self.id, self.dryRun, self.balancing.Cancel, self.balancing.MaxMoves,
+            self.leadersOnly, self.balancing.AllowFewerRacks, self.allowOffline, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -53,6 +68,13 @@ internal sealed class ClusterCommand(CommandContext context)
         }
 
         await using var admin = access.Admin(arguments);
+        if (arguments.GetValue(rebalance) || arguments.GetValue(decommission) || arguments.GetValue(maintenance))
+        {
+            await BalanceAsync(admin, arguments, cancellation);
+            return ExitCode.Ok;
+        }
+
+        balancing.RejectAll(arguments, dryRun, leadersOnly, allowOffline);
         if (arguments.GetValue(inSync) is { } node)
         {
             return await WaitInSync(admin, node, arguments.GetValue(waitMs) ?? 0, cancellation);
@@ -65,9 +87,35 @@ internal sealed class ClusterCommand(CommandContext context)
         return ExitCode.Ok;
     }
 
+    private Task BalanceAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    {
+        var action = CommonOptions.Single(arguments, rebalance, decommission, maintenance);
+        (BalanceOperation Operation, Option[] Unused) chosen = action == rebalance ? (BalanceOperation.Rebalance, [id, allowOffline])
+            : action == decommission ? (BalanceOperation.Decommission, [leadersOnly, allowOffline])
+            : (BalanceOperation.Maintenance, [leadersOnly, balancing.MaxMoves, balancing.AllowFewerRacks]);
+        BalanceArguments.Reject(
+            arguments,
+            $"cannot be used with {action.Name}",
+            [tree, inSync, waitMs, clusterId, endpoints, unregister, unregisterController, .. chosen.Unused]);
+        var request = new BalanceRequest(chosen.Operation)
+        {
+            Brokers = action == rebalance ? [] : Ids(arguments),
+            LeadersOnly = arguments.GetValue(leadersOnly),
+            AllowOffline = arguments.GetValue(allowOffline),
+        };
+        return new BalanceRun(context, admin, arguments.GetValue(dryRun), arguments.GetValue(yes), arguments.GetValue(json))
+            .RunAsync(request, balancing, arguments, cancellation);
+    }
+
+    private int[] Ids(ParseResult arguments) =>
+        CommonOptions.Numbers(arguments, id) is [_, ..] ids ? [.. ids.Distinct()] : throw CommandException.Usage("--id is required.");
+
+    private int SingleId(ParseResult arguments) =>
+        Ids(arguments) is [var only] ? only : throw CommandException.Usage("--id: unregister one node at a time.");
+
     private async Task UnregisterControllerAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
-        var controller = arguments.GetValue(id) ?? throw CommandException.Usage("--id is required.");
+        var controller = SingleId(arguments);
         await admin.UnregisterControllerAsync(controller, cancellation);
         if (arguments.GetValue(json))
         {
@@ -81,7 +129,7 @@ internal sealed class ClusterCommand(CommandContext context)
 
     private async Task UnregisterAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
-        var broker = arguments.GetValue(id) ?? throw CommandException.Usage("--id is required.");
+        var broker = SingleId(arguments);
         await WarnIfInUseAsync(admin, broker, cancellation);
         await context.ConfirmAsync($"Unregister broker {broker}?", arguments.GetValue(yes), cancellation);
         await admin.UnregisterBrokerAsync(broker, cancellation);
@@ -107,7 +155,7 @@ internal sealed class ClusterCommand(CommandContext context)
                 await context.Error.WriteLineAsync(
                     $"Warning: Broker {broker} holds replicas of {held.Count} partition(s), including {held[0].Name}. "
                     + (offline > 0 ? $"{offline} partition(s) have no other in-sync replica and are offline without it. " : "")
-                    + "Unregistering does not move replicas: use 'actorbroker reassign'.");
+                    + "Unregistering does not move replicas: use 'actorbroker cluster --decommission'.");
             }
         }
         catch (KafkaException e) when (e.Error == ErrorCode.ClusterAuthorizationFailed)
@@ -188,6 +236,7 @@ internal sealed class ClusterCommand(CommandContext context)
         var nodes = cluster.Brokers.Select(broker => broker.NodeId).Concat(quorum.Voters.Select(voter => voter.NodeId)).Concat(partitions.SelectMany(one => one.Replicas)).Distinct().Order()
             .Select(id => NodeOf(id, cluster, quorum, partitions)).ToArray();
         var damaged = partitions.Where(one => one.Isr.Count < one.Replicas.Count).ToArray();
+        var modes = await ModesAsync(admin, cancellation);
         if (arguments.GetValue(tree) && !arguments.GetValue(json))
         {
             PrintTree(quorum, nodes, partitions);
@@ -198,11 +247,30 @@ internal sealed class ClusterCommand(CommandContext context)
             {
                 cluster.ClusterId, Controller = quorum.LeaderId, ControllerEpoch = quorum.LeaderEpoch, quorum.HighWatermark, HasMajority = HasMajority(quorum),
                 SilentControllers = Silent(quorum).Select(node => node.Value), Nodes = nodes, Partitions = partitions.Count, UnderReplicated = damaged,
+                Draining = modes.Draining.Select(static node => node.Value),
+                Maintenance = modes.Maintenance.Select(static node => node.Value),
             });
         }
         else
         {
             Print(cluster, quorum, nodes, partitions.Count, damaged);
+            foreach (var broker in modes.Draining.Union(modes.Maintenance))
+            {
+                context.Line($"Broker {broker} is {(modes.Of(broker) == BrokerMode.Draining ? "draining" : "in maintenance")}.");
+            }
+        }
+    }
+
+    /// <summary>Modes need DescribeConfigs on the cluster, which the rest of the overview does not.</summary>
+    private static async Task<BrokerModes> ModesAsync(KafkaAdmin admin, CancellationToken cancellation)
+    {
+        try
+        {
+            return await new BalancingAdmin(admin).DescribeModesAsync(cancellation);
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.ClusterAuthorizationFailed)
+        {
+            return new BrokerModes([], []);
         }
     }
 

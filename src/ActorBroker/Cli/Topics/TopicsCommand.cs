@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using ActorBroker.Balancing;
+using ActorBroker.Cli.Balancing;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Model;
@@ -17,10 +19,12 @@ internal sealed class TopicsCommand(CommandContext context)
     private readonly Option<bool> list = CommonOptions.Flag("--list", "List the names of topics.");
     private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show topics with their partitions.");
     private readonly Option<bool> delete = CommonOptions.Flag("--delete", "Delete topics.");
-    private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Increase the number of partitions.");
+    private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Increase the number of partitions, or change the replication factor.");
     private readonly Option<bool> restore = CommonOptions.Flag(
         "--restore", "Rebuild a tiered topic from the remote store. Without --topic: list the topics in the store.");
-    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "With --restore: show the result without changing anything.");
+    private readonly Option<bool> dryRun = CommonOptions.Flag(
+        "--dry-run", "With --restore and --alter --replication-factor: show the result without changing anything.");
+    private readonly BalanceArguments balancing = new("--alter --replication-factor, without --partitions");
     private readonly Option<string?> topic = CommonOptions.Text(
         "--topic", "topic", "The topic name. With --list, --describe, --delete and --alter: a regular expression.");
     private readonly Option<string?> topicId = CommonOptions.Text("--topic-id", "uuid", "With --describe and --restore: the topic's id.");
@@ -55,6 +59,7 @@ internal sealed class TopicsCommand(CommandContext context)
         var command = new Command("topics", "Create, list, describe, alter and delete topics.")
         {
             self.create, self.list, self.describe, self.alter, self.delete, self.restore, self.dryRun,
+            self.balancing.Cancel, self.balancing.MaxMoves, self.balancing.AllowFewerRacks,
             self.topic, self.topicId, self.partitions, self.replicationFactor, self.assignment,
             self.configs, self.ifExists, self.ifNotExists, self.excludeInternal, self.underReplicated, self.unavailable, self.underMinIsr, self.atMinIsr, self.withOverrides, self.lines, self.yes, self.access, self.json,
         };
@@ -65,9 +70,15 @@ internal sealed class TopicsCommand(CommandContext context)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var action = CommonOptions.Single(arguments, create, list, describe, alter, delete, restore);
-        if (arguments.GetValue(dryRun) && action != restore)
+        var newFactor = action == alter && arguments.GetValue(partitions) is null ? arguments.GetValue(replicationFactor) : null;
+        if (newFactor is null)
         {
-            throw CommandException.Usage("--dry-run can only be used with --restore.");
+            balancing.RejectAll(arguments);
+        }
+
+        if (arguments.GetValue(dryRun) && action != restore && newFactor is null)
+        {
+            throw CommandException.Usage("--dry-run can only be used with --restore, or with --alter --replication-factor alone.");
         }
 
         if (action == create || action == delete || action == alter)
@@ -79,6 +90,7 @@ internal sealed class TopicsCommand(CommandContext context)
         await (action == create ? CreateAsync(admin, arguments, cancellation)
             : action == list ? ListAsync(admin, arguments, cancellation)
             : action == describe ? DescribeAsync(admin, arguments, cancellation)
+            : newFactor is { } factor ? ChangeFactorAsync(admin, factor, arguments, cancellation)
             : action == alter ? AlterAsync(admin, arguments, cancellation)
             : action == restore ? RestoreAsync(admin, arguments, cancellation)
             : DeleteAsync(admin, arguments, cancellation));
@@ -233,10 +245,32 @@ internal sealed class TopicsCommand(CommandContext context)
         }
     }
 
+    private async Task ChangeFactorAsync(KafkaAdmin admin, int factor, ParseResult arguments, CancellationToken cancellation)
+    {
+        BalanceArguments.Reject(arguments, "cannot be used with --alter --replication-factor", configs, assignment);
+        if (factor is < 1 or > short.MaxValue)
+        {
+            throw CommandException.Usage($"--replication-factor must be between 1 and {short.MaxValue}.");
+        }
+
+        if (await NamesAsync(admin, arguments, cancellation) is [_, ..] names)
+        {
+            var request = new BalanceRequest(BalanceOperation.ReplicationFactor) { Topics = names, ReplicationFactor = factor };
+            await new BalanceRun(context, admin, arguments.GetValue(dryRun), arguments.GetValue(yes), arguments.GetValue(json))
+                .RunAsync(request, balancing, arguments, cancellation);
+        }
+    }
+
     private async Task AlterAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
         var total = arguments.GetValue(partitions)
-            ?? throw CommandException.Usage("--alter needs --partitions. Use actorbroker configs to change settings.");
+            ?? throw CommandException.Usage("--alter needs --partitions or --replication-factor. Use actorbroker configs for settings.");
+        if (arguments.GetValue(replicationFactor) is not null)
+        {
+            // Earlier releases accepted this combination, so it must neither fail nor start to move data.
+            context.Warn("--replication-factor has no effect together with --partitions. Change it with a separate command.");
+        }
+
         if (arguments.GetRequiredValue(configs).Length > 0)
         {
             throw CommandException.Usage("--alter does not accept --config. Use actorbroker configs to change settings.");
