@@ -34,7 +34,7 @@ internal sealed class RemoteStoreAdmin(TieringContext context, CancellationToken
                 }
 
                 var lease = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-                var restore = new TopicRestore(context, arguments, lease.Token);
+                var restore = new RemoteTopicRestore(context, arguments, lease.Token);
                 restores[arguments.Operation] = running = new(restore, Task.Run(() => restore.RunAsync(stopping)), lease);
             }
 
@@ -60,7 +60,7 @@ internal sealed class RemoteStoreAdmin(TieringContext context, CancellationToken
         }
     }
 
-    private sealed record RunningRestore(TopicRestore Restore, Task Ended, CancellationTokenSource Lease)
+    private sealed record RunningRestore(RemoteTopicRestore Restore, Task Ended, CancellationTokenSource Lease)
     {
         public bool IsAbandoned => Ended.IsCompleted && Lease.IsCancellationRequested;
     }

@@ -260,12 +260,10 @@ internal sealed class SegmentCache : IDisposable
         }
         catch (Exception error)
         {
-            // The archive reports outages and corruption. A missing object is damage unless retention has just deleted it.
-            var catalog = context.Cluster.Image.RemoteLogOf(new(key.Topic.Id, key.Partition));
-            if (error is ObjectNotFoundException or not (ObjectStoreException or OperationCanceledException)
-                && catalog.Segments.GetValueOrDefault(key.Id)?.State == RemoteSegmentState.Finished)
+            // The archive reports outages, and corrupt or missing objects.
+            if (error is not (ObjectStoreException or OperationCanceledException))
             {
-                context.Health.OnDamaged(manifest is null ? key.Manifest : key.Log, 0, error.Message);
+                context.Health.OnDamaged(manifest is null ? key.Manifest : key.Log, manifest?.Chunks[first].Position ?? 0, error.Message);
             }
 
             return error;

@@ -12,7 +12,7 @@ namespace ActorBroker.Tiering.Restoring;
 /// Restores one topic: reads the manifests, copies the objects to a new topic id, and creates the topic with its catalog. The source
 /// is only read, so a cluster that still owns it and the restored topic never delete each other's objects.
 /// </summary>
-internal sealed class TopicRestore(TieringContext context, TopicRestoreArguments arguments, CancellationToken cancellation)
+internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArguments arguments, CancellationToken cancellation)
 {
     private const int MaxAttempts = 5;
     private const int MaxWarnings = 100;
