@@ -52,7 +52,7 @@ public sealed class TopicRestoreTests
 
         var chosen = $"{Restore} --topic-id {west.Image.FindTopic("orders")!.Id}";
         Assert.Contains("cleanup.policy", await fresh.RunAsync(chosen + " --config cleanup.policy=compact", 1));
-        Assert.Contains("will expire", await fresh.RunAsync(chosen + " --config retention.ms=0 --dry-run"));
+        Assert.Contains("will expire", await fresh.RunAsync(chosen + " --config retention.ms=1 --dry-run"));
         Assert.Matches("0 +0 +2 ", await fresh.RunAsync(chosen));
     }
 
@@ -82,12 +82,14 @@ public sealed class TopicRestoreTests
     public async Task A_restore_whose_client_has_left_is_undone()
     {
         await using var old = await TieredCluster.StartAsync();
-        await old.StoreTopicAsync("orders", 1);
+        await old.StoreTopicAsync("orders", 12);
         await using var fresh = await TieredCluster.StartAsync(1, static node => node.Config("tiering.request-timeout", "2s"), old.Store);
         var keys = old.Store.Keys;
         using var interrupt = new CancellationTokenSource();
-        fresh.Store.After = (access, _, token) =>
-            access == StoreAccess.Write ? Task.WhenAll(interrupt.CancelAsync(), Task.Delay(Timeout.Infinite, token)) : Task.CompletedTask;
+        // Each write succeeds just as it times out, so only the missing polls can end the restore.
+        fresh.Store.After = (access, _, token) => access == StoreAccess.Write
+            ? Task.WhenAll(interrupt.CancelAsync(), Task.WhenAny(Task.Delay(Timeout.Infinite, token)))
+            : Task.CompletedTask;
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
             () => fresh.Kafka.Admin.Restores.RunAsync(new(Guid.NewGuid(), "orders"), static _ => { }, interrupt.Token));
