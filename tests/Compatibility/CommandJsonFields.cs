@@ -47,9 +47,11 @@ internal sealed class CommandJsonFields
         var commands = new Dictionary<string, string>();
         foreach (var arm in types[nameof(Cli.CommandLine)].Single().DescendantNodes().OfType<SwitchExpressionArmSyntax>())
         {
-            if (arm.Pattern.GetFirstToken().Value is string name && types.Contains(arm.Expression.GetFirstToken().Text))
+            // A namespace may precede the class.
+            var type = arm.Expression.DescendantTokens().Select(static token => token.Text).FirstOrDefault(types.Contains);
+            if (arm.Pattern.GetFirstToken().Value is string name && type is not null)
             {
-                commands[name] = arm.Expression.GetFirstToken().Text;
+                commands[name] = type;
             }
         }
 
