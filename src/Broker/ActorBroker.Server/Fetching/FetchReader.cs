@@ -57,6 +57,9 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
     /// <summary>Whether the client knows that followers serve it as well, up to their own high watermark (KIP-392).</summary>
     private readonly bool mayReadFollowers = context.ApiVersion >= FirstVersionWithRack;
 
+    /// <summary>The partitions whose remote read failed during this fetch. A pending retry must not hide the error.</summary>
+    private HashSet<FetchTarget>? remoteFailures;
+
     /// <summary>Most bytes of the response, unless its first batch alone is larger.</summary>
     public int MaxBytes { get; } = Math.Min(Math.Min(request.MaxBytes, broker.Options.Limits.FetchMaxBytes), context.MostFetchedAtOnce);
 
@@ -122,6 +125,15 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         var maxBytes = read.RemoteBytes >= MaxRemoteBytes && partition!.IsRemote(from) ? 0 : limit;
         var found = partition!.Read(from, maxBytes, isolation, atLeastOneBatch: read.Bytes == 0, target.LastFetchedEpoch);
         isRemote = found.IsRemote;
+        if (found is { IsRemote: true, Error: not ReplicaError.None })
+        {
+            (remoteFailures ??= []).Add(target);
+        }
+        else if (found.Pending is not null && remoteFailures?.Contains(target) == true)
+        {
+            found = PartitionRead.Failed(ReplicaError.Unreadable);
+        }
+
         read.IsLoading |= found.Pending is not null;
         if ((found.Error == ReplicaError.OffsetOutOfRange || found.Diverging is not null) && MayBeBehindClient(target, partition))
         {

@@ -30,7 +30,7 @@ public sealed partial class Partition
         }
     }
 
-    /// <summary>Continues a read that the local log has rejected. Uses the latest view, as the segment may just have left the disk.</summary>
+    /// <summary>Continues a read that the local log has rejected. The segment may have left the disk during that read.</summary>
     private PartitionRead ReadRemote(in PartitionRead empty, Offset from, int maxBytes, ReadIsolation isolation, bool atLeastOneBatch)
     {
         if (Log?.View is not { } view)

@@ -39,7 +39,7 @@ public sealed class PartitionOffsets
         ? At(Offset.Max(partition.RemoteLog.EndOffset, view.LocalStartOffset))
         : FoundOffset.None;
 
-    /// <summary>Gets the offsets that are only remote by now. Read it after a local search, during which segments can leave the disk.</summary>
+    /// <summary>Gets the remote offsets. Read it after a local search, during which segments can leave the disk.</summary>
     private RemoteRange? RemoteOffsets => (partition.Log?.View ?? view) is var now && now.LogStartOffset < now.LocalStartOffset
         ? new RemoteRange(partition, now.LogStartOffset, now.LocalStartOffset)
         : null;

@@ -17,7 +17,8 @@ internal sealed class RemoteTimestampSearch(SegmentCache cache, RemoteRange rang
             foreach (var chunk in await ChunksAsync(segment).ConfigureAwait(false))
             {
                 if (MaxTimestampOf(chunk) >= timestampMs
-                    && await SearchAsync(chunk, bytes => FirstIn(bytes, segment, timestampMs)).ConfigureAwait(false) is { IsFound: true } found)
+                    && await SearchAsync(chunk, bytes => FirstIn(bytes, segment, timestampMs)).ConfigureAwait(false)
+                        is { IsFound: true } found)
                 {
                     return found;
                 }
@@ -63,7 +64,8 @@ internal sealed class RemoteTimestampSearch(SegmentCache cache, RemoteRange rang
 
     /// <summary>Ignores a batch whose newest record is below the log start.</summary>
     private long MaxIn(ReadOnlyMemory<byte> bytes, SegmentRange segment) => BatchesIn(bytes, segment)
-        .Where(batch => batch.Header.BaseOffset >= segment.From || FirstInBatch(batch.Bytes.Span, segment, batch.Header.MaxTimestamp).IsFound)
+        .Where(batch => batch.Header.BaseOffset >= segment.From
+            || FirstInBatch(batch.Bytes.Span, segment, batch.Header.MaxTimestamp).IsFound)
         .Aggregate(RecordBatch.NoTimestamp, static (max, batch) => Math.Max(max, batch.Header.MaxTimestamp));
 
     private TimestampedOffset FirstInBatch(ReadOnlySpan<byte> bytes, SegmentRange segment, long timestampMs)
@@ -75,7 +77,8 @@ internal sealed class RemoteTimestampSearch(SegmentCache cache, RemoteRange rang
             throw new InvalidDataException($"A record in {segment.Key.Log} exceeds max.decompressed.message.bytes.");
         }
 
-        return isBatch && BatchSearch.FindFirstAtOrAfter(batch, timestampMs, segment.From.Value, Limit, out var found) == RecordsProblem.None
+        return isBatch
+            && BatchSearch.FindFirstAtOrAfter(batch, timestampMs, segment.From.Value, Limit, out var found) == RecordsProblem.None
             ? found
             : throw new RemoteReadException($"Failed to decode a batch in {segment.Key.Log}.");
     }

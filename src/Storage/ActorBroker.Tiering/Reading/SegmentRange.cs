@@ -28,7 +28,7 @@ internal sealed record SegmentRange(SegmentKey Key, Offset From, Offset End, lon
 
         if (from < end)
         {
-            throw new RemoteReadException($"The metadata of node {partition.Self} has no remote segment for offset {from} of {partition.Id}.");
+            throw new RemoteReadException($"Node {partition.Self} knows no remote segment for offset {from} of {partition.Id}.");
         }
     }
 
