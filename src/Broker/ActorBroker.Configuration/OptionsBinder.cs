@@ -40,6 +40,7 @@ internal static class OptionsBinder
             Registry = RegistryBinder.Bind(read),
             Connect = ConnectBinder.Bind(read),
             Sql = SqlOptionsBinder.Bind(read),
+            Balancing = BalancingBinder.Bind(read),
             Mirroring = MirroringBinder.Bind(read),
             Tiering = TieringBinder.Bind(read),
             Http = HttpBinder.Bind(read),

@@ -77,10 +77,12 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
         var bootstrap = system.ActorOf(ActorProps.Of(() => new BootstrapActor(options.Node.Id, options.Cluster.Voters, options.Cluster.Membership, start.Time)), BootstrapActor.Name);
         if (journal is not null)
         {
+            var live = new LiveOptions(options, cluster);
             var setup = WithLimits(new ControllerSetup(options.Node.Id, Journals(options), journal, cluster, core, start.Time), options.Cluster.Quorum) with
             {
                 Regularly = [.. Regularly(options.Cluster), .. TokenSweeps(start)],
                 Metrics = Metrics(start, cluster),
+                Balancing = () => live.Current.Balancing,
             };
             ControllerPersistence.Of(system).Provide(setup);
             var settings = ClusterSingletonManagerSettings.Create(system).WithRole(ControllerRole).WithRemovalMargin(RemovalMargin);

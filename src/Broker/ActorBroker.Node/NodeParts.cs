@@ -127,6 +127,11 @@ internal sealed class NodeParts
         shares = await NodeShares.StartAsync(
             start.System, cluster, partitions, live, groups, new ShareTopics(() => broker.EnsureTopics([TopicName.ShareGroupState]), broker.EnsureDeadLetterTopic), clocks, start.StartPart).ConfigureAwait(false);
         shares.DeclareMetrics(start.Meters.Create(Metrics.CoordinatorMetrics.MeterName));
+        if (options.Cluster.IsClustered)
+        {
+            await start.StartPart(ActorProps.Of(() => new LoadReporterActor(broker, controller)), "load").ConfigureAwait(false);
+        }
+
         return new NodeParts(start, lifecycle, broker, groups, transactions, shares) { Ledger = ledger };
     }
 

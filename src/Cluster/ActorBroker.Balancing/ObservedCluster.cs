@@ -84,28 +84,9 @@ internal sealed record ObservedCluster(
 
     private static BrokerLoad WithDisks(BrokerLoad broker, LogDirDescription[] directories, HashSet<string> topics)
     {
-        if (directories.Length == 0)
-        {
-            return broker;
-        }
-
-        // DescribeLogDirs does not name volumes. Directories that report the same space are taken to share one.
-        var volumes = directories.OrderBy(static directory => directory.IsCordoned)
-            .DistinctBy(static directory => (directory.TotalBytes, directory.UsableBytes)).ToList();
-        var used = volumes.Sum(static volume => volume.TotalBytes - volume.UsableBytes);
-        var free = volumes.Where(static volume => !volume.IsCordoned).Sum(static volume => volume.UsableBytes);
         var listed = directories.SelectMany(static directory => directory.Replicas)
             .Where(replica => !replica.IsFuture && topics.Contains(replica.Partition.Topic)).Sum(static replica => replica.SizeBytes);
-        var isCordoned = volumes[0].IsCordoned;
-        return broker with
-        {
-            IsCordoned = isCordoned,
-
-            // A fully cordoned broker would otherwise look full, and be relieved of replicas that it is meant to keep.
-            CapacityBytes = volumes.Exists(static volume => volume.TotalBytes <= 0) ? null
-                : isCordoned ? volumes.Sum(static volume => volume.TotalBytes)
-                : used + free,
-            OtherBytes = Math.Max(0, used - listed),
-        };
+        var space = directories.Select(static one => new DirectorySpace(one.TotalBytes, one.UsableBytes, one.IsCordoned));
+        return DirectorySpace.Apply(broker, space, listed);
     }
 }

@@ -47,6 +47,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
     private int batchesInFlight;
     private bool isProposeDue;
     private Exception? lostBy;
+    private IActorRef? balancer;
     private string endReason = "the controller is stopping";
 
     public ControllerActor(ControllerSetup setup)
@@ -231,6 +232,11 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
         gatheredEvents += decision.Events.Length;
         waiting++;
         ProposeSoon();
+        if (command is ReportLoad)
+        {
+            balancer ??= Context.ActorOf(ActorProps.Of(() => new BalancerActor(setup)), "balancer");
+            balancer.Tell(speculative, Self);
+        }
     }
 
     /// <summary>How long it took to notice that brokers are gone.</summary>

@@ -41,6 +41,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         typeof(CreateMirrorPartitions), typeof(AlterMirrors), typeof(RaiseProducerIdFloor),
         typeof(StartRemoteCopy), typeof(FinishRemoteCopy), typeof(TruncateRemoteLog), typeof(ExpireRemoteLog),
         typeof(ForgetRemoteSegments), typeof(ForgetRemoteTopic), typeof(RestoreRemoteTopic),
+        typeof(ReportLoad), typeof(TakeBalancerSteps), typeof(BalancerStepsTaken),
     }.ToDictionary(type => type.Name);
 
     /// <summary>The message types that this serialiser writes.</summary>
@@ -183,4 +184,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
 [JsonSerializable(typeof(ForgetRemoteSegments))]
 [JsonSerializable(typeof(ForgetRemoteTopic))]
 [JsonSerializable(typeof(RestoreRemoteTopic))]
+[JsonSerializable(typeof(ReportLoad))]
+[JsonSerializable(typeof(TakeBalancerSteps))]
+[JsonSerializable(typeof(BalancerStepsTaken))]
 internal sealed partial class ControllerJson : JsonSerializerContext;

@@ -24,10 +24,13 @@ public sealed class ControllerMetrics
     private readonly Durations commit = new();
     private volatile bool isActive;
 
+    internal BalancerMetrics Balancer { get; } = new();
+
     /// <summary>Shows the figures.</summary>
     public void Declare(NodeMeters meters, ClusterState cluster)
     {
         var meter = meters.Create(MeterName);
+        Balancer.Declare(meter, cluster);
         Gauge("kafka.controller.kafkacontroller.activecontrollercount", () => isActive ? 1 : 0, "1 on the node that is the controller");
         Gauge("kafka.controller.kafkacontroller.globaltopiccount", () => cluster.Image.Topics.Count, "Topics in the cluster");
         Gauge("kafka.controller.kafkacontroller.globalpartitioncount", () => Count(static _ => true), "Partitions in the cluster");

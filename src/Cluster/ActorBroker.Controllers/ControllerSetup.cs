@@ -3,6 +3,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Metadata.Decisions;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Controllers;
 
@@ -46,6 +47,9 @@ public sealed record ControllerSetup(
 
     /// <summary>Gets the most bytes of metadata that one client request may write.</summary>
     internal int MaxRequestBytes { get; init; } = ClientCommands.MaxMetadataBytes;
+
+    /// <summary>Gets the source of the current balancing settings.</summary>
+    internal Func<BalancingOptions> Balancing { get; init; } = static () => new BalancingOptions();
 
     /// <summary>The setup of a quorum of one.</summary>
     public static ControllerSetup Alone(NodeId node, MetadataJournal journal, ClusterState cluster, Func<ControllerCore> core, TimeProvider time) =>

@@ -12,6 +12,8 @@ public sealed record ControllerState(ClusterImage Image, BrokerSessions Sessions
 {
     /// <summary>Who created and deleted how many partitions lately, where quotas limit it.</summary>
     public MutationBuckets Mutations { get; init; } = MutationBuckets.Full;
+
+    internal BalancerInputs Balancer { get; init; } = BalancerInputs.None;
 }
 
 /// <summary>What a command leads to. Nothing of it is true before the events are committed: who cannot commit them goes on with the state that it had.</summary>

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Metadata;
+using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Migration;
 
@@ -10,6 +12,7 @@ internal sealed record ExportTarget(string Version, short MetadataVersion, short
 {
     public static ExportTarget Latest { get; } = new("4.4", MetadataLevel.ControllerUnregistration, 2,
     [
+        BalancingOptions.EnabledConfig, BrokerModes.DrainingConfig, BrokerModes.MaintenanceConfig,
         TopicConfigNames.FlushMode, GroupConfigs.ShareRedeliveryBackoff, GroupConfigs.ShareRedeliveryBackoffMax,
         GroupConfigs.SharePartitionMaxDelayedRecords, GroupConfigs.ShareDeliveryTimeHeader, GroupConfigs.SharePriorityHeader,
         GroupConfigs.SharePriorityWindow, GroupConfigs.ShareDuplicateIdHeader, GroupConfigs.ShareDuplicateWindow,

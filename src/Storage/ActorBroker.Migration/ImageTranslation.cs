@@ -47,7 +47,7 @@ internal static class ImageTranslation
     public static ClusterImage ToKafka(ClusterImage image, ExportTarget target, List<string> notes)
     {
         image = WithoutTiering(WithoutLinks(image, notes), notes);
-        var configs = image.Configs;
+        var configs = image.Configs.Remove(BalancingLedger.Resource);
         foreach (var (resource, settings) in image.Configs.Where(resource => resource.Value.Keys.Any(target.UnknownSettings.Contains)))
         {
             var kept = settings.RemoveRange(target.UnknownSettings);

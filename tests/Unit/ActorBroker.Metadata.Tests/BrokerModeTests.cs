@@ -95,13 +95,17 @@ public sealed class BrokerModeTests
     {
         var disk = controller.Broker(3).LogDirs[0];
         Edit(Draining, "3");
+        controller.Reassign("t", 1, 2);
         controller.Do<VerdictReply>(new UnregisterBroker(new NodeId(3)));
         Assert.Empty(controller.Image.Modes.Draining);
 
         Start(3, isSameDisk ? disk : Guid.NewGuid());
 
         Assert.Equal(isSameDisk ? BrokerMode.Draining : BrokerMode.Normal, controller.Image.Modes.Of(new NodeId(3)));
-        Assert.Empty(controller.Image.ConfigOf(ConfigResource.Broker(new NodeId(3))));
+
+        controller.Fence(3);
+        controller.Do<ExpireSessionsReply>(new ExpireSessions());
+        Assert.Equal(isSameDisk ? 2 : 3, controller.Image.Brokers.Count);
     }
 
     [Fact]

@@ -197,6 +197,11 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             draft.Sessions = draft.Sessions.End(id);
         }
 
+        foreach (var id in BrokerModeRules.Departed(draft))
+        {
+            Decide(draft, new UnregisterBroker(id));
+        }
+
         return new ExpireSessionsReply([.. expired]);
     }
 
@@ -212,6 +217,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         partitions.RemoveFromIsrs(draft, command.Id, RecordLoss.Everything);
         draft.Sessions = draft.Sessions.End(command.Id);
         draft.Steadiness = draft.Steadiness.Forget(command.Id);
+        draft.Balancer = draft.Balancer with { Reports = draft.Balancer.Reports.Remove(command.Id) };
         return new VerdictReply(Verdict.Ok);
     }
 

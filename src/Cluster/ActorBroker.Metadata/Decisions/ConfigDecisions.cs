@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Metadata.Decisions;
 
@@ -27,7 +28,7 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         {
             var modes = draft.Image.Modes;
             draft.AddRange(events);
-            BrokerModeRules.MoveLeaders(draft, modes, partitions);
+            BrokerModeRules.OnChanged(draft, modes, partitions);
             ApplyRules(draft, events);
             DiscardRemoteData(draft, events);
         }
@@ -233,7 +234,7 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
                 : null;
         }
 
-        if (BrokerModes.IsConfig(name))
+        if (BrokerModes.IsConfig(name) || name == BalancingOptions.EnabledConfig)
         {
             return new Verdict(MetadataError.InvalidConfig, $"Broker-level {name} cannot be altered: set it for all brokers.");
         }

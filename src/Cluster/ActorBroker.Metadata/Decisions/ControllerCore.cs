@@ -16,6 +16,7 @@ public sealed class ControllerCore
     private readonly ReassignmentDecisions reassignments;
     private readonly ConfigDecisions configs;
     private readonly TieringDecisions tiering;
+    private readonly BalancerDecisions balancer;
 
     public ControllerCore(ControllerOptions options)
     {
@@ -26,6 +27,7 @@ public sealed class ControllerCore
         inSync = new InSyncDecisions(partitions);
         elections = new ElectionDecisions(options, partitions);
         reassignments = new ReassignmentDecisions(partitions);
+        balancer = new BalancerDecisions(partitions, reassignments);
         configs = new ConfigDecisions(options, partitions);
         tiering = new TieringDecisions(options, topics);
     }
@@ -68,6 +70,8 @@ public sealed class ControllerCore
         SweepTokens sweep => TokenDecisions.Decide(draft, sweep),
         MirrorCommand mirror => ClusterLinkDecisions.Decide(draft, mirror, topics),
         TieringCommand catalog => tiering.Decide(draft, catalog),
+        ReportLoad report => BalancerDecisions.Decide(draft, report),
+        TakeBalancerSteps steps => balancer.Decide(draft, steps),
         BalanceLeaders => elections.DecideBalance(draft),
         _ => throw new ArgumentException($"unknown controller command {command.GetType().Name}", nameof(command)),
     };

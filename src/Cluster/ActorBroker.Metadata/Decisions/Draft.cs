@@ -21,6 +21,8 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
     /// <inheritdoc cref="ControllerState.Mutations"/>
     public MutationBuckets Mutations { get; set; } = before.Mutations;
 
+    public BalancerInputs Balancer { get; set; } = before.Balancer;
+
     /// <inheritdoc cref="ControllerReply.ThrottleTimeMs"/>
     public int ThrottleTimeMs { get; set; }
 
@@ -55,5 +57,6 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
         Add(Image.ConfigOf(resource).GetValueOrDefault(name) == value ? null : new ConfigChanged(resource, name, value));
 
     public Decision Answer(ControllerReply reply) => new(
-        events.DrainToImmutable(), ThrottleTimeMs > 0 ? reply with { ThrottleTimeMs = ThrottleTimeMs } : reply, new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations });
+        events.DrainToImmutable(), ThrottleTimeMs > 0 ? reply with { ThrottleTimeMs = ThrottleTimeMs } : reply,
+        new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations, Balancer = Balancer });
 }

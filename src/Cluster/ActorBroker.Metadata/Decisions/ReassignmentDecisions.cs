@@ -11,13 +11,25 @@ internal sealed class ReassignmentDecisions(PartitionRules partitions)
         var results = ImmutableArray.CreateBuilder<PartitionVerdict>(command.Partitions.Length);
         foreach (var wanted in command.Partitions)
         {
-            results.Add(new PartitionVerdict(wanted.Partition, TryReassign(draft, wanted, command.AllowReplicationFactorChange)));
+            var verdict = TryReassign(draft, wanted, command.AllowReplicationFactorChange);
+            results.Add(new PartitionVerdict(wanted.Partition, verdict));
+            if (verdict.IsOk)
+            {
+                OverrideBalancer(draft, wanted.Partition);
+            }
         }
 
         return new AlterPartitionReassignmentsReply(results.MoveToImmutable());
     }
 
-    private Verdict TryReassign(Draft draft, Reassignment wanted, bool allowFactorChange)
+    private static void OverrideBalancer(Draft draft, TopicPartition partition)
+    {
+        var id = new TopicIdPartition(draft.Image.Topics[partition.Topic].Id, partition.Partition);
+        draft.SetConfig(BalancingLedger.Resource, BalancingLedger.MoveKey(id), null);
+        draft.Balancer = draft.Balancer with { ManualChanges = draft.Balancer.ManualChanges + 1, LastManualChangeAt = draft.Now };
+    }
+
+    public Verdict TryReassign(Draft draft, Reassignment wanted, bool allowFactorChange)
     {
         var id = wanted.Partition;
         if (draft.Image.FindTopic(id.Topic) is not { } topic)

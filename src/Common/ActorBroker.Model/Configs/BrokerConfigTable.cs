@@ -318,6 +318,8 @@ internal static class BrokerConfigTable
         new(FollowerThrottledRate, ConfigType.Long, "The maximum bytes per second that throttled replicas of this broker receive.",
             options =>
                 Format(options.Cluster.Replication.FollowerThrottledBytesPerSecond)) { HasDefault = false, Unset = Format(long.MaxValue) },
+        new(BalancingOptions.EnabledConfig, ConfigType.Boolean, "Whether the controller balances the cluster continuously.", options =>
+            Format(options.Balancing.Enabled)) { HasDefault = false, Unset = Format(false) },
         new(BrokerModes.DrainingConfig, ConfigType.List, "The brokers that are being decommissioned.", _ => null) { HasDefault = false },
         new(BrokerModes.MaintenanceConfig, ConfigType.List, "The brokers that are in maintenance.", _ => null) { HasDefault = false },
         new(InertConfigs.RemoteStoreIndicator, ConfigType.Boolean, "Whether tiering.store is set, so that topics can be tiered.",

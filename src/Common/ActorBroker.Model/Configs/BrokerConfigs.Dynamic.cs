@@ -50,6 +50,8 @@ public static partial class BrokerConfigs
             (options, value) => WithReplication(options, options.Cluster.Replication with { LeaderThrottledBytesPerSecond = Long(value) })),
         new(new(FollowerThrottledRate, ConfigType.Long, null, "") { Min = 0 },
             (options, value) => WithReplication(options, options.Cluster.Replication with { FollowerThrottledBytesPerSecond = Long(value) })),
+        new(new(BalancingOptions.EnabledConfig, ConfigType.Boolean, null, ""),
+            (options, value) => options with { Balancing = options.Balancing with { Enabled = ConfigDefinition.IsTrue(value) } }),
         // The controller reads these from the metadata.
         new(new(BrokerModes.DrainingConfig, ConfigType.List, null, "") { Rule = BrokerModes.ProblemOf }, (options, _) => options),
         new(new(BrokerModes.MaintenanceConfig, ConfigType.List, null, "") { Rule = BrokerModes.ProblemOf }, (options, _) => options),

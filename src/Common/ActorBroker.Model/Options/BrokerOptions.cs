@@ -43,6 +43,8 @@ public sealed record BrokerOptions
 
     internal MirroringOptions Mirroring { get; init; } = new();
 
+    internal BalancingOptions Balancing { get; init; } = new();
+
     internal TieringOptions Tiering { get; init; } = new();
 
     public ClientMetricsOptions ClientMetrics { get; init; } = new();
