@@ -33,7 +33,7 @@ public sealed partial class KafkaAdmin
                 },
                 cancellation).ConfigureAwait(false);
             found.AddRange(response.Results.Select(result => new ConfigDescription(
-                new ConfigResource((ConfigResourceType)result.ResourceType, result.ResourceName), result.ErrorCode, result.ErrorMessage, [.. result.Configs.Select(ToEntry)])));
+                new ConfigResource((ConfigResourceType)result.ResourceType, result.ResourceName), result.ErrorCode, result.ErrorMessage, [.. result.Configs.Select(ConfigEntryMapping.ToEntry)])));
         }
 
         return found;
@@ -104,13 +104,4 @@ public sealed partial class KafkaAdmin
 
     private Task<BrokerConnection> ConnectResponsibleAsync(string? broker, CancellationToken cancellation) =>
         broker is not null ? cluster.ConnectAsync(int.Parse(broker, CultureInfo.InvariantCulture), ConnectionPurpose.General, cancellation) : cluster.ConnectControllerAsync(cancellation);
-
-    private static ConfigEntry ToEntry(DescribeConfigsResponse.DescribeConfigsResourceResult config) => new(
-        config.Name,
-        config.Value,
-        config.ConfigSource >= 0 ? (ConfigSource)config.ConfigSource : config.IsDefault ? ConfigSource.DefaultConfig : ConfigSource.Unknown,
-        config.ReadOnly,
-        config.IsSensitive,
-        [.. config.Synonyms.Select(synonym => new ConfigSynonym(synonym.Name, synonym.Value, (ConfigSource)synonym.Source))],
-        config.Documentation) { Type = (ConfigValueType)config.ConfigType };
 }
