@@ -146,6 +146,23 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    public void A_read_fails_if_its_aborted_transactions_were_deleted_meanwhile()
+    {
+        var log = new LogFixture();
+        log.Append(Batches.Of(7, 0, 0, transactional: true));
+        log.Append(Batches.Marker(7, 0, commit: false));
+        log.Log.SetHighWatermark(log.View.LogEndOffset);
+        var view = log.View;
+        var slice = view.Read(Offset.Zero, 1000, view.LogEndOffset, true).Slice;
+
+        DeleteBelow(log, 2);
+        log.State.Deletions.RunDue(long.MaxValue);
+
+        Assert.ThrowsAny<IOException>(() => view.AbortedTransactions(Offset.Zero, view.LogEndOffset, slice));
+        slice.Release();
+    }
+
+    [Fact]
     public void The_prefix_has_a_fixed_layout_and_detects_damage()
     {
         var bytes = new RemotePrefix(new(1), new(9), LeaderEpochCache.From([new(new(2), new(1))]), [0xAB]).Encode();

@@ -207,13 +207,15 @@ public sealed class LogView
         OnCurrent(from, upTo, static (view, from, upTo) => view.FindAbortedTransactions(from, upTo));
 
     /// <summary>The same for the reader of a slice that begins with <paramref name="from"/>: transactions that begin behind it are left out.</summary>
+    /// <exception cref="IOException">A segment was deleted after the read, which has to be repeated.</exception>
     public List<AbortedTransaction> AbortedTransactions(Offset from, Offset upTo, in FileSlice slice)
     {
         for (var i = content.SegmentOf(from); i < content.Segments.Length; i++)
         {
             if (slice.IsOf(content.Segments[i].Log))
             {
-                return AbortedTransactions(from, Offset.Min(upTo, content.EndOfBytes(i, slice.Position + slice.Length)));
+                // The slice outlives its segment. A newer view would lack the index, and aborted records would look committed.
+                return FindAbortedTransactions(from, Offset.Min(upTo, content.EndOfBytes(i, slice.Position + slice.Length)));
             }
         }
 
