@@ -46,6 +46,19 @@ public sealed class TieringCommandTests
     }
 
     [Fact]
+    public void The_default_of_a_controller_never_discards_what_the_brokers_tier_by_theirs()
+    {
+        controller.Do<CreateTopicsReply>(new CreateTopics([Clusters.New("t", 1, 1) with { Id = topic.Id }], false));
+        Copy(0, 10);
+
+        Assert.Contains("explicitly", Configure("remote.log.delete.on.disable=true").Message);
+        Assert.Single(Log.Finished);
+
+        Assert.Equal(Verdict.Ok, Configure("remote.storage.enable=false remote.log.delete.on.disable=true"));
+        Assert.Empty(Log.Finished);
+    }
+
+    [Fact]
     public void Tiering_needs_the_level_which_stays_once_it_was_used()
     {
         var downgrade = new UpdateFeatures([new("tiering.version", 0, FeatureChange.UnsafeDowngrade)], false);

@@ -19,6 +19,8 @@ internal sealed class TieredTopicRules(
 
     private bool IsEnabled => IsTrue(N.RemoteStorageEnable);
 
+    private bool IsExplicit => settings.ContainsKey(N.RemoteStorageEnable);
+
     private bool HasRemoteData =>
         image.FindTopic(topic) is { } known && image.RemoteTopics.GetValueOrDefault(known.Id) is { HasFinishedSegments: true };
 
@@ -40,6 +42,13 @@ internal sealed class TieredTopicRules(
                 + "storage and delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.";
         }
 
+        // The brokers may tier the topic by a default that this controller does not share.
+        if (HasRemoteData && DiscardsRemoteData && !IsExplicit && before is { IsExplicit: false })
+        {
+            return $"Topic '{topic}' has remote data and `remote.log.delete.on.disable=true`. Set `remote.storage.enable` explicitly: "
+                + "true keeps the remote data, and false deletes it.";
+        }
+
         // A conflict from before the store was configured does not block other changes.
         return Conflicts().Except(before?.Conflicts() ?? []).FirstOrDefault();
     }
@@ -47,7 +56,7 @@ internal sealed class TieredTopicRules(
     private IEnumerable<string> Conflicts()
     {
         // A node-wide default skips the topics that cannot be tiered, such as those of the coordinators and services.
-        var isRequested = (IsEnabled && settings.ContainsKey(N.RemoteStorageEnable)) || (HasRemoteData && !DiscardsRemoteData);
+        var isRequested = (IsEnabled && IsExplicit) || (HasRemoteData && !DiscardsRemoteData);
         var obstacle = TopicName.IsInternal(topic) ? $"Internal topic '{topic}' cannot use remote log storage."
             : ValueOf(N.CleanupPolicy).Contains("compact", StringComparison.Ordinal)
                 ? "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list."
