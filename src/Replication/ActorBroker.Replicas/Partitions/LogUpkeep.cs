@@ -132,6 +132,12 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
     /// <summary>Returns the lowest position of the copies in progress: followers, and a move to another directory.</summary>
     private Offset KeepTombstonesFrom(LeaderCore? leader)
     {
+        // A changed default can make a tiered topic compacted, and remote segments keep the older values.
+        if (tiering.HasCopies)
+        {
+            return Offset.Zero;
+        }
+
         var followers = leader?.KeepTombstonesFrom ?? new Offset(long.MaxValue);
         return Offset.Min(followers, replica.Logs.FindFuture(replica.Log.Partition)?.View.LogEndOffset ?? followers);
     }

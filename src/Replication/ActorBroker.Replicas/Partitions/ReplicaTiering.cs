@@ -8,7 +8,8 @@ namespace ActorBroker.Replicas.Partitions;
 internal sealed class ReplicaTiering(ReplicaContext replica)
 {
     /// <summary>Gets whether the partition has finished copies. The leader's copier then applies retention to both tiers.</summary>
-    public bool HasCopies => Catalog is not null;
+    /// <remarks>A follower can learn of them from its leader before its image lists them.</remarks>
+    public bool HasCopies => Catalog is not null || replica.Log.View.LogStartOffset < replica.Log.View.LocalStartOffset;
 
     /// <summary>Gets the lowest offset that either tier still has. Only the leader's catalog is known to be complete.</summary>
     public Offset FirstAvailableOffset => Offset.Min(replica.Log.View.LocalStartOffset, Catalog?.StartOffset ?? new Offset(long.MaxValue));

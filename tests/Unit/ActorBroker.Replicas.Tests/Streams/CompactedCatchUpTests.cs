@@ -1,14 +1,43 @@
+using System.Buffers.Binary;
 using System.Text;
+using ActorBroker.Metadata;
+using ActorBroker.Model;
 using ActorBroker.Records;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Storage.Compaction;
 
 namespace ActorBroker.Replicas.Tests.Streams;
 
-/// <summary>A follower is down while the other replicas compact a tombstone away.</summary>
+/// <summary>Removing a tombstone must not revive a value that a stopped follower or the remote store still has.</summary>
 public sealed class CompactedCatchUpTests
 {
     private long timestampMs = 1_000;
+
+    [Fact]
+    public async Task Tombstones_stay_while_the_remote_store_may_have_older_values()
+    {
+        await using var cluster = new ReplicaCluster(
+            2, null, ("cleanup.policy", "compact"), ("segment.ms", "1"), ("delete.retention.ms", "0"), ("retention.ms", "-1"));
+        var partition = cluster[1].Partition;
+        await Send(cluster, "k", "old");
+        var copy = new RemoteSegment(Guid.NewGuid(), new(0), new(1), 1, 0, new(0), []) { State = RemoteSegmentState.Finished };
+        cluster.Change(new RemoteTopicAdded(partition.TopicId, "t"), new RemoteSegmentSet(new(partition.TopicId, 0), copy));
+        await Send(cluster, "k", null);
+
+        for (var pass = 0; pass < 2; pass++)
+        {
+            for (var i = 0; i < 5; i++)
+            {
+                await Send(cluster, "other", "value");
+            }
+
+            await Compact(partition);
+        }
+
+        var records = partition.Read(Offset.Zero, 1, ReadIsolation.LogEnd, atLeastOneBatch: true, LeaderEpoch.Unknown).Records;
+        Assert.Equal(1, BinaryPrimitives.ReadInt64BigEndian(records.ToArray()));
+        records.Release();
+    }
 
     [Theory]
     [InlineData("the same leader")]

@@ -128,6 +128,22 @@ public sealed class TieredReplicationTests : IAsyncLifetime
         await Eventually.Holds(() => Enumerable.Range(1, 3).All(node => ViewOf(node)?.LogStartOffset.Value == 2));
     }
 
+    [Fact]
+    public async Task A_follower_whose_image_lacks_the_copies_keeps_the_remote_part()
+    {
+        await Produce(1, 2);
+        Copy(0, 2, epoch: 0);
+        await HasOffsets((0, 2, 2), 1, 2, 3);
+        await Produce(1, 1);
+        await Eventually.Holds(() => ViewOf(3)?.HighWatermark.Value == 3);
+
+        cluster.ChangeFor([3], new RemoteTopicDiscarded(id.TopicId));
+        cluster[3].Partition.Replica.Tell(ReplicaActor.Maintain.Instance);
+        Assert.Equal(ReplicaError.NotLeader, (await cluster[3].Partition.Ask(new DeleteRecords(Offset.Zero))).Error);
+
+        Assert.Equal(Offset.Zero, ViewOf(3)!.LogStartOffset);
+    }
+
     private LogView? ViewOf(int node) => cluster[node].Partition.Log?.View;
 
     private Task Elect(int node, params int[] isr)
