@@ -79,10 +79,13 @@ public sealed partial class Partition
         }
     }
 
+    /// <summary>Has the segment that contains an offset checked, and repaired from the other replicas.</summary>
+    internal void ReportDamage(Offset at) => Replica.Tell(new ReplicaActor.DamageFound(at), ActorRefs.NoSender);
+
     /// <summary>Readers come again; by then another replica may have repaired it.</summary>
     private PartitionRead Damaged(Offset at)
     {
-        Replica.Tell(new ReplicaActor.DamageFound(at), ActorRefs.NoSender);
+        ReportDamage(at);
         return PartitionRead.Failed(ReplicaError.Unreadable);
     }
 

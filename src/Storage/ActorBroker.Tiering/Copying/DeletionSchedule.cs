@@ -18,13 +18,14 @@ internal sealed record RemoteDeletion(RemoteTopic Topic, int? Partition, Immutab
 /// Decides which objects a node deletes. Each is deleted immediately and again after a grace period, because a write that timed out
 /// or came from a replaced leader can reach the store after the first deletion.
 /// </summary>
-internal sealed class DeletionSchedule(NodeId self, long graceMs)
+/// <param name="intervalMs">The time between two checks. A shorter turn could fall between them every time.</param>
+internal sealed class DeletionSchedule(NodeId self, long graceMs, long intervalMs = 0)
 {
     /// <summary>The most segments whose progress is lost when a deletion fails.</summary>
     private const int BatchSize = 100;
 
     /// <summary>Brokers take turns with objects that have no leader, in case one of them cannot reach the store.</summary>
-    private const long TurnMs = 60_000;
+    private readonly long turnMs = Math.Max(60_000, 2 * intervalMs);
 
     private Dictionary<Guid, MonotonicTime> firstDeletions = [];
 
@@ -37,7 +38,7 @@ internal sealed class DeletionSchedule(NodeId self, long graceMs)
         var known = firstDeletions;
         firstDeletions = [];
         var brokers = image.Brokers.Keys.Where(id => image.Brokers[id].IsActive).Order().ToList();
-        var isOwnTurn = brokers.Count > 0 && brokers[(int)(wallClockMs / TurnMs % brokers.Count)] == self;
+        var isOwnTurn = brokers.Count > 0 && brokers[(int)(wallClockMs / turnMs % brokers.Count)] == self;
         var due = new List<RemoteDeletion>();
         foreach (var topic in image.RemoteTopics.Values)
         {

@@ -163,6 +163,12 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
             unsettled = key;
             await context.Archive.UploadAsync(key, source, cancellation).ConfigureAwait(false);
         }
+        catch (InvalidDataException)
+        {
+            // All later segments wait for this one, so the repair cannot wait for the scrubber.
+            reader.Leader?.ReportDamage(segment.BaseOffset);
+            throw;
+        }
         finally
         {
             file.Release();

@@ -7,7 +7,7 @@ namespace ActorBroker.Tiering.Copying;
 /// <summary>Carries out the <see cref="DeletionSchedule"/> of this node.</summary>
 internal sealed class RemoteDeleter(TieringContext context)
 {
-    private readonly DeletionSchedule schedule = new(context.Self, context.Options.DeleteGraceMs);
+    private readonly DeletionSchedule schedule = new(context.Self, context.Options.DeleteGraceMs, context.Options.TaskIntervalMs);
     private readonly Lock gate = new();
     private int failures;
 

@@ -1,7 +1,10 @@
+using System.Collections.Immutable;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Tiering.Copying;
 using ActorBroker.Tiering.Stores;
 using RemoteLog = ActorBroker.Metadata.RemoteLog;
+using RemoteTopic = ActorBroker.Metadata.RemoteTopic;
 
 namespace ActorBroker.Tiering.Tests.Copying;
 
@@ -60,6 +63,19 @@ public sealed class CopyingTests : IAsyncLifetime
         Assert.DoesNotContain(cluster.Store.Keys, static key => key.StartsWith(Topic, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_broker_that_checks_rarely_still_gets_its_turn_with_a_deleted_topic()
+    {
+        const long intervalMs = 180_000;
+        await StartAsync(brokers: 3);
+        var id = new TopicId(Guid.NewGuid());
+        var deleted = new RemoteTopic(id, "deleted", ImmutableSortedDictionary<int, RemoteLog>.Empty);
+        var image = cluster.Image with { RemoteTopics = cluster.Image.RemoteTopics.Add(id, deleted) };
+
+        Assert.All(image.Brokers.Keys, broker => Assert.Contains(Enumerable.Range(0, 6), check =>
+            new DeletionSchedule(broker, graceMs: 0, intervalMs).FindDue(image, default, check * intervalMs).Count > 0));
+    }
+
     // KAFKA-17428
     [Fact]
     public async Task Failed_uploads_leave_nothing_behind()
@@ -94,6 +110,20 @@ public sealed class CopyingTests : IAsyncLifetime
 
         await WhenStoredAsync(0, 10);
         Assert.DoesNotContain(abandoned, cluster.Store.Keys);
+    }
+
+    [Fact]
+    public async Task A_damaged_segment_is_repaired_from_a_follower_and_then_uploaded()
+    {
+        await StartAsync(brokers: 3);
+        await cluster.ProduceAsync(Topic, 5);
+        var leader = cluster.Image.FindTopic(Topic)!.Partitions[0].Leader.Value;
+        var log = cluster.Kafka.Nodes.Single(node => node.Id == leader).Parts!.Broker.Partitions.Find(Topic, 0)!.Log!;
+        log.View.Content.Segments[0].Log.Write("damage"u8, TieredCluster.ValueBytes * 3 / 2);
+
+        await cluster.ProduceAsync(Topic, 6);
+
+        await WhenStoredAsync(0);
     }
 
     // Aiven-Open/tiered-storage-for-apache-kafka#596
