@@ -75,6 +75,10 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
             command = command with { Logs = command.Logs.Replace(log, await CopyAsync(source, target, log).ConfigureAwait(false)) };
         }
 
+        // Segments also disappear when the source topic is deleted, which removes its manifest first.
+        await RetryAsync(() => archive.ReadTopicAsync(source, cancellation)).ConfigureAwait(false);
+        command = command with { Logs = command.Logs.RemoveAll(static log => log.Segments.IsEmpty) };
+
         // Written last: a folder without it is never in use, and cannot be the source of another restore.
         manifest = manifest with { ClusterId = context.Cluster.ClusterId };
         await RetryAsync(() => archive.WriteTopicAsync(target, manifest, cancellation)).ConfigureAwait(false);
@@ -122,7 +126,13 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
         {
             var start = await RetryAsync(() => archive.ReadLogStartAsync(source, index, cancellation)).Unwrap().ConfigureAwait(false);
             start = byPartition[index].Select(static copy => copy.LogStart).Append(start).Max();
-            return RestoreRules.Rebuild(index, start, byPartition[index].Select(static copy => copy.Segment));
+            var log = RestoreRules.Rebuild(index, start, byPartition[index].Select(static copy => copy.Segment));
+            if (log.StartOffset > start)
+            {
+                WarnOfGap(index, start, log.StartOffset - 1);
+            }
+
+            return log.Segments.IsEmpty && start > Offset.Zero ? RestartAtZero(index, start) : log;
         }).ConfigureAwait(false);
 
         var topic = NewTopicOf(manifest with { Partitions = count });
@@ -183,14 +193,21 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
         {
             foreach (var (first, last) in RestoreRules.GapsOf(log))
             {
-                Warn($"The store does not have offsets {first} to {last} of partition {log.Partition}.");
+                WarnOfGap(log.Partition, first, last);
             }
         }
 
-        var partitions = Array.ConvertAll(logs, static log => new RestoredPartition(
-            log.Partition, log.StartOffset.Value, log.Segments.LastOrDefault()?.EndOffset.Value ?? 0, log.Segments.Length,
-            log.Segments.Sum(static segment => segment.SizeBytes)));
-        Update(old => old with { Partitions = partitions });
+        Update(old => old with { Partitions = Array.ConvertAll(logs, SummaryOf) });
+    }
+
+    private static RestoredPartition SummaryOf(RestoredRemoteLog log) => new(
+        log.Partition, log.StartOffset.Value, log.Segments.LastOrDefault()?.EndOffset.Value ?? 0, log.Segments.Length,
+        log.Segments.Sum(static segment => segment.SizeBytes));
+
+    private RestoredRemoteLog RestartAtZero(int partition, Offset start)
+    {
+        Warn($"Partition {partition} has no remote records left, so it starts at offset 0 instead of {start}. Reset its consumers.");
+        return new(partition, Offset.Zero, []);
     }
 
     private async Task<RestoredRemoteLog> CopyAsync(TopicKey source, TopicKey target, RestoredRemoteLog log)
@@ -199,7 +216,13 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
         {
             var (index, segment) = entry;
             var key = new SegmentKey(source, log.Partition, segment.BaseOffset, segment.Id);
-            var stored = await RetryAsync(() => archive.CopyAsync(key, target, cancellation)).Unwrap().ConfigureAwait(false);
+            if (await TryCopyAsync(key, target).ConfigureAwait(false) is not { } stored)
+            {
+                Warn($"Offsets {segment.BaseOffset} to {segment.EndOffset - 1} of partition {log.Partition} were deleted from the source "
+                    + "during the restore.");
+                return null;
+            }
+
             Update(old => old with { CopiedBytes = old.CopiedBytes + segment.SizeBytes });
             if (index == 0 || (log.Segments[index - 1].EndOffset is var covered && covered <= segment.BaseOffset))
             {
@@ -210,8 +233,33 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
             var shared = stored.Chunks.FirstOrDefault(chunk => chunk.NextOffset >= covered, stored.Chunks[^1]);
             return segment with { OverlapBytes = shared.Position + shared.Size };
         }).ConfigureAwait(false);
+        var start = log.Segments.TakeWhile((_, index) => segments[index] is null).LastOrDefault()?.EndOffset ?? log.StartOffset;
+        log = segments.OfType<RemoteSegment>().ToImmutableArray() is [var first, ..] copied
+            ? log with { StartOffset = Offset.Max(start, first.BaseOffset), Segments = copied }
+            : RestartAtZero(log.Partition, start);
+        Update(old => old with { Partitions = [.. old.Partitions.Select(one => one.Partition == log.Partition ? SummaryOf(log) : one)] });
         await RetryAsync(() => archive.WriteLogStartAsync(target, log.Partition, log.StartOffset, cancellation)).ConfigureAwait(false);
-        return log with { Segments = [.. segments] };
+        return log;
+    }
+
+    /// <summary>Returns null if the source's cluster has deleted the segment since it was listed, usually because of retention.</summary>
+    private async Task<SegmentManifest?> TryCopyAsync(SegmentKey key, TopicKey target)
+    {
+        try
+        {
+            return await RetryAsync(() => archive.CopyAsync(key, target, cancellation)).Unwrap().ConfigureAwait(false);
+        }
+        catch (ObjectNotFoundException)
+        {
+            // A deletion removes the manifest first, so a manifest without its batches is damage.
+            if (await DescribeAsync(key).ConfigureAwait(false) is not null)
+            {
+                throw;
+            }
+
+            await RetryAsync(() => archive.DeleteAsync(key with { Topic = target }, cancellation)).ConfigureAwait(false);
+            return null;
+        }
     }
 
     private async Task CommitAsync(TopicKey target, RestoreRemoteTopic command)
@@ -294,6 +342,9 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
             throw new InvalidOperationException(problem);
         }
     }
+
+    private void WarnOfGap(int partition, Offset first, Offset last) =>
+        Warn($"The store does not have offsets {first} to {last} of partition {partition}.");
 
     private void Warn(string warning) => Update(old => old with { Warnings = [.. old.Warnings.Append(warning).Take(MaxWarnings)] });
 

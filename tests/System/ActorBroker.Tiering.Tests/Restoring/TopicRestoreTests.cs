@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
@@ -76,6 +77,47 @@ public sealed class TopicRestoreTests
         var seen = new System.Collections.Concurrent.ConcurrentDictionary<string, bool>();
         fresh.Store.After = (_, key, _) => seen.TryAdd(key, true) ? throw new IOException("Connection reset") : Task.CompletedTask;
         Assert.Contains("Restored topic orders", await fresh.RunAsync(Restore));
+    }
+
+    [Theory]
+    [InlineData("/0{20}-", 0, "Offsets 0 to .* were deleted from the source")]
+    [InlineData("(log|manifest)$", 0, "starts at offset 0 instead of 12")]
+    [InlineData("/0{20}-.*log$", 1, @"\.log")]
+    [InlineData(".", 1, "topic.json")]
+    public async Task A_restore_tolerates_retention_in_the_source_but_not_damage_or_deletion(string lost, int exitCode, string message)
+    {
+        await using var old = await TieredCluster.StartAsync();
+        await old.StoreTopicAsync("orders", 12);
+        await using var fresh = await TieredCluster.StartAsync(
+            1, static node => node.Config("tiering.max-concurrent-copies", "1"), old.Store);
+        var keys = Array.FindAll(old.Store.Keys, key => Regex.IsMatch(key, lost));
+        fresh.Store.Before = (access, _, _) =>
+        {
+            Array.ForEach(access == StoreAccess.Write ? keys : [], key => File.Delete(Path.Join(old.Store.Root, key)));
+            return Task.CompletedTask;
+        };
+
+        var output = await fresh.RunAsync(Restore, exitCode);
+
+        Assert.Matches(message, output);
+        if (exitCode == 0)
+        {
+            var row = Regex.Match(output, @"(?m)^ *0 +(\d+) +(\d+) ").Groups;
+            var (start, end) = (int.Parse(row[1].Value), int.Parse(row[2].Value));
+            await fresh.ProduceAsync("orders", 1);
+            var records = await fresh.Kafka.RecordsAsync("orders");
+            Assert.Equal(Enumerable.Range(start, end - start + 1), records.Select(static record => (int)record.Offset));
+        }
+    }
+
+    [Fact]
+    public async Task A_missing_first_segment_is_reported()
+    {
+        await using var old = await TieredCluster.StartAsync();
+        await old.StoreTopicAsync("orders", 12);
+        await using var fresh = await TieredCluster.StartAsync(shared: old.Store);
+        File.Delete(Path.Join(old.Store.Root, old.Store.Keys.First(static key => key.EndsWith(".manifest", StringComparison.Ordinal))));
+        Assert.Contains("does not have offsets 0 to ", await fresh.RunAsync(Restore + " --dry-run"));
     }
 
     [Fact]
