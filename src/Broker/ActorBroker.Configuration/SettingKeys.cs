@@ -388,7 +388,9 @@ internal static class SettingKeys
         Size("tiering.cache-size", 1 << 20, 16L << 30),
         Size("tiering.read-ahead", 0, 1 << 30),
         Int("tiering.max-concurrent-reads", 1, 1024),
-        Time("tiering.fetch-max-wait", 0, Minute),
+        Time("tiering.fetch-max-wait", 0, int.MaxValue, "remote.fetch.max.wait.ms"),
+        Size("tiering.max-copy-bytes-per-second", 0, long.MaxValue, "remote.log.manager.copy.max.bytes.per.second"),
+        Size("tiering.max-fetch-bytes-per-second", 0, long.MaxValue, "remote.log.manager.fetch.max.bytes.per.second"),
 
         Time("producers.id-expiration", 1, int.MaxValue, "producer.id.expiration.ms"),
         Time("producers.id-expiration-check-interval", 1, int.MaxValue, "producer.id.expiration.check.interval.ms"),

@@ -36,6 +36,8 @@ internal static class TieringBinder
             ReadAheadBytes = read.Int("tiering.read-ahead"),
             MaxConcurrentReads = read.Int("tiering.max-concurrent-reads"),
             FetchMaxWaitMs = read.Int("tiering.fetch-max-wait"),
+            MaxCopyBytesPerSecond = RateOf(read, "tiering.max-copy-bytes-per-second"),
+            MaxFetchBytesPerSecond = RateOf(read, "tiering.max-fetch-bytes-per-second"),
         };
     }
 
@@ -90,6 +92,8 @@ internal static class TieringBinder
 
     private static bool IsName(string? text) => text is not (null or "" or "." or "..")
         && text.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-' or '=');
+
+    private static long RateOf(SettingsReader read, string name) => read.Number(name) is > 0 and var rate ? rate : long.MaxValue;
 
     private static string? TextOf(SettingsReader read, string name) => read.OptionalText(name) is { Length: > 0 } text ? text : null;
 }

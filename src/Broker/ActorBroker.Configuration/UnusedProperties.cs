@@ -80,6 +80,7 @@ internal static class UnusedProperties
     public static string? Warning(string name) =>
         FindPlugIn(name) is not null || name == DeadLetterManager ? null
         : Replacement(name) is { } replacement ? $"Kafka has removed this property, and it is ignored. Use {replacement}."
+        : TieringCounterpart(name) is { } counterpart ? $"{NoEffect} Use {counterpart}."
         : IsKnown(name) ? NoEffect
         : KafkaProperties.Nearest(Normalize(name)) is { } nearest ? $"unknown property, ignored; did you mean {nearest}?"
         : "unknown property, ignored.";
@@ -96,6 +97,17 @@ internal static class UnusedProperties
         "inter.broker.protocol.version" => "the command actorbroker features",
         "replica.lag.max.messages" => "replica.lag.time.max.ms",
         "offsets.commit.required.acks" => "min.insync.replicas",
+        _ => null,
+    };
+
+    private static string? TieringCounterpart(string name) => name switch
+    {
+        "remote.log.storage.system.enable" or "remote.log.storage.manager.class.name" => "tiering.store",
+        "remote.log.manager.task.interval.ms" or "remote.log.manager.task.retry.backoff.max.ms" => "tiering.task-interval",
+        "remote.log.manager.copier.thread.pool.size" or "remote.log.manager.thread.pool.size" => "tiering.max-concurrent-copies",
+        "remote.log.reader.threads" => "tiering.max-concurrent-reads",
+        "remote.log.index.file.cache.total.size.bytes" => "tiering.cache-size",
+        _ when name.StartsWith("rsm.config.", StringComparison.Ordinal) => "tiering.store and the settings under tiering.s3",
         _ => null,
     };
 

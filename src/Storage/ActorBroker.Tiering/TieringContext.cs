@@ -26,7 +26,11 @@ internal sealed class TieringContext
         Metrics = new TieringMetrics(meter);
         Health = new RemoteStoreHealth(log, Time, IsInUse);
         Store = new MonitoredStore(openStore, Options, Health, Time);
-        Archive = new SegmentArchive(Store, Options.ChunkBytes, Metrics, Health);
+        Archive = new SegmentArchive(Store, Options.ChunkBytes, Metrics, Health)
+        {
+            CopyQuota = new(() => Options.MaxCopyBytesPerSecond, Time),
+            FetchQuota = new(() => Options.MaxFetchBytesPerSecond, Time),
+        };
     }
 
     public required ClusterState Cluster { get; init; }

@@ -314,7 +314,7 @@ public sealed class DefaultOptionsTests
             var line = lines[i].Trim();
             if (line.Contains(" = ") && !line.StartsWith('#'))
             {
-                Assert.True(lines[i - 1].Trim().StartsWith('#') || lines[i - 1].Contains("remote.log") || lines[i - 1].Contains("log-dead-letters"), $"line {i + 1} of reference.conf has no description: {line}");
+                Assert.True(lines[i - 1].Trim().StartsWith('#') || lines[i - 1].Contains("log-dead-letters"), $"line {i + 1} of reference.conf has no description: {line}");
             }
         }
     }

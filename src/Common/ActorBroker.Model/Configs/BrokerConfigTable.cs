@@ -324,6 +324,12 @@ internal static class BrokerConfigTable
         new(BrokerModes.MaintenanceConfig, ConfigType.List, "The brokers that are in maintenance.", _ => null) { HasDefault = false },
         new(InertConfigs.RemoteStoreIndicator, ConfigType.Boolean, "Whether tiering.store is set, so that topics can be tiered.",
             options => Format(options.Tiering.IsEnabled)),
+        new("remote.log.manager.copy.max.bytes.per.second", ConfigType.Long, "The upload limit of tiered storage, in bytes per second.",
+            options => Format(options.Tiering.MaxCopyBytesPerSecond)),
+        new("remote.log.manager.fetch.max.bytes.per.second", ConfigType.Long, "The read limit of tiered storage, in bytes per second.",
+            options => Format(options.Tiering.MaxFetchBytesPerSecond)),
+        new("remote.fetch.max.wait.ms", ConfigType.Int, "Milliseconds that a fetch without records waits for the remote store.",
+            options => Format(options.Tiering.FetchMaxWaitMs)),
         .. OfLogins,
         .. TopicConfigs.All.Where(topic => topic.Synonyms.Length > 0).SelectMany(OfTopics),
     ];

@@ -32,6 +32,10 @@ internal sealed record TieringOptions
     public int MaxConcurrentReads { get; init; } = 16;
 
     public int FetchMaxWaitMs { get; init; } = 500;
+
+    public long MaxCopyBytesPerSecond { get; init; } = long.MaxValue;
+
+    public long MaxFetchBytesPerSecond { get; init; } = long.MaxValue;
 }
 
 /// <param name="Prefix">Empty, or ends with '/'.</param>

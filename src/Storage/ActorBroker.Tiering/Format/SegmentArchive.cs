@@ -13,16 +13,28 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
 
     private readonly ConcurrentDictionary<TopicId, byte[]> writtenTopics = new();
 
+    public required TransferQuota CopyQuota { private get; init; }
+
+    public required TransferQuota FetchQuota { private get; init; }
+
     /// <summary>Verifies, indexes and uploads a segment. Returns once both objects are stored and checked.</summary>
     /// <exception cref="InvalidDataException">The local segment is damaged.</exception>
     public async Task<SegmentManifest> UploadAsync(SegmentKey key, SegmentSource source, CancellationToken cancellation)
     {
+        await CopyQuota.AcquireAsync(source.Size, cancellation).ConfigureAwait(false);
         using var request = metrics.Begin(RemoteOperation.Copy, key.Topic.Name, cancellation);
         var manifest = await Task.Factory.StartNew(
             () => new SegmentIndexer(key, source, chunkBytes).Build(cancellation),
             cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        var encoded = SegmentManifestCodec.Encode(key, manifest);
+        if (encoded.Length > IObjectStore.MaxDocumentBytes)
+        {
+            // The copy could never be read, so it must not replace the local segment.
+            throw new ObjectStoreException($"The segment {key.Log} has too many aborted transactions to be tiered. Lower segment.bytes.");
+        }
+
         await store.PutAsync(key.Log, new ObjectContent(source.Size, manifest.Crc, source.Read), cancellation).ConfigureAwait(false);
-        await PutAsync(key.Manifest, SegmentManifestCodec.Encode(key, manifest), cancellation).ConfigureAwait(false);
+        await PutAsync(key.Manifest, encoded, cancellation).ConfigureAwait(false);
         request.Complete(source.Size);
         return manifest;
     }
@@ -53,6 +65,7 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
         var (start, last) = (manifest.Chunks[first].Position, manifest.Chunks[first + count - 1]);
         var bytes = destination[..(int)(last.Position + last.Size - start)];
         var suspect = last.Position;
+        await FetchQuota.AcquireAsync(bytes.Length, cancellation).ConfigureAwait(false);
         try
         {
             await store.ReadAsync(key.Log, start, bytes, cancellation).ConfigureAwait(false);
