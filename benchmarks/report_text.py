@@ -127,7 +127,7 @@ without the kernel's socket buffers.""", ""),
 One of three nodes returns without its 512 MiB in eight partitions, while a producer sends 200 requests per second to
 the other two. *Apart* approximates a separate machine: the follower has its logs in memory and the lowest priority.""", """\
 The follower shares the cores and the disk with the other nodes ([profile](internals/profiles.md#catching-up)), and is
-[paced](concepts/replication.md#pacing) by the producer's latency."""),
+[paced](concepts/replication.md#pacing) by the producer's latency. Each p99 is the mean of the per-second values."""),
     "tls": ("TLS", """\
 TLS 1.3 and plaintext on one node, with 64 KiB batches. In *produce* and *consume*, four clients encrypt and decrypt
 outside the measured time. In the other rows they do so on the node's two cores, and use about as much CPU time as it.""", """\

@@ -208,15 +208,26 @@ def recover(c, victim, other, on_start=lambda pid: None):
     for folder in glob.glob(os.path.join(c.data(victim), "lost-*")):
         shutil.rmtree(folder)
     os.sync()
-    alone = wire.latency(other, "steady", 200, 3)
-    c.restart(victim)
-    on_start(c.pid(victim))
-    failovers.until("the first records arrive", lambda: any(map(os.path.getsize, glob.glob(os.path.join(c.data(victim), "lost-*", "*.log")))))
-    with beside(wire.latency, other, "steady", 200, 2) as result:
+    alone = statistics.mean(wire.latency(other, "steady", 200, 1)["p99"] for _ in range(10))
+    with beside(latencies_until_in_sync, other) as result:
+        c.restart(victim)
+        on_start(c.pid(victim))
+        logs = os.path.join(c.data(victim), "lost-*", "*.log")
+        failovers.until("the first records arrive", lambda: any(map(os.path.getsize, glob.glob(logs))))
+        started = time.monotonic()
         seconds = timed(lambda: failovers.until("all replicas are in sync", lambda: failovers.is_whole(other, "lost")))
-        during = result()
+        during = statistics.mean(p99 for ended, p99 in result() if ended > started)
     c.end(victim, signal.SIGTERM)
-    return seconds, alone["p99"], during["p99"]
+    return seconds, alone, during
+
+
+def latencies_until_in_sync(address):
+    """Returns the end time and the p99 of each second. The producer must not stop early, or the rest would be copied unpaced."""
+    seconds = []
+    while not seconds or not failovers.is_whole(address, "lost"):
+        p99 = wire.latency(address, "steady", 200, 1)["p99"]
+        seconds.append((time.monotonic(), p99))
+    return seconds
 
 
 def give_way(pid):
