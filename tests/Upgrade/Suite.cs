@@ -18,6 +18,7 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private const string ShareFeature = "share.version";
     private const short NewestShareLevel = 2;
     private const string MirrorFeature = "mirror.version";
+    private const string TieringFeature = "tiering.version";
 
     /// <summary>Whatever is another after so long stays so.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
@@ -56,8 +57,11 @@ internal sealed class Suite(string program, string work, CheckReport report)
         Raise(nodes, Feature, Newest); // too early: it is refused, or an earlier version says yes to what it does not know, and nothing comes of it
         if (release is { Level: Newest, HasLinks: false })
         {
-            var (isDone, output) = Raise(nodes, MirrorFeature, 1);
-            report.Add($"{MirrorFeature} is not raised while an earlier version runs", !isDone, output);
+            foreach (var feature in new[] { MirrorFeature, TieringFeature })
+            {
+                var (isDone, output) = Raise(nodes, feature, 1);
+                report.Add($"{feature} is not raised while an earlier version runs", !isDone, output);
+            }
         }
 
         Roll(nodes, load, "later", program, 3);
@@ -123,7 +127,7 @@ internal sealed class Suite(string program, string work, CheckReport report)
         await LevelIsAsync(nodes, release.Level);
         if (!release.HasLinks)
         {
-            EnableLinks(nodes);
+            EnableLinksAndTiering(nodes);
         }
 
         if (release.Level == Newest)
@@ -140,12 +144,14 @@ internal sealed class Suite(string program, string work, CheckReport report)
         await LevelIsAsync(nodes, Newest);
     }
 
-    private void EnableLinks(Nodes nodes)
+    private void EnableLinksAndTiering(Nodes nodes)
     {
         var (isCreated, rejection) = CreateLink(nodes, source: nodes);
         report.Add($"links wait for {MirrorFeature}", !isCreated && rejection.Contains(MirrorFeature, StringComparison.Ordinal), rejection);
         var (isDone, output) = Raise(nodes, MirrorFeature, 1);
         report.Add($"{MirrorFeature} is raised", isDone, output);
+        (isDone, output) = Raise(nodes, TieringFeature, 1);
+        report.Add($"{TieringFeature} is raised", isDone, output);
     }
 
     /// <summary>An upgraded cluster mirrors a new one, retains the link through a restart, and can no longer lower the level.</summary>
