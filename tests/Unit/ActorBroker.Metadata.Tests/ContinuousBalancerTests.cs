@@ -39,6 +39,20 @@ public sealed class ContinuousBalancerTests
     }
 
     [Fact]
+    public void Replicas_of_two_unregistered_brokers_are_rebuilt_one_at_a_time()
+    {
+        controller.Do<VerdictReply>(new UnregisterBroker(new NodeId(2)));
+        controller.Do<VerdictReply>(new UnregisterBroker(new NodeId(3)));
+
+        Assert.Single(Run(minutes: 16));
+        controller.ProposeIsr([1, Target]);
+        Assert.Single(Run(minutes: 1));
+        controller.ProposeIsr([1, 4, 5]);
+
+        Assert.Equal([1, 4, 5], controller.Partition().Replicas.Select(static id => id.Value).Order());
+    }
+
+    [Fact]
     public void Nothing_moves_by_default()
     {
         options = new();

@@ -48,7 +48,7 @@ internal static class Assignments
     /// <summary>Replicas of new partitions: as <see cref="Check"/>, and somebody has to lead them.</summary>
     public static Verdict CheckNew(ClusterImage image, IReadOnlyList<ImmutableArray<NodeId>> assignments, int firstPartition, int replication)
     {
-        var verdict = Check(image, assignments, replication);
+        var verdict = Check(image, assignments, replication, current: []);
         verdict = verdict.IsOk ? BrokerModeRules.CheckTargets(image, assignments.SelectMany(static replicas => replicas)) : verdict;
         for (var i = 0; i < assignments.Count && verdict.IsOk; i++)
         {
@@ -72,7 +72,9 @@ internal static class Assignments
     }
 
     /// <summary>Replicas that somebody names: each a broker that is registered, each once, and as many in every partition.</summary>
-    public static Verdict Check(ClusterImage image, IEnumerable<ImmutableArray<NodeId>> assignments, int replication)
+    /// <param name="current">The partition's replicas. They may stay on unregistered brokers, to be replaced one at a time.</param>
+    public static Verdict Check(
+        ClusterImage image, IEnumerable<ImmutableArray<NodeId>> assignments, int replication, ImmutableArray<NodeId> current)
     {
         foreach (var replicas in assignments)
         {
@@ -86,7 +88,7 @@ internal static class Assignments
                 return new Verdict(MetadataError.InvalidReplicaAssignment, $"The manual partition assignment includes the same broker twice: {string.Join(',', replicas)}.");
             }
 
-            var unknown = replicas.Where(id => !image.Brokers.ContainsKey(id)).ToList();
+            var unknown = replicas.Where(id => !image.Brokers.ContainsKey(id) && !current.Contains(id)).ToList();
             if (unknown.Count > 0)
             {
                 return new Verdict(MetadataError.InvalidReplicaAssignment,

@@ -49,7 +49,7 @@ internal sealed class ReassignmentDecisions(PartitionRules partitions)
 
     private Verdict TryMove(Draft draft, TopicImage topic, PartitionImage partition, ImmutableArray<NodeId> target, bool allowFactorChange)
     {
-        var verdict = Assignments.Check(draft.Image, [target], target.Length);
+        var verdict = Assignments.Check(draft.Image, [target], target.Length, partition.Replicas);
         verdict = verdict.IsOk ? BrokerModeRules.CheckTargets(draft.Image, target.Except(partition.Replicas)) : verdict;
         if (!verdict.IsOk)
         {
