@@ -131,5 +131,6 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
     private async Task<Dictionary<string, int>> ReadMinIsrAsync(IEnumerable<string> topics, CancellationToken cancellation) =>
         (await admin.DescribeConfigsAsync(topics.Distinct().Select(ConfigResource.Topic), ["min.insync.replicas"], false, cancellation))
         .Where(static topic => topic.Entries is [{ Value: not null }])
-        .ToDictionary(static topic => topic.Resource.Name, static topic => int.Parse(topic.Entries[0].Value!, CultureInfo.InvariantCulture));
+        .ToDictionary(
+            static topic => topic.Resource.Name, static topic => int.Parse(topic.Entries[0].Value!, CultureInfo.InvariantCulture));
 }

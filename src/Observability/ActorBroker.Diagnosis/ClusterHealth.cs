@@ -95,7 +95,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         {
             yield return alive.Contains(broker.Key) ? Lagging(broker.Key, [.. broker]) : Finding.Problem(
                 $"broker {broker.Key} is down: {broker.Count()} partition(s) are under-replicated, including {broker.First()}",
-                $"Start broker {broker.Key}, or move its replicas to other brokers with actorbroker reassign");
+                $"Start broker {broker.Key}, or remove it with actorbroker cluster --decommission --id {broker.Key}");
         }
     }
 
@@ -142,7 +142,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var found = least > count
             ? Finding.Problem(
                 $"writes to {topic.Name} with acks=all are rejected: it has {count} replica(s), but {Least} is {least}",
-                "Lower the setting, or add replicas with actorbroker reassign")
+                "Lower the setting, or add replicas with actorbroker topics --alter --replication-factor")
             : blocked > 0
             ? Finding.Problem(
                 $"{blocked} partition(s) of {topic.Name} cannot be written to with acks=all: fewer than {least} replicas are in sync "

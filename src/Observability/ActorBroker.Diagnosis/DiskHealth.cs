@@ -33,7 +33,7 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
                     $"the disk of {directory.Path} on broker {directory.BrokerId} is projected to be full by "
                     + $"{Date(time.GetUtcNow() + left.Value)}: {Megabytes(directory.UsableBytes)} MB are free, and "
                     + $"{Megabytes(bytesPerSecond * Window.TotalSeconds)} MB were written in the last hour",
-                    "Reduce topic retention (retention.ms, retention.bytes), or move partitions with actorbroker reassign"));
+                    "Reduce topic retention (retention.ms, retention.bytes), or move partitions with actorbroker cluster --rebalance"));
             }
         }
 

@@ -128,7 +128,7 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         Assert.Equal(1, run.ExitCode);
         Assert.Contains(
             "PROBLEM  Writes to strict with acks=all are rejected: it has 1 replica(s), but min.insync.replicas is 2.\n         "
-            + "Lower the setting, or add replicas with actorbroker reassign.\n",
+            + "Lower the setting, or add replicas with actorbroker topics --alter --replication-factor.\n",
             run.Out);
     }
 

@@ -127,6 +127,23 @@ public sealed class BalancingCommandTests
     }
 
     [Fact]
+    public async Task A_running_command_survives_a_restart_of_the_active_controller()
+    {
+        await using var shell = await BalancingShell.StartAsync(3, "1:2,2:1");
+        await shell.HoldMovesAsync();
+        var running = shell.RunAsync("topics --alter --topic orders --replication-factor 3 --max-moves 1");
+        await shell.ExpectMovesAsync(1);
+
+        var controller = shell.Kafka.Nodes[(await shell.Kafka.Admin.DescribeQuorumAsync()).LeaderId - 1];
+        await controller.KillAsync();
+        await controller.StartAsync();
+        await shell.ReleaseMovesAsync();
+
+        Assert.Contains("2 of 2 move(s)", (await running).Error);
+        await shell.ExpectAsync(static all => all.All(static one => one.Isr.Count == 3));
+    }
+
+    [Fact]
     public async Task An_interrupted_operation_resumes_without_repeating_moves()
     {
         await using var shell = await BalancingShell.StartAsync(2, "1,1,1");
@@ -170,7 +187,8 @@ public sealed class BalancingCommandTests
         await using var kafka = await Testing.TestKafka.StartAsync(static options => options
             .User("root", "secret").User("operator", "secret").Topic("hidden", 2)
             .Acl(new AclBinding(AclResource.Cluster, "User:operator", AclOperation.All)).Brokers = 2);
-        await using var admin = new KafkaAdmin(new() { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("operator") });
+        await using var admin = new KafkaAdmin(
+            new() { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("operator") });
         await Eventually.Holds(async () => (await admin.DescribeLogDirsAsync()).All(static directory => directory.Replicas.Count > 0));
 
         var preview = await new ClusterBalancer(admin).PreviewAsync(new(BalanceOperation.Decommission) { Brokers = [2] }, default);

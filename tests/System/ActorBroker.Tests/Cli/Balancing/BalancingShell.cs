@@ -26,7 +26,8 @@ internal sealed class BalancingShell(TestKafka kafka) : IAsyncDisposable
         return run;
     }
 
-    public async Task<JsonNode> JsonAsync(string line, int exitCode = 0) => JsonNode.Parse((await RunAsync($"{line} --json", exitCode)).Out)!;
+    public async Task<JsonNode> JsonAsync(string line, int exitCode = 0) =>
+        JsonNode.Parse((await RunAsync($"{line} --json", exitCode)).Out)!;
 
     public async Task ExpectAsync(Func<IReadOnlyList<PartitionDescription>, bool> condition)
     {

@@ -50,5 +50,6 @@ public sealed class MoveSchedulingTests
 
     private static BalanceMove Move(int partition, int from, int to) => new(new("orders", partition), [from], [to], to, 30, default);
 
-    private static BrokerBalance Broker(int id, long bytes) => new(new BrokerLoad(id) { CapacityBytes = 100 }, new(0, 0, bytes, 0), default);
+    private static BrokerBalance Broker(int id, long bytes) =>
+        new(new BrokerLoad(id) { CapacityBytes = 100 }, new(0, 0, bytes, 0), default);
 }
