@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { balancing } from "./balancing.mjs";
 import { barriers, launch, open, overflow } from "./browser.mjs";
 import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
@@ -199,6 +200,7 @@ async function everything() {
     await part("a connector is created, repaired and deleted", () => connectors(stories));
     await part("SQL queries run, chart and stop", () => sql(stories));
     await part("a cluster link is created, switched and deleted", () => links(stories));
+    await part("a cluster is rebalanced and shrunk", () => balancing(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));

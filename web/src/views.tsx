@@ -48,6 +48,8 @@ const all: readonly View[] = [
     { name: "Share groups", path: "share-groups", key: "s", needs: "/share-groups/{group}", page: later(async () => (await import("./views/ShareGroups")).ShareGroups) },
     { name: "Transactions", path: "transactions", key: "x", needs: "/transactions", page: later(async () => (await import("./views/Transactions")).Transactions) },
     { name: "Nodes", path: "nodes", key: "n", needs: "/nodes", apart: true, page: later(async () => (await import("./views/Nodes")).Nodes) },
+    { name: "Balancing", path: "balancing", key: "b", needs: "/balancing",
+        page: later(async () => (await import("./views/Balancing")).Balancing) },
     { name: "Reassign", path: "reassign", key: "r", needs: "/reassignments", page: later(async () => (await import("./views/Reassign")).Reassign) },
     { name: "Cluster links", path: "links", key: "l", needs: "/links", page: later(async () => (await import("./views/Links")).Links) },
     { name: "Security", path: "security", key: "e", needs: ["/acls", "/users", "/quotas", "/tokens"], apart: true, page: later(async () => (await import("./views/Security")).Security) },

@@ -66,7 +66,7 @@ public sealed class RoomReferencesTests
         ],
         ["Services"] = ["Sql",
             "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
-        ["Console"] = ["Http", "Metadata", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
+        ["Console"] = ["Http", "Balancing", "Metadata", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Client", "Model", "Protocol"],
         ["Balancing"] = ["Client", "Metadata", "Model", "Protocol"],
         ["Configuration"] = ["Hocon", "Model"],

@@ -41,6 +41,77 @@ export interface components {
             allowed: boolean;
             reason: string;
         };
+        BalancingBody: {
+            operation: string;
+            brokers?: null | number[];
+            topic?: null | string;
+            /** Format: int32 */
+            replicationFactor?: null | number;
+            leadersOnly?: null | boolean;
+            allowFewerRacks?: null | boolean;
+            allowOffline?: null | boolean;
+        };
+        BalancingBrokerRow: {
+            /** Format: int32 */
+            id: number;
+            rack: null | string;
+            before: components["schemas"]["BrokerTotals"];
+            after: components["schemas"]["BrokerTotals"];
+        };
+        BalancingCancellation: {
+            /** Format: int32 */
+            revertedMoves: number;
+        };
+        BalancingJobView: {
+            request: components["schemas"]["BalancingBody"];
+            state: string;
+            /** Format: int32 */
+            doneMoves: number;
+            /** Format: int32 */
+            totalMoves: number;
+            /** Format: int64 */
+            doneBytes: number;
+            /** Format: int64 */
+            totalBytes: number;
+            /** Format: int64 */
+            timeLeftMs: null | number;
+            notes: string[];
+        };
+        BalancingMoveRow: {
+            topic: string;
+            /** Format: int32 */
+            partition: number;
+            from: number[];
+            to: number[];
+            /** Format: int64 */
+            bytes: number;
+            reason: string;
+        };
+        BalancingOverview: {
+            draining: number[];
+            maintenance: number[];
+            job: null | components["schemas"]["BalancingJobView"];
+        };
+        BalancingPlanView: {
+            brokers: components["schemas"]["BalancingBrokerRow"][];
+            moves: components["schemas"]["BalancingMoveRow"][];
+            /** Format: int64 */
+            bytes: number;
+            refusals: string[];
+            warnings: string[];
+            /** Format: int32 */
+            running: number;
+        };
+        BrokerTotals: {
+            /** Format: int32 */
+            replicas?: number;
+            /** Format: int32 */
+            leaders?: number;
+            /** Format: int64 */
+            bytes?: number;
+            /** Format: int64 */
+            bytesPerSecond?: number;
+        };
         ClientFigures: {
             instanceId: string;
             clientId: string;
@@ -64,6 +135,8 @@ export interface components {
             };
             topics: components["schemas"]["MirrorTopicDescription"][];
             warnings: string[];
+            /** Format: int64 */
+            producerIdFloor?: number;
         };
         ClusterLinkResult: {
             topics: string[];

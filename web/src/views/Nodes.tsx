@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { has, query } from "../api/client";
 import { useApi } from "../api/hooks";
 import type { History, Node } from "../api/types";
-import { parts, route } from "../router";
+import { go, parts, route } from "../router";
 import { Chart } from "../ui/Chart";
 import { bytes, count, duration, none, plural, share, time } from "../ui/format";
 import { Facts, Meter, Page, Section, Show, Tabs, Tag } from "../ui/parts";
@@ -17,10 +17,13 @@ const stateOf = (node: Node): JSX.Element =>
 
 const percent = (value: number | null): string => (value === null ? none : `${value < 10 ? value.toFixed(1) : Math.round(value)} %`);
 
+const balancing = (label: string, operation: string, nodes?: string) => has("POST", "/balancing")
+    && <button type="button" onClick={() => go(route("balancing", operation) + query({ nodes }))}>{label}</button>;
+
 function List(): JSX.Element {
     const loaded = useApi<Node[]>("/nodes", 5000);
     return (
-        <Page title="Nodes">
+        <Page title="Nodes" actions={balancing("Rebalance", "rebalance")}>
             <Show of={loaded}>{(nodes) => <Table label="Nodes" rows={nodes} columns={columns} rowKey={(node) => String(node.id)} sort="id" />}</Show>
         </Page>
     );
@@ -46,8 +49,10 @@ const columns: Column<Node>[] = [
 function One({ id }: { id: string }): JSX.Element {
     const loaded = useApi<Node>(route("nodes", id), 5000);
     const configs = parts.value[2] === "configs";
+    const actions = loaded.data?.roles.includes("broker")
+        && <>{balancing("Maintenance", "maintenance", id)}{balancing("Decommission", "decommission", id)}</>;
     return (
-        <Page title={`Node ${id}`} under={<a href="/nodes">Nodes</a>}>
+        <Page title={`Node ${id}`} under={<a href="/nodes">Nodes</a>} actions={actions}>
             {has("GET", "/configs") && <Tabs label="Node sections" now={configs ? "configs" : "now"} tabs={[{ id: "now", name: "Status", link: route("nodes", id) }, { id: "configs", name: "Configs", link: route("nodes", id, "configs") }]} />}
             {configs ? <Configs type="broker" name={id} /> : <Show of={loaded}>{(node) => <Details node={node} />}</Show>}
         </Page>

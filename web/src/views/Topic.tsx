@@ -4,7 +4,7 @@ import { changePartitions, has, query, request } from "../api/client";
 import { useApi } from "../api/hooks";
 import { useMirrors } from "../api/links";
 import type { History, Partition, Producer, Topic as Answer } from "../api/types";
-import { parts, route } from "../router";
+import { go, parts, route } from "../router";
 import { Chart } from "../ui/Chart";
 import { ago, bytes, count, none, plural, time } from "../ui/format";
 import { ActionDialog, DeleteDialog, Facts, Field, Page, Section, Show, Tabs, Tag } from "../ui/parts";
@@ -30,6 +30,9 @@ export function Topic({ name }: { name: string }): JSX.Element {
         <>
             {!mirror && has("POST", "/topics/{topic}/partitions")
                 && <button type="button" onClick={() => setDialog("partitions")}>Add partitions</button>}
+            {has("POST", "/balancing") && (
+                <button type="button" onClick={() => go(`/balancing/replication-factor${query({ topic: name })}`)}>Replication factor</button>
+            )}
             {!mirror && has("POST", "/topics/{topic}/delete-records")
                 && <button type="button" onClick={() => setDialog("records")}>Delete records</button>}
             {has("DELETE", "/topics/{topic}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}

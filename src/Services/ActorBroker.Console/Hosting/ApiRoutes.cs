@@ -5,6 +5,7 @@ using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages;
 using ActorBroker.WebConsole.Security;
 using ActorBroker.WebConsole.Reassignments;
+using ActorBroker.WebConsole.Rebalancing;
 using ActorBroker.WebConsole.Sessions;
 using ActorBroker.WebConsole.Subjects;
 using ActorBroker.WebConsole.Topics;
@@ -34,6 +35,7 @@ internal static class ApiRoutes
         ShareGroupEndpoints.Map(routes);
         TransactionEndpoints.Map(routes);
         ReassignmentEndpoints.Map(routes);
+        new BalancingEndpoints().Map(routes);
         ClusterLinkEndpoints.Map(routes);
         UserEndpoints.Map(routes);
         AclEndpoints.Map(routes);
