@@ -91,7 +91,16 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
                 + $"including {exposed[0].Partition}.");
         }
 
-        return BalancePlanner.VacateLeaders(load);
+        var quorum = await admin.DescribeQuorumAsync(cancellation);
+        if (quorum.Voters.Any(voter => request.Brokers.Contains(voter.NodeId)) && !VoterRemoval.HasMajorityWithout(quorum, stopping))
+        {
+            warnings.Add("Stopping the brokers in maintenance leaves the metadata quorum without a majority.");
+        }
+
+        // Leaders that had to stay on other brokers in maintenance were accepted by an earlier request.
+        var plan = BalancePlanner.VacateLeaders(load);
+        var led = held.Where(partition => request.Brokers.Contains(partition.Leader)).Select(static one => one.Partition).ToHashSet();
+        return plan with { Refusals = [.. plan.Refusals.Where(refusal => led.Contains(refusal.Partition))] };
     }
 
     private async Task<BalancePlan> PlanFactorAsync(CancellationToken cancellation)
