@@ -20,7 +20,8 @@ internal static class PlannerBenchmark
         Measure("80 to 100 brokers, 33,334 topics", Create(80, 1));
         Measure("100 to 90 brokers, 334 topics", Create(100, 100) with
         {
-            Brokers = [.. Brokers.Select(static broker => broker.Id < 90 ? broker : broker with { Availability = BrokerAvailability.Draining })],
+            Brokers = [.. Brokers.Select(static broker =>
+                broker.Id < 90 ? broker : broker with { Availability = BrokerAvailability.Draining })],
         });
         return 0;
     }

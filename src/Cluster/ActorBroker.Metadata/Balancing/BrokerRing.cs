@@ -18,7 +18,8 @@ internal sealed class BrokerRing(IReadOnlyList<BrokerLoad> brokers)
         // The followers' distance from the leader changes with every round, so that a failed broker's load spreads widely.
         var (round, leader) = Math.DivRem(position, active.Length);
         var followers = active.Length - 1;
-        var candidates = Enumerable.Range(round, followers).Select(step => active[(leader + 1 + (step % followers)) % active.Length]).ToList();
+        var candidates = Enumerable.Range(round, followers)
+            .Select(step => active[(leader + 1 + (step % followers)) % active.Length]).ToList();
         List<BrokerLoad> chosen = [active[leader]];
         while (chosen.Count < factor && candidates.Count > 0)
         {

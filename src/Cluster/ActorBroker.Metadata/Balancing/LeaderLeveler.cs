@@ -23,7 +23,8 @@ internal sealed class LeaderLeveler
         topicLeaders = Array.ConvertAll(layout.Topics, _ => new int[leaders.Length]);
         Array.ForEach(layout.Partitions, partition => Count(partition, 1));
         movable = Array.FindAll(layout.Partitions, static partition => partition.IsMovable && partition.CanBeLedBy(partition.Replicas[0]));
-        var mean = layout.Brokers.Where(static broker => broker.IsActive).Select(broker => traffic[broker.Index]).DefaultIfEmpty().Average();
+        var mean = layout.Brokers.Where(static broker => broker.IsActive)
+            .Select(broker => traffic[broker.Index]).DefaultIfEmpty().Average();
         share = FairShare.Of(mean, 2 * layout.Options.Tolerance, ToleratedBytesPerSecond);
     }
 
@@ -76,7 +77,8 @@ internal sealed class LeaderLeveler
                     continue;
                 }
 
-                var reason = countGain > 0 ? MoveReason.Leaders : Justify(from, to, partition.Load.BytesPerSecond, SpreadGain(partition, to));
+                var reason =
+                    countGain > 0 ? MoveReason.Leaders : Justify(from, to, partition.Load.BytesPerSecond, SpreadGain(partition, to));
                 if (reason is not null)
                 {
                     Transfer(partition, to, reason.Value);
@@ -149,7 +151,8 @@ internal sealed class LeaderLeveler
     private bool SwapAll()
     {
         var offers = movable
-            .SelectMany(static partition => partition.Replicas.Skip(1).Where(partition.CanBeLedBy), static (partition, to) => (partition, to))
+            .SelectMany(static partition => partition.Replicas.Skip(1).Where(partition.CanBeLedBy),
+                static (partition, to) => (partition, to))
             .ToLookup(static offer => (From: offer.partition.Replicas[0].Index, To: offer.to.Index), static offer => offer.partition);
         var changed = false;
         foreach (var offered in offers)

@@ -140,7 +140,8 @@ internal sealed class ReplicaLeveler
         return true;
     }
 
-    private static bool Serves(MoveReason goal, WorkingPartition partition, WorkingBroker from, WorkingBroker to) => goal == MoveReason.DiskUse
+    private static bool Serves(MoveReason goal, WorkingPartition partition, WorkingBroker from, WorkingBroker to) =>
+        goal == MoveReason.DiskUse
         ? DiskGain(from, to, partition.Weight) > partition.Weight / MaxBytesPerGain
         : partition.SpreadGain(from, to) >= 0 && DiskGain(from, to, partition.Weight) >= 0;
 

@@ -137,7 +137,8 @@ internal sealed class RequiredMoves(WorkingLayout layout)
                 continue;
             }
 
-            var rank = (partition.InRackOf(to, from), partition.TopicReplicas[to.Index], partition.Weight > 0 ? to.Fullness : 0, to.Replicas);
+            var rank =
+                (partition.InRackOf(to, from), partition.TopicReplicas[to.Index], partition.Weight > 0 ? to.Fullness : 0, to.Replicas);
             if (best is null || rank.CompareTo(bestRank) < 0)
             {
                 (best, bestRank) = (to, rank);

@@ -17,7 +17,8 @@ internal sealed class WorkingBroker(BrokerLoad load, int index, int rack, double
     public bool IsLeaving => Load.Availability is BrokerAvailability.Draining or BrokerAvailability.Lost;
 
     /// <summary>Gets or sets the bytes that still fit. Negative on a full broker.</summary>
-    public long FreeBytes { get; set; } = load.CapacityBytes is { } capacity ? (long)(capacity * maxDiskUse) - load.OtherBytes : long.MaxValue;
+    public long FreeBytes { get; set; } =
+        load.CapacityBytes is { } capacity ? (long)(capacity * maxDiskUse) - load.OtherBytes : long.MaxValue;
 
     public int Replicas { get; set; }
 

@@ -141,7 +141,8 @@ internal sealed class WorkingLayout
             {
                 ref var sum = ref totals[byId[id].Index];
                 var led = id == partition.Leader ? 1 : 0;
-                sum = new(sum.Replicas + 1, sum.Leaders + led, sum.Bytes + partition.Bytes, sum.BytesPerSecond + (led * partition.BytesPerSecond));
+                sum = new(
+                    sum.Replicas + 1, sum.Leaders + led, sum.Bytes + partition.Bytes, sum.BytesPerSecond + (led * partition.BytesPerSecond));
             }
         }
 

@@ -34,7 +34,8 @@ internal sealed class BalancingEndpoints
     {
         request.EnsureMayDescribe(AclResourceType.Cluster);
         var preview = await PreviewAsync(request, body);
-        var brokers = preview.Plan.Brokers.Select(static row => new BalancingBrokerRow(row.Broker.Id, row.Broker.Rack, row.Before, row.After));
+        var brokers = preview.Plan.Brokers
+            .Select(static row => new BalancingBrokerRow(row.Broker.Id, row.Broker.Rack, row.Before, row.After));
         var moves = preview.Plan.Moves.Select(static move =>
             new BalancingMoveRow(move.Partition.Topic, move.Partition.Partition, move.From, move.To, move.Bytes, move.Explanation));
         return new([.. brokers], [.. moves], preview.Plan.Bytes, preview.Refusals, preview.Warnings, preview.Running.Count);
@@ -68,7 +69,8 @@ internal sealed class BalancingEndpoints
         var canceled = body.ToRequest();
 
         // A standalone console cannot check permissions. There, another user's job stops when it sees its moves reverted.
-        if (job is { } latest && latest.Overlaps(canceled) && (request.User.Connect is not null || latest.Principal == request.User.Principal))
+        if (job is { } latest && latest.Overlaps(canceled)
+            && (request.User.Connect is not null || latest.Principal == request.User.Principal))
         {
             await latest.StopAsync();
         }

@@ -6,7 +6,9 @@ namespace ActorBroker.Tiering.Restoring;
 /// <summary>Rebuilds a partition's catalog from the complete copies in the store, which can include abandoned ones.</summary>
 internal static class RestoreRules
 {
-    /// <summary>Replays the uploads in their original order. A later upload supersedes conflicting records from its base offset on.</summary>
+    /// <summary>
+    /// Replays the uploads in their original order. A later upload supersedes conflicting records from its base offset on.
+    /// </summary>
     public static RestoredRemoteLog Rebuild(int partition, Offset logStart, IEnumerable<RemoteSegment> copies)
     {
         List<RemoteSegment> chain = [];

@@ -32,7 +32,8 @@ public sealed class BalancingEndpointTests(MovingTests.Cluster nodes) : IClassFi
         await RunAsync(new { operation = "replication-factor", topic = "orders", replicationFactor = 2 });
         await RunAsync(decommission);
 
-        await Eventually.Holds(async () => (await PartitionsAsync()).All(static one => $"{one.GetProperty("replicas")}" is "[2,3]" or "[3,2]"));
+        await Eventually.Holds(async () =>
+            (await PartitionsAsync()).All(static one => $"{one.GetProperty("replicas")}" is "[2,3]" or "[3,2]"));
     }
 
     public void Dispose() => browser.Dispose();

@@ -21,7 +21,8 @@ public sealed class RestoreRulesTests
 
     [Fact]
     public void A_missing_copy_is_a_gap() => Assert.Equal(
-        (new(10), new(19)), Assert.Single(RestoreRules.GapsOf(RestoreRules.Rebuild(0, default, [Copy(0, 10), Copy(20, 30), Copy(30, 40)]))));
+        (new(10), new(19)),
+        Assert.Single(RestoreRules.GapsOf(RestoreRules.Rebuild(0, default, [Copy(0, 10), Copy(20, 30), Copy(30, 40)]))));
 
     private static RemoteSegment Copy(long first, long end, int leader = 0, int epoch = 0) =>
         new(Guid.NewGuid(), new(first), new(end), 100, 0, new(leader), [new(new(epoch), new(first))]);

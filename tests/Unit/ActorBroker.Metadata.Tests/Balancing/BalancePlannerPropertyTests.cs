@@ -52,7 +52,8 @@ public sealed class BalancePlannerPropertyTests
 
         Assert.Subset(leaving, plan.Moves.SelectMany(static move => move.Removed).ToHashSet());
         Assert.Equal(
-            cluster.After(plan.Moves).Partitions.Where(one => leaving.Overlaps(one.Replicas)).Select(static one => one.Partition).ToHashSet(),
+            cluster.After(plan.Moves).Partitions.Where(one => leaving.Overlaps(one.Replicas))
+                .Select(static one => one.Partition).ToHashSet(),
             plan.Refusals.Select(static refusal => refusal.Partition).ToHashSet());
     });
 
@@ -87,7 +88,8 @@ public sealed class BalancePlannerPropertyTests
         Assert.Empty(BalancePlanner.Rebalance(new(Brokers(brokers), topic)).Moves);
     });
 
-    private static void ForSeeds(int count, Action<Random> check) => Assert.All(Enumerable.Range(0, count), seed => check(new Random(seed)));
+    private static void ForSeeds(int count, Action<Random> check) =>
+        Assert.All(Enumerable.Range(0, count), seed => check(new Random(seed)));
 
     private static void AssertEven(IReadOnlyList<BrokerBalance> rows)
     {
@@ -101,7 +103,8 @@ public sealed class BalancePlannerPropertyTests
         Assert.False(partition.IsPinned || partition.Leader < 0);
         Assert.Distinct(move.To);
         Assert.InRange(move.To.Length, Math.Min(factor, move.From.Length), factor);
-        Assert.All(move.Added, id => Assert.True(cluster.Brokers[id - 1] is { Availability: BrokerAvailability.Active, IsCordoned: false }));
+        Assert.All(move.Added, id =>
+            Assert.True(cluster.Brokers[id - 1] is { Availability: BrokerAvailability.Active, IsCordoned: false }));
         Assert.True(Racks(move.To) >= Racks(move.From) - Math.Max(0, move.From.Length - factor));
         Assert.Contains(move.Leader, move.To.Except(partition.OutOfSync));
         Assert.Equal(move.Added.Count() * partition.Bytes, move.Bytes);
