@@ -148,7 +148,7 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
         for (var attempt = 0; attempt < MaxPlans; attempt++)
         {
             ThrowIfRefused(preview);
-            var execution = new PlanExecution(admin, preview, progress => report(progress with
+            var execution = new MoveRunner(admin, preview, progress => report(progress with
             {
                 DoneMoves = moves + progress.DoneMoves,
                 TotalMoves = moves + progress.TotalMoves,

@@ -16,6 +16,19 @@ public sealed class DeclaredNeedsTests
         (ApiKey.IncrementalAlterConfigs, AclOperation.ClusterAction, ResourceType.Cluster), // on Kafka's controllers
     ];
 
+    /// <summary>The permissions of the APIs that Kafka does not have.</summary>
+    private static readonly (ApiKey Api, AclOperation Operation, ResourceType Type)[] OfPrivateApis =
+    [
+        (ClusterLinksApi.Key, AclOperation.Describe, ResourceType.Cluster),
+        (ClusterLinksApi.Key, AclOperation.Alter, ResourceType.Cluster),
+        (ClusterLinksApi.Key, AclOperation.Describe, ResourceType.Topic),
+        (ClusterLinksApi.Key, AclOperation.Read, ResourceType.Topic),
+        (ClusterLinksApi.Key, AclOperation.Delete, ResourceType.Topic),
+        (RestoreTopicApi.Key, AclOperation.Alter, ResourceType.Cluster),
+        (RestoreTopicApi.Key, AclOperation.Create, ResourceType.Cluster),
+        (RestoreTopicApi.Key, AclOperation.Create, ResourceType.Topic),
+    ];
+
     private static readonly IApiHandler[] Handlers =
         [.. typeof(IApiHandler).Assembly.GetTypes()
             .Where(type => type is { IsAbstract: false, IsInterface: false } && type.IsAssignableTo(typeof(IApiHandler)))
@@ -29,6 +42,7 @@ public sealed class DeclaredNeedsTests
             .Select(row => (Api: (ApiKey)short.Parse(row[0]), Operation: Parse<AclOperation>(row[3]), Type: Parse<ResourceType>(row[4])))
             .Append((Api: ApiKey.StreamsGroupTopologyDescriptionUpdate, Operation: AclOperation.Read, Type: ResourceType.Group))
             .Append((Api: ApiKey.UnregisterController, Operation: AclOperation.Alter, Type: ResourceType.Cluster))
+            .Concat(OfPrivateApis)
             .Except(NotNeeded)
             .ToLookup(row => row.Api, row => (row.Operation, row.Type));
 
@@ -44,7 +58,7 @@ public sealed class DeclaredNeedsTests
             [
                 ApiKey.SaslHandshake, ApiKey.WriteTxnMarkers, ApiKey.SaslAuthenticate, ApiKey.DescribeQuorum, ApiKey.InitializeShareGroupState, ApiKey.ReadShareGroupState, ApiKey.WriteShareGroupState, ApiKey.DeleteShareGroupState, ApiKey.ReadShareGroupStateSummary,
             ],
-            Handlers.Select(handler => handler.ApiKey).Where(api => ApiCatalog.CreateResponse(api) is not IThrottledResponse).Order());
+            Handlers.Select(handler => handler.ApiKey).Where(api => PrivateApis.CreateResponse(api) is not IThrottledResponse).Order());
 
     private static T Parse<T>(string name)
         where T : struct, Enum => Enum.Parse<T>(name.Replace("_", "", StringComparison.Ordinal), ignoreCase: true);

@@ -7,7 +7,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Balancing;
 
 /// <summary>Carries out one plan with ordinary reassignments and elections. A step that fails can be repeated.</summary>
-internal sealed class PlanExecution(KafkaAdmin admin, BalancePreview preview, Action<BalanceProgress> report)
+internal sealed class MoveRunner(KafkaAdmin admin, BalancePreview preview, Action<BalanceProgress> report)
 {
     private readonly MoveQueue queue = new(preview.Plan, preview.Request.MaxMoves);
     private readonly Dictionary<TopicPartition, ActiveMove> active = [];
