@@ -20,6 +20,10 @@ internal sealed partial class S3Uploader(AmazonS3Client signer, S3StoreOptions o
     /// <summary>Larger uploads wait for 100 Continue, so that a rejection arrives as an error message and not as a reset.</summary>
     private const int ExpectContinueBytes = 1 << 20;
 
+    /// <summary>S3 expects clients to retry throttling and server errors. The SDK's retries do not cover a presigned request.</summary>
+    private const int MaxRetries = 4;
+    private const int InitialBackoffMs = 200;
+
     private static readonly TimeSpan SignatureLifetime = TimeSpan.FromMinutes(15);
 
     private readonly HttpClient http = new(
@@ -54,17 +58,25 @@ internal sealed partial class S3Uploader(AmazonS3Client signer, S3StoreOptions o
             Headers = { [ChecksumHeader] = checksum },
         }).WaitAsync(cancellation).ConfigureAwait(false);
 
-        using var request = new HttpRequestMessage(HttpMethod.Put, url) { Content = new UploadBody(content) };
-        request.Headers.Add(ChecksumHeader, checksum);
-        request.Headers.ExpectContinue = content.Size > ExpectContinueBytes;
-        using var response = await http.SendAsync(request, cancellation).ConfigureAwait(false);
-        if (!response.IsSuccessStatusCode)
+        for (var retries = 0; ; retries++)
         {
-            var body = await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
-            throw new IOException($"HTTP {(int)response.StatusCode} {string.Join(": ", ErrorFields.Matches(body).Take(2))}");
-        }
+            using var request = new HttpRequestMessage(HttpMethod.Put, url) { Content = new UploadBody(content) };
+            request.Headers.Add(ChecksumHeader, checksum);
+            request.Headers.ExpectContinue = content.Size > ExpectContinueBytes;
+            using var response = await http.SendAsync(request, cancellation).ConfigureAwait(false);
+            if (response.IsSuccessStatusCode)
+            {
+                return response.Headers.TryGetValues(ChecksumHeader, out var confirmed) && confirmed.Contains(checksum);
+            }
 
-        return response.Headers.TryGetValues(ChecksumHeader, out var confirmed) && confirmed.Contains(checksum);
+            if (retries == MaxRetries || (int)response.StatusCode is not (429 or 500 or 502 or 503 or 504))
+            {
+                var body = await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
+                throw new IOException($"HTTP {(int)response.StatusCode} {string.Join(": ", ErrorFields.Matches(body).Take(2))}");
+            }
+
+            await Task.Delay(InitialBackoffMs << retries, cancellation).ConfigureAwait(false);
+        }
     }
 
     public void Dispose() => http.Dispose();

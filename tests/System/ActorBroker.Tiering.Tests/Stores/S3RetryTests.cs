@@ -1,0 +1,40 @@
+using System.Net;
+using ActorBroker.Model.Options;
+using ActorBroker.Tiering.Stores;
+
+namespace ActorBroker.Tiering.Tests.Stores;
+
+/// <summary>Uses a scripted server, because a real one cannot be made to fail a chosen request.</summary>
+public sealed class S3RetryTests
+{
+    [Theory]
+    [InlineData(500, 503, 200)]
+    [InlineData(429, 403)]
+    [InlineData(500, 500, 500, 500, 500)]
+    public async Task An_upload_retries_transient_errors_a_few_times(params int[] statuses)
+    {
+        const string Checksum = "x-amz-checksum-crc32c";
+        var url = $"http://127.0.0.1:{FreePorts.One()}/";
+        using var server = new HttpListener { Prefixes = { url } };
+        server.Start();
+        var options = new S3StoreOptions("records", "", "us-east-1") { Endpoint = new(url), AccessKey = new("a"), SecretKey = new("b") };
+        using var store = ObjectStores.Open(new() { S3 = options });
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+
+        var upload = store.PutAsync("t/x", ObjectContent.Of([7]), deadline.Token);
+        foreach (var status in statuses)
+        {
+            var next = server.GetContextAsync();
+            Assert.Same(next, await Task.WhenAny(next, upload));
+            var call = await next;
+            Assert.Equal(7, call.Request.InputStream.ReadByte());
+            call.Response.StatusCode = status;
+            call.Response.KeepAlive = false;
+            call.Response.Headers[Checksum] = call.Request.Headers[Checksum];
+            call.Response.Close();
+        }
+
+        var error = await Record.ExceptionAsync(() => upload);
+        Assert.Equal(statuses[^1] == 200 ? null : $"HTTP {statuses[^1]} ", error?.Message);
+    }
+}
