@@ -24,10 +24,12 @@ internal sealed class BatchReader(Partition partition, ReadIsolation isolation)
     /// <exception cref="RemoteReadException">The remote batches are unavailable.</exception>
     public async Task<ReplicaError> ReadAsync(Offset from, Visitor visit)
     {
-        var read = await partition.ReadAsync(from, ReadBytes, isolation, CancellationToken.None).ConfigureAwait(false);
-        return read is { IsRemote: true, Error: not ReplicaError.None }
+        // In a debug build, awaiting the result itself needs a reference to Storage (CS0012).
+        var reading = partition.ReadAsync(from, ReadBytes, isolation, CancellationToken.None).AsTask();
+        await ((Task)reading).ConfigureAwait(false);
+        return reading.Result.IsRemote && reading.Result.Error != ReplicaError.None
             ? throw new RemoteReadException($"Failed to read offset {from} of {partition.Id} from the remote store.")
-            : Visit(read, visit);
+            : Visit(reading.Result, visit);
     }
 
     private static ReplicaError Visit(in PartitionRead read, Visitor visit)

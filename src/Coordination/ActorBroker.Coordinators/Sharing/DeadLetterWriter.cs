@@ -65,7 +65,14 @@ internal sealed class DeadLetterWriter(
     /// <summary>The batches from the one that holds the offset on; null when they cannot be read.</summary>
     private static async Task<byte[]?> ReadFromAsync(Partition source, Offset first)
     {
-        var read = await source.ReadAsync(first, ReadBytes, ReadIsolation.HighWatermark, CancellationToken.None).ConfigureAwait(false);
+        // In a debug build, awaiting the result itself needs a reference to Storage (CS0012).
+        var reading = source.ReadAsync(first, ReadBytes, ReadIsolation.HighWatermark, CancellationToken.None).AsTask();
+        await ((Task)reading).ConfigureAwait(false);
+        return BytesOf(reading.Result);
+    }
+
+    private static byte[]? BytesOf(PartitionRead read)
+    {
         if (read.Error != ReplicaError.None)
         {
             return null;
