@@ -31,7 +31,6 @@ public static class ListeningSocket
             // The runtime sets SO_REUSEADDR itself on Unix, so that a restart need not wait for old connections. Setting ReuseAddress here would also
             // set SO_REUSEPORT, and two brokers could share the port.
             socket.Bind(address);
-            TcpPacing.TurnOffForLoopback(socket, address.Address);
             socket.Listen(backlog);
             return socket;
         }

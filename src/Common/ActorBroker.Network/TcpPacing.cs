@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace ActorBroker.Network;
 
 /// <summary>
-/// Where Linux's congestion control is BBR, a timer spaces the segments of each connection so that they fill no queue on their way. The loopback has no such queue: the timers cost more than
-/// the segments, and the rate that BBR finds is half of what is possible. See docs/decisions/0023-no-pacing-on-the-loopback.md.
+/// Lets an application turn off BBR's pacing on its own loopback sockets. Retained for compatibility: the broker and the client
+/// use the operating system's congestion control.
 /// </summary>
 public static class TcpPacing
 {

@@ -1,9 +1,7 @@
-using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using ActorBroker.Model;
-using ActorBroker.Network;
 
 namespace ActorBroker.Links;
 
@@ -27,11 +25,6 @@ internal static partial class Sockets
     public static void Connect(Socket socket, string host, int port, TimeSpan limit)
     {
         using var timer = new Timer(static socket => ((Socket)socket!).Dispose(), socket, limit, Timeout.InfiniteTimeSpan);
-        if (IPAddress.TryParse(host, out var address))
-        {
-            TcpPacing.TurnOffForLoopback(socket, address);
-        }
-
         socket.Connect(host, port);
 
         // Where nobody listens at a port of this machine, a connection to it may be given that port for its own end, and meet itself.

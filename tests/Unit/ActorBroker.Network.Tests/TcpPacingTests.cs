@@ -29,7 +29,7 @@ public sealed class TcpPacingTests
     }
 
     [Fact]
-    public async Task Connections_that_a_listener_on_the_loopback_accepts_are_not_paced()
+    public async Task Loopback_listeners_keep_the_congestion_control_of_the_OS()
     {
         using var listener = ListeningSocket.Open(new HostPort("127.0.0.1", 0), backlog: 1);
         using var client = new TcpClient();
@@ -37,7 +37,7 @@ public sealed class TcpPacingTests
 
         using var accepted = await listener.AcceptAsync();
 
-        Assert.NotEqual("bbr", CongestionControl(accepted));
+        Assert.Equal(CongestionControl(client.Client), CongestionControl(accepted));
     }
 
     private static string? CongestionControl(Socket socket)

@@ -49,7 +49,6 @@ internal static class Dialer
             }
             else
             {
-                TcpPacing.TurnOffForLoopback(socket, ip);
                 socket.Connect(new IPEndPoint(ip, address.Port));
             }
 
