@@ -79,9 +79,25 @@ public sealed class FetchSessionCacheTests
         Assert.True(Keeps(cache, cache.Open(Alice, false)!, 0, 3));
     }
 
+    [Fact]
+    public void Eviction_wakes_and_detaches_the_waiting_fetch()
+    {
+        var cache = new FetchSessionCache(1, 100, time);
+        var partitions = cache.Open(Alice, false)!.Partitions;
+        var isWoken = false;
+        Action wake = () => isWoken = true;
+        partitions.Attach(wake);
+
+        time.Now += TimeSpan.FromMinutes(3);
+        cache.Open(Alice, false);
+
+        Assert.Equal((true, false), (isWoken, partitions.IsAttached(wake)));
+    }
+
     private static bool Keeps(FetchSessionCache cache, FetchSession session, int from, int count)
     {
-        session.Update(Enumerable.Range(from, count).Select(index => new FetchTarget { Topic = "t", TopicId = Model.TopicId.Zero, Partition = index }), []);
+        session.Partitions.Update(
+            Enumerable.Range(from, count).Select(index => new FetchTarget { Topic = "t", TopicId = Model.TopicId.Zero, Partition = index }), []);
         return cache.TryKeep(session);
     }
 

@@ -17,6 +17,9 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     /// </summary>
     internal string[] ProtectedTopics { get; init; } = [];
 
+    /// <summary>Gets the current ACLs. Decisions change only when this object is replaced.</summary>
+    internal AclTable Acls => acls();
+
     public bool Allows(Principal principal, IPAddress host, AclOperation operation, Resource resource)
     {
         var decisions = Current();

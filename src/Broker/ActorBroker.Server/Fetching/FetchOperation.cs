@@ -23,8 +23,13 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
     private readonly FetchSessionCache sessions;
     private readonly FetchSession? session;
     private readonly bool incremental;
-    private readonly List<FetchTarget> targets;
     private readonly FetchReader reader;
+    private readonly Action wake;
+    private List<FetchTarget> targets;
+
+    /// <summary>The source of the targets while this is the latest incremental fetch of an open session; otherwise null.</summary>
+    private SessionPartitions? tracked;
+
     private WaitingFetch? waiting;
     private Timer? deadline;
     private CancellationTokenRegistration stopping;
@@ -42,6 +47,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         this.session = session;
         this.incremental = incremental;
         this.targets = targets;
+        wake = Wake;
         reader = new FetchReader(broker, context, request);
         // More than a response may hold would never come together.
         minBytes = Math.Min(request.MinBytes, reader.MaxBytes);
@@ -50,22 +56,16 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
     /// <summary>Answers at once when it can, else parks.</summary>
     public void Start()
     {
-        // A session often has many partitions without news. To park it beforehand costs a quarter of a look at them, and saves a whole one when it has to wait.
-        if (incremental && request.MaxWaitMs > 0 && FindPartitions() is { Count: > 0 } all && all.Count == targets.Count)
+        if (incremental && session is not null)
         {
-            Park(all);
-            return;
+            tracked = session.Partitions;
+            lock (tracked.Gate)
+            {
+                tracked.Attach(wake);
+            }
         }
 
-        var read = reader.Read(targets);
-        if ((request.MaxWaitMs <= 0 && !read.AwaitsStore) || targets.Count == 0 || read.Satisfies(minBytes))
-        {
-            Respond(read);
-            return;
-        }
-
-        read.Release();
-        Park(FindPartitions());
+        Evaluate();
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -92,33 +92,17 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         stopping.Unregister();
     }
 
-    private List<Partition> FindPartitions()
-    {
-        var partitions = new List<Partition>(targets.Count);
-        foreach (var target in targets)
-        {
-            if (target.Topic is { } topic && broker.Partitions.Find(topic, target.Partition) is { } partition)
-            {
-                partitions.Add(partition);
-            }
-        }
-
-        return partitions;
-    }
-
-    private void Park(List<Partition> partitions)
+    private WaitingFetch Park()
     {
         // Nothing of the request points into its frame: a parked fetch should not pin network memory.
         context.ReleaseBuffer();
-        waiting = broker.Purgatory.Enter(partitions, Wake);
 
         // A connection whose client is gone is noticed when its answer is sent: nobody waits longer than a connection may be idle.
         var longestMs = broker.Options.Limits.ConnectionsMaxIdleMs;
         var waitMs = longestMs < 0 ? request.MaxWaitMs : Math.Min(request.MaxWaitMs, longestMs);
         deadline = new Timer(static operation => ((FetchOperation)operation!).Expire(), this, Math.Max(0, waitMs), Timeout.Infinite);
         stopping = context.Connection.Stopping.UnsafeRegister(static operation => ((FetchOperation)operation!).Expire(), this);
-        // What came before this was not counted.
-        Evaluate();
+        return broker.Purgatory.Enter([], wake);
     }
 
     private void Expire()
@@ -148,24 +132,10 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
     {
         while (true)
         {
-            if (expired || context.Connection.IsClosed || waiting!.HasEnough)
+            if ((session is null ? TryFinish() : TryFinishInSession(session.Partitions)) is { } response)
             {
-                waiting!.BeginLook();
-                var read = reader.Read(targets);
-                if (context.Connection.IsClosed || read.Satisfies(minBytes) || (expired && !TryExtend(read)))
-                {
-                    Volatile.Write(ref state, Done);
-                    Dispose();
-                    Respond(read);
-                    return;
-                }
-
-                read.Release();
-                waiting.Await(Math.Max(1, minBytes - read.Bytes));
-            }
-            else
-            {
-                waiting.AwaitRest();
+                context.Complete(response);
+                return;
             }
 
             if (Interlocked.CompareExchange(ref state, Parked, Evaluating) == Evaluating)
@@ -173,9 +143,64 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
                 return;
             }
 
-            Volatile.Write(ref state, Evaluating);
+            Interlocked.Exchange(ref state, Evaluating);
         }
     }
+
+    private FetchResponse? TryFinishInSession(SessionPartitions partitions)
+    {
+        lock (partitions.Gate)
+        {
+            if (tracked is null || partitions.IsAttached(wake))
+            {
+                return TryFinish();
+            }
+
+            // The session has ended, or its client has reconnected and sent the next fetch. This one must not consume that fetch's changes.
+            (tracked, targets) = (null, partitions.CopyAll());
+            return TryFinish(mustRead: true);
+        }
+    }
+
+    /// <summary>Returns the response, or null after arranging to be woken.</summary>
+    private FetchResponse? TryFinish(bool mustRead = false)
+    {
+        tracked?.CollectChanges(waiting);
+        if (!mustRead && !expired && !context.Connection.IsClosed && waiting is { HasEnough: false })
+        {
+            waiting.AwaitRest();
+            return null;
+        }
+
+        targets = tracked?.GetActive(reader.GetConditions()) ?? targets;
+        var read = reader.Read(targets);
+        if (read.Satisfies(minBytes) || !MayWait(read))
+        {
+            Volatile.Write(ref state, Done);
+            Dispose();
+            tracked?.Attach(null);
+            return CreateResponse(read);
+        }
+
+        tracked?.Settle(targets, read);
+        read.Release();
+        waiting ??= Park();
+        waiting.Clear();
+        foreach (var target in targets)
+        {
+            if (target is { Subscription: null, Source: { } source })
+            {
+                waiting.Add(source, target.Seen);
+            }
+        }
+
+        waiting.Await(Math.Max(1, minBytes - read.Bytes));
+        return null;
+    }
+
+    private bool MayWait(FetchRead read) => !context.Connection.IsClosed && (waiting is null
+        ? (request.MaxWaitMs > 0 || read.AwaitsStore) && (tracked?.Count ?? targets.Count) > 0
+        : !expired || TryExtend(read));
 
     /// <summary>Waits longer for the remote store than the client would wait for new records (KIP-1018).</summary>
     private bool TryExtend(FetchRead read)
@@ -191,20 +216,21 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         return !context.Connection.Stopping.IsCancellationRequested;
     }
 
-    private void Respond(FetchRead read)
+    private FetchResponse CreateResponse(FetchRead read)
     {
         var response = new FetchResponse { SessionId = session?.Id ?? FetchSessionCache.NoSession };
         FetchResponse.FetchableTopicResponse? topic = null;
+        var rotated = incremental ? tracked : session?.Partitions;
         for (var i = 0; i < targets.Count; i++)
         {
             var (target, data) = (targets[i], read.Partitions[i]);
             Count(target, data);
-            if (incremental && !IsNews(target, data))
+            if (data is null || (incremental && !target.MustReport(data)))
             {
                 continue;
             }
 
-            Remember(target, data);
+            target.Remember(data);
             if (topic is null || topic.TopicId != target.TopicId.Value || topic.Topic != (target.Topic ?? ""))
             {
                 topic = new() { Topic = target.Topic ?? "", TopicId = target.TopicId.Value };
@@ -215,33 +241,35 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             if (data.Records is { Size: > 0 })
             {
                 context.Connection.NoteProgress();
-                session?.MoveToEnd(target);
+                rotated?.MoveToEnd(target);
             }
         }
 
+        tracked?.CountIdlePartitions();
         reader.AddLeaderEndpoints(response);
         if (context.HoldsBack(response))
         {
             read.Release();
-            response = WithoutRecords();
+            return WithoutRecords();
         }
 
-        context.Complete(response);
+        tracked?.Settle(targets, read);
+        return response;
     }
 
-    private static void Count(FetchTarget target, FetchResponse.PartitionData data)
+    private static void Count(FetchTarget target, FetchResponse.PartitionData? data)
     {
-        if (target.Traffic is { } traffic)
+        if (target.Source is { Traffic: var traffic } source)
         {
             traffic.Add(TopicCount.FetchRequests);
-            if (data.ErrorCode != ErrorCode.None)
+            if (data is { ErrorCode: not ErrorCode.None })
             {
                 traffic.Add(TopicCount.FailedFetchRequests);
             }
-            else if (data.Records is { Size: > 0 and var bytes })
+            else if (data?.Records is { Size: > 0 and var bytes })
             {
                 traffic.Add(TopicCount.BytesOut, bytes);
-                target.Consumed?.Add(bytes, Environment.TickCount64);
+                source.Consumed.Add(bytes, Environment.TickCount64);
             }
         }
     }
@@ -252,7 +280,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         if (incremental)
         {
             // It has not heard of any partition what it would have heard.
-            targets.ForEach(static target => target.ToldHighWatermark = -1);
+            tracked?.ForgetReported();
             return new FetchResponse { SessionId = session?.Id ?? FetchSessionCache.NoSession };
         }
 
@@ -263,22 +291,5 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         }
 
         return new FetchResponse { SessionId = FetchSessionCache.NoSession };
-    }
-
-    private static bool IsNews(FetchTarget target, FetchResponse.PartitionData data) =>
-        data.Records is { Size: > 0 }
-        || data.ErrorCode != ErrorCode.None
-        || data.DivergingEpoch.EndOffset >= 0
-        || data.PreferredReadReplica >= 0
-        || target.ToldHighWatermark != data.HighWatermark
-        || target.ToldLastStableOffset != data.LastStableOffset
-        || target.ToldLogStartOffset != data.LogStartOffset;
-
-    private static void Remember(FetchTarget target, FetchResponse.PartitionData data)
-    {
-        // After an error the client must hear of the partition again whatever its state is then.
-        target.ToldHighWatermark = data.ErrorCode == ErrorCode.None ? data.HighWatermark : -1;
-        target.ToldLastStableOffset = data.LastStableOffset;
-        target.ToldLogStartOffset = data.LogStartOffset;
     }
 }

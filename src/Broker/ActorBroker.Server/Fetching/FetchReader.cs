@@ -11,8 +11,8 @@ namespace ActorBroker.Server.Fetching;
 /// <summary>What one look at all partitions of a fetch found. Its records hold files open until released or sent.</summary>
 internal sealed class FetchRead(int count)
 {
-    /// <summary>In the order of the targets.</summary>
-    public List<FetchResponse.PartitionData> Partitions { get; } = new(count);
+    /// <summary>In the order of the targets. Null for a partition of a session that did not have to be read.</summary>
+    public List<FetchResponse.PartitionData?> Partitions { get; } = new(count);
 
     public long Bytes { get; set; }
 
@@ -34,7 +34,7 @@ internal sealed class FetchRead(int count)
     {
         foreach (var partition in Partitions)
         {
-            partition.Records?.Release();
+            partition?.Records?.Release();
         }
     }
 }
@@ -63,13 +63,30 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
     /// <summary>Most bytes of the response, unless its first batch alone is larger.</summary>
     public int MaxBytes { get; } = Math.Min(Math.Min(request.MaxBytes, broker.Options.Limits.FetchMaxBytes), context.MostFetchedAtOnce);
 
+    private bool SelectsReplica =>
+        mayReadFollowers && request.RackId.Length > 0 && broker.Options.Cluster.Replication.ReplicaSelector == ReplicaSelector.RackAware;
+
+    public FetchConditions GetConditions()
+    {
+        var (connection, image) = (context.Connection, broker.Cluster.Image);
+        return new FetchConditions(
+            context.ApiVersion, isolation, connection.Remote.Address, context.GetPermissionsVersion(),
+            SelectsReplica ? (request.RackId, connection.Listener.Name, image.Brokers, image.Topics) : null);
+    }
+
     public FetchRead Read(List<FetchTarget> targets)
     {
         var read = new FetchRead(targets.Count);
         foreach (var target in targets)
         {
-            var left = (int)Math.Max(0, MaxBytes - read.Bytes);
-            var data = ReadOne(target, Math.Min(target.MaxBytes, left), read, out var isRemote);
+            var limit = Math.Min(target.MaxBytes, (int)Math.Max(0, MaxBytes - read.Bytes));
+            if (read.Bytes > 0 && target.StillExceeds(limit))
+            {
+                read.Partitions.Add(null);
+                continue;
+            }
+
+            var data = ReadOne(target, limit, read, out var isRemote);
             read.Bytes += data.Records?.Size ?? 0;
             read.RemoteBytes += isRemote ? data.Records?.Size ?? 0 : 0;
 
@@ -103,9 +120,8 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
     private FetchResponse.PartitionData ReadOne(FetchTarget target, int limit, FetchRead read, out bool isRemote)
     {
         isRemote = false;
-        var error = Find(target, out var partition);
-        target.Traffic = partition?.Traffic;
-        target.Consumed = partition?.Consumed;
+        (target.IsCaughtUp, target.IsReported, target.OversizedBatchBytes) = (false, false, 0);
+        var error = Observe(target, out var partition);
         if (error == ErrorCode.None && context.ApiVersion < FirstVersionWithZstd && partition!.IsZstdTopic)
         {
             error = ErrorCode.UnsupportedCompressionType;
@@ -116,7 +132,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
             return Failed(target, error);
         }
 
-        if (mayReadFollowers && PreferredReplica(target, partition!) is { } preferred && partition!.Offsets is { } offsets)
+        if (PreferredReplica(target, partition!) is { } preferred && partition!.Offsets is { } offsets)
         {
             return Redirected(target, preferred, offsets);
         }
@@ -145,6 +161,8 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
             return Failed(target, found.Error.ToErrorCode());
         }
 
+        target.IsCaughtUp = from >= (isolation == ReadIsolation.Committed ? found.LastStableOffset : found.HighWatermark);
+        target.OversizedBatchBytes = found.OversizedBatchBytes;
         var data = new FetchResponse.PartitionData
         {
             PartitionIndex = target.Partition,
@@ -178,6 +196,22 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         && target.FetchOffset >= partition.HighWatermark.Value
         && broker.PartitionOf(partition.Id.Topic, partition.Id.Partition) is { Replicas.Length: > 1 };
 
+    /// <summary>Finds the replica, and records its change count before checking its state, so that a later wait misses nothing.</summary>
+    private ErrorCode Observe(FetchTarget target, out Partition? partition)
+    {
+        while (true)
+        {
+            var expected = target.Source;
+            target.Seen = expected?.Readable.Total ?? 0;
+            var error = Find(target, out partition);
+            target.Source = partition;
+            if (partition is null || partition == expected)
+            {
+                return error;
+            }
+        }
+    }
+
     private ErrorCode Find(FetchTarget target, out Partition? partition)
     {
         partition = null;
@@ -201,7 +235,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
 
     /// <summary>Another replica that the client should read from, when this node leads the partition; null: this one.</summary>
     private NodeId? PreferredReplica(FetchTarget target, Partition partition) =>
-        request.RackId.Length > 0 && broker.Options.Cluster.Replication.ReplicaSelector == ReplicaSelector.RackAware && partition.IsLeader
+        SelectsReplica && partition.IsLeader
         // Beyond what every in-sync replica holds only the leader can tell what is right.
         && target.FetchOffset >= partition.LogStartOffset.Value && target.FetchOffset <= partition.HighWatermark.Value
         && broker.PartitionOf(partition.Id.Topic, partition.Id.Partition) is { } image

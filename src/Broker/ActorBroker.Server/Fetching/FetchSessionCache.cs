@@ -38,9 +38,11 @@ public sealed class FetchSessionCache(int slots, int maxPartitions, TimeProvider
     internal FetchSession? Open(Principal owner, bool usesTopicIds)
     {
         var now = MonotonicTime.Of(time);
+        FetchSession session;
+        FetchSession? evicted = null;
         lock (gate)
         {
-            if (sessions.Count >= slots && !TryEvict(now))
+            if (sessions.Count >= slots && !TryEvict(now, out evicted))
             {
                 return null;
             }
@@ -51,22 +53,30 @@ public sealed class FetchSessionCache(int slots, int maxPartitions, TimeProvider
                 id = Random.Shared.Next(1, int.MaxValue);
             }
             while (sessions.ContainsKey(id));
-            var session = new FetchSession(owner, id, usesTopicIds) { LastUsedAt = now };
+            session = new FetchSession(owner, id, usesTopicIds) { LastUsedAt = now };
             sessions[id] = session;
-            return session;
         }
+
+        // Closing waits for a read of the session, so it never happens under the cache's lock.
+        evicted?.Partitions.Close();
+        return session;
     }
 
     /// <summary>Ends a session, if it is this client's.</summary>
     internal void Close(Principal owner, int id)
     {
+        FetchSession? session;
         lock (gate)
         {
-            if (sessions.TryGetValue(id, out var session) && session.Owner == owner)
+            if (!sessions.TryGetValue(id, out session) || session.Owner != owner)
             {
-                Remove(id);
+                return;
             }
+
+            Remove(id);
         }
+
+        session.Partitions.Close();
     }
 
     /// <summary>Counts what a session holds after an update; false when that is too much, and the session has ended.</summary>
@@ -79,7 +89,7 @@ public sealed class FetchSessionCache(int slots, int maxPartitions, TimeProvider
                 return false;
             }
 
-            var count = session.Count;
+            var count = session.Partitions.Count;
             var grown = count > session.Counted;
             partitions += count - session.Counted;
             session.Counted = count;
@@ -89,8 +99,10 @@ public sealed class FetchSessionCache(int slots, int maxPartitions, TimeProvider
             }
 
             Remove(session.Id);
-            return false;
         }
+
+        session.Partitions.Close();
+        return false;
     }
 
     /// <summary>The session for an incremental fetch, its epoch moved on; or why there is none.</summary>
@@ -119,9 +131,9 @@ public sealed class FetchSessionCache(int slots, int maxPartitions, TimeProvider
         }
     }
 
-    private bool TryEvict(MonotonicTime now)
+    private bool TryEvict(MonotonicTime now, out FetchSession? oldest)
     {
-        var oldest = sessions.Values.MinBy(session => session.LastUsedAt);
+        oldest = sessions.Values.MinBy(session => session.LastUsedAt);
         return oldest is not null && now - oldest.LastUsedAt > EvictableAfterMs && Remove(oldest.Id);
     }
 

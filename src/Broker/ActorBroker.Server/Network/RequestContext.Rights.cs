@@ -29,6 +29,14 @@ public sealed partial class RequestContext
         return authorizer.Allows(Connection.Principal, Connection.Remote.Address, operation, resource);
     }
 
+    /// <summary>Returns an object that stays the same only as long as the authorizer's decisions do.</summary>
+    internal object? GetPermissionsVersion() => connection.Authorizer switch
+    {
+        null or AllowAllAuthorizer => null,
+        StandardAuthorizer standard => standard.Acls,
+        _ => new object(),
+    };
+
     /// <summary>Tells in the node's log that the client lacks a right.</summary>
     /// <returns>The error that it is to get.</returns>
     public ErrorCode Refuse(AclOperation operation, Resource resource)

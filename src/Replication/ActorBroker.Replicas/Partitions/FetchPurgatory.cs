@@ -25,7 +25,7 @@ public sealed class FetchPurgatory
 public sealed class WaitingFetch : IDisposable
 {
     private readonly FetchPurgatory purgatory;
-    private readonly FetchWait[] waits;
+    private readonly List<PartitionWait> waits = [];
     private readonly Action wake;
     private long missing;
 
@@ -33,10 +33,9 @@ public sealed class WaitingFetch : IDisposable
     {
         this.purgatory = purgatory;
         this.wake = wake;
-        waits = new FetchWait[partitions.Count];
-        for (var i = 0; i < waits.Length; i++)
+        foreach (var partition in partitions)
         {
-            waits[i] = new FetchWait(this, partitions[i].Readable);
+            Add(partition, seen: 0);
         }
     }
 
@@ -82,7 +81,7 @@ public sealed class WaitingFetch : IDisposable
         }
 
         // When all that is left has come, one partition at least has had its part of it.
-        var part = (left + waits.Length - 1) / Math.Max(1, waits.Length);
+        var part = (left + waits.Count - 1) / Math.Max(1, waits.Count);
         foreach (var wait in waits)
         {
             wait.Bytes.Await(wait, wait.Start + part);
@@ -91,13 +90,26 @@ public sealed class WaitingFetch : IDisposable
 
     public void Dispose()
     {
+        Clear();
+        purgatory.Leave();
+    }
+
+    /// <summary>Includes a partition in the next wait.</summary>
+    /// <param name="seen">The partition's <see cref="ReadableBytes.Total"/> before it was last read.</param>
+    internal void Add(Partition partition, long seen) => waits.Add(new PartitionWait(partition.Readable, wake) { Seen = seen });
+
+    internal void Clear()
+    {
         foreach (var wait in waits)
         {
             wait.Bytes.Forget(wait);
         }
 
-        purgatory.Leave();
+        waits.Clear();
     }
 
-    internal void Wake() => wake();
+    private sealed class PartitionWait(ReadableBytes bytes, Action wake) : FetchWait(bytes)
+    {
+        public override void Wake() => wake();
+    }
 }

@@ -10,7 +10,7 @@ public sealed partial class Partition
     /// <summary>Counts what becomes readable, for fetches that wait for it.</summary>
     internal ReadableBytes Readable { get; } = new();
 
-    /// <summary>Whether a fetch waits for more of the partition.</summary>
+    /// <summary>Whether a fetch or a fetch session waits for more of the partition.</summary>
     public bool IsAwaited => Readable.IsAwaited;
 
     public Offset LogStartOffset => Log?.View.LogStartOffset ?? Offset.Unknown;
@@ -69,7 +69,7 @@ public sealed partial class Partition
             {
                 ReadStatus.OffsetOutOfRange => ReadRemote(offsets, from, maxBytes, isolation, atLeastOneBatch),
                 ReadStatus.Corrupt => Damaged(from),
-                _ when result.Slice.IsEmpty => offsets,
+                _ when result.Slice.IsEmpty => offsets with { OversizedBatchBytes = result.OversizedBatchBytes },
                 _ => WithRecords(offsets, view, result.Slice, from, upTo, isolation),
             };
         }

@@ -160,6 +160,11 @@ public sealed partial class Partition
     /// <summary>What the replica is from now on. The replica's alone: nobody else may call this.</summary>
     internal void Publish(PartitionStanding next)
     {
+        if (next.Log != standing.Log)
+        {
+            next.Log?.View.ObserveRevisions(Readable.WakeAll);
+        }
+
         standing = next;
         // Whoever waits for bytes has to look again: at a new leader, an error, another log start.
         Readable.WakeAll();

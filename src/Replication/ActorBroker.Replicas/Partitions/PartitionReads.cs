@@ -34,6 +34,9 @@ public readonly record struct PartitionRead(
     /// <summary>Gets a task that completes when a read without records is worth repeating; null unless they are being loaded.</summary>
     internal Task? Pending { get; init; }
 
+    /// <summary>Gets the size of the first local batch if it exceeded the limit of the read; otherwise 0.</summary>
+    internal int OversizedBatchBytes { get; init; }
+
     public static PartitionRead Failed(ReplicaError error) => new(error, Offset.Unknown, Offset.Unknown, Offset.Unknown, default);
 }
 

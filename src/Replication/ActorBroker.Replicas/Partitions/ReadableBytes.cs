@@ -21,11 +21,11 @@ internal sealed class ReadableBytes
 
     public bool IsAwaited => Volatile.Read(ref nextWake) != long.MaxValue;
 
-    /// <param name="bytes">Null when it is not known how many.</param>
+    /// <param name="bytes">Null when it is not known how many. At least 1 is counted, so that every change moves the total.</param>
     public void Add(long? bytes)
     {
         // A full fence lies between the count, or the log's view before it, and the look at who waits; Await has one the other way round. One of both notices the other.
-        if (Interlocked.Add(ref total, bytes ?? Plenty) >= Volatile.Read(ref nextWake))
+        if (Interlocked.Add(ref total, Math.Max(1, bytes ?? Plenty)) >= Volatile.Read(ref nextWake))
         {
             Wake();
         }
@@ -75,7 +75,7 @@ internal sealed class ReadableBytes
                 if (wait.Count <= now)
                 {
                     Unlink(wait);
-                    wait.Fetch.Wake();
+                    wait.Wake();
                 }
                 else
                 {
@@ -112,10 +112,8 @@ internal sealed class ReadableBytes
 }
 
 /// <summary>A fetch's place with one of its partitions.</summary>
-internal sealed class FetchWait(WaitingFetch fetch, ReadableBytes bytes)
+internal abstract class FetchWait(ReadableBytes bytes)
 {
-    public WaitingFetch Fetch => fetch;
-
     public ReadableBytes Bytes => bytes;
 
     /// <summary>What was counted when the fetch last looked.</summary>
@@ -130,4 +128,7 @@ internal sealed class FetchWait(WaitingFetch fetch, ReadableBytes bytes)
     public FetchWait? Previous { get; set; }
 
     public FetchWait? Next { get; set; }
+
+    /// <summary>Called under the partition's lock, usually on the replica's thread. Must not block.</summary>
+    public abstract void Wake();
 }

@@ -19,7 +19,11 @@ public enum ReadStatus
 }
 
 /// <summary>The answer to a read. Whoever gets it must call <see cref="FileSlice.Release"/> on its slice.</summary>
-public readonly record struct ReadResult(ReadStatus Status, FileSlice Slice);
+public readonly record struct ReadResult(ReadStatus Status, FileSlice Slice)
+{
+    /// <summary>Gets the size of the first batch if it exceeded the limit of the read; otherwise 0.</summary>
+    internal int OversizedBatchBytes { get; init; }
+}
 
 /// <summary>An immutable view of a log, published by its writer. Anybody may read through it on any thread, for as long as they like; segments that
 /// were deleted since are no longer readable.</summary>
@@ -89,6 +93,12 @@ public sealed class LogView
         Enumerable.Range(0, SegmentCount - 1).Select(index => new ClosedSegment(this, log.Damage, index));
 
     private TimestampSearch ByTime(int maxRecordBytes) => new(content, LogStartOffset, maxRecordBytes);
+
+    /// <summary>
+    /// Sets the callback for every later change of the log other than an append or a raised high watermark, such as retention,
+    /// truncation, compaction or a new epoch. Only the writer may set it, and it runs on the writer's thread.
+    /// </summary>
+    internal void ObserveRevisions(Action callback) => log.Revised = callback;
 
     /// <summary>Kafka's answer to OffsetForLeaderEpoch, see <see cref="LeaderEpochCache.EndOffsetFor"/>.</summary>
     public EpochEnd EndOffsetForEpoch(LeaderEpoch epoch) => content.Epochs.EndOffsetFor(epoch, LogEndOffset);
@@ -327,7 +337,7 @@ public sealed class LogView
         }
         if (end <= first.Position)
         {
-            return default;
+            return new ReadResult { OversizedBatchBytes = first.Size > maxBytes ? first.Size : 0 };
         }
 
         var log = content.Segments[segment].Log;

@@ -12,10 +12,26 @@ internal sealed class PublishedLog
 
     public LogView View => Volatile.Read(ref view);
 
+    /// <inheritdoc cref="LogView.ObserveRevisions"/>
+    public Action? Revised { get; set; }
+
     /// <param name="firstUnstableOffset">Where the first transaction begins that is not decided; null when there is none.</param>
     public void Publish(LogContent content, LogBounds offsets, Offset? firstUnstableOffset)
     {
         var stable = firstUnstableOffset is { } unstable ? Offset.Min(unstable, offsets.HighWatermark) : offsets.HighWatermark;
+        var previous = view;
         Volatile.Write(ref view, new LogView(this, content, offsets.Start, offsets.HighWatermark, Offset.Max(stable, offsets.Start)));
+        if (Revised is { } revised && !HasOnlyGrown(previous, view))
+        {
+            revised();
+        }
     }
+
+    private static bool HasOnlyGrown(LogView before, LogView after) =>
+        after.LogStartOffset == before.LogStartOffset
+        && after.LogEndOffset >= before.LogEndOffset
+        && after.Content.Segments == before.Content.Segments
+        && after.LeaderEpochs == before.LeaderEpochs
+        && (ReferenceEquals(after.Content, before.Content) // Only SetHighWatermark reuses the content.
+            || (after.HighWatermark == before.HighWatermark && after.LastStableOffset == before.LastStableOffset));
 }

@@ -46,7 +46,9 @@ internal sealed class ClusterNode : IAsyncDisposable
     private readonly GroupCoordinators groups;
     private readonly Broker broker;
 
-    public ClusterNode(Func<BrokerOptions, BrokerOptions>? configure = null, IAuthorizer? authorizer = null, TimeProvider? time = null)
+    public ClusterNode(
+        Func<BrokerOptions, BrokerOptions>? configure = null, IAuthorizer? authorizer = null, TimeProvider? time = null,
+        TimeSpan? retentionCheck = null)
     {
         var options = new BrokerOptions
         {
@@ -62,8 +64,8 @@ internal sealed class ClusterNode : IAsyncDisposable
         node = system.ActorOf(Props.Create(() => new NodeActor()), "node");
         var controller = Part(Props.Create(() => new ScriptedController(this)), "controller");
         var live = new LiveOptions(Options, cluster);
-        var replication = new ReplicationSettings(new ReplicationStreams(new NoLinks()), ActorRefs.Nobody, new LeaderSettings());
-        var settings = new ReplicaSettings(Self, (image, topic) => Configs.ConfigView.TypedTopic(live, image, topic), TimeSpan.FromHours(1), TimeProvider.System) { Replication = replication };
+        var replication = new ReplicationSettings(new ReplicationStreams(new NoLinks()), system.DeadLetters, new LeaderSettings());
+        var settings = new ReplicaSettings(Self, (image, topic) => Configs.ConfigView.TypedTopic(live, image, topic), retentionCheck ?? TimeSpan.FromHours(1), TimeProvider.System) { Replication = replication };
         var replicas = Part(Props.Create(() => new ReplicaManagerActor(settings, cluster, Partitions, logs)), "replicas");
         NodeShares? shares = null;
         groups = new GroupCoordinators(cluster, Partitions, live, TimeProvider.System, (task, group) => shares?.Begin(task, group));
@@ -98,6 +100,8 @@ internal sealed class ClusterNode : IAsyncDisposable
 
     /// <summary>The states of the groups that this node coordinates.</summary>
     public IEnumerable<string> GroupStates => groups.Directory.All<GroupOverview>().Select(group => group.State.ToString());
+
+    public int ParkedFetches => broker.Purgatory.Count;
 
     public ClusterImage Image => cluster.Image;
 

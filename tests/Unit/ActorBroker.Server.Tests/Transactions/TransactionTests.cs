@@ -23,14 +23,14 @@ public abstract class TransactionTests : ClusterNodeTests
         await base.InitializeAsync();
     }
 
-    private protected static byte[] Batch(int sequence, string value = "v", short epoch = 0, long producer = Producer, bool transactional = true, long timestamp = 1000)
+    internal static byte[] Batch(int sequence, string value = "v", short epoch = 0, long producer = Producer, bool transactional = true, long timestamp = 1000)
     {
         using var builder = new RecordBatchBuilder(new BatchProperties { ProducerId = producer, ProducerEpoch = epoch, BaseSequence = sequence, IsTransactional = transactional });
         builder.Append(timestamp, default, System.Text.Encoding.UTF8.GetBytes(value));
         return builder.BuildArray();
     }
 
-    private protected static ProduceRequest Request(string? id, params (string Topic, byte[] Batch)[] batches) => new()
+    internal static ProduceRequest Request(string? id, params (string Topic, byte[] Batch)[] batches) => new()
     {
         TransactionalId = id,
         Acks = -1,
@@ -42,7 +42,7 @@ public abstract class TransactionTests : ClusterNodeTests
         (await Client.Call<ProduceResponse>(Request(id, (Topic, batch)), version)).Responses[0].PartitionResponses[0].ErrorCode;
 
     /// <summary>Ends a transaction in a partition, as a coordinator does.</summary>
-    private protected static Task<ReplicaError> End(Partition partition, bool commit, short epoch, short version = 2, long producer = Producer)
+    internal static Task<ReplicaError> End(Partition partition, bool commit, short epoch, short version = 2, long producer = Producer)
     {
         var marker = new MarkerAppend(new TransactionMarker(commit, 0).ToBatch(producer, epoch, 2000), version);
         partition.Append(marker);

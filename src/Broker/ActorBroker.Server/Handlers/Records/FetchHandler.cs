@@ -46,7 +46,7 @@ public sealed class FetchHandler(Broker broker, FetchSessionCache sessions) : Ap
             return;
         }
 
-        var targets = session!.Update(asked, Forgotten(request, usesTopicIds));
+        session!.Partitions.Update(asked, Forgotten(request, usesTopicIds));
         if (!sessions.TryKeep(session))
         {
             // The client begins anew with all its partitions, which it has to repeat from then on while there is no room.
@@ -54,14 +54,14 @@ public sealed class FetchHandler(Broker broker, FetchSessionCache sessions) : Ap
             return;
         }
 
-        if (targets.Count == 0)
+        if (session.Partitions.Count == 0)
         {
             // Nothing is left to be incremental about: the session ends.
             sessions.Close(session.Owner, session.Id);
             session = null;
         }
 
-        new FetchOperation(broker, context, request, sessions, session, incremental: true, targets).Start();
+        new FetchOperation(broker, context, request, sessions, session, incremental: true, targets: []).Start();
     }
 
     /// <summary>
@@ -96,7 +96,7 @@ public sealed class FetchHandler(Broker broker, FetchSessionCache sessions) : Ap
         if (request.SessionEpoch == FetchSessionCache.InitialEpoch && asked.Count > 0)
         {
             session = sessions.Open(context.Connection.Principal, usesTopicIds);
-            session?.Update(asked, []);
+            session?.Partitions.Update(asked, []);
             session = session is not null && sessions.TryKeep(session) ? session : null;
         }
 
