@@ -14,7 +14,9 @@ internal static class NodeStorage
     public static LogManager Open(BrokerOptions options, NodeEnvironment environment, StorageMetrics metrics)
     {
         var openFiles = OpenFileLimit.Bound(options.Storage.MaxOpenFiles);
-        if (openFiles < options.Storage.MaxOpenFiles)
+
+        // The default is meant to follow the limit of the process.
+        if (openFiles < options.Storage.MaxOpenFiles && options.Storage.MaxOpenFiles != new StorageOptions().MaxOpenFiles)
         {
             NodeTrace.FewFiles(environment.Loggers.CreateLogger("ActorBroker.Storage"), options.Storage.MaxOpenFiles, OpenFileLimit.OfProcess, openFiles);
         }

@@ -9,6 +9,9 @@ public static class NodeChecks
     /// <summary>Files and sockets that a node has beside logs and clients.</summary>
     private const int OtherFiles = 200;
 
+    /// <summary>The open log files that a node should have room for. It keeps more only within half of its limit.</summary>
+    private const int EnoughLogFiles = 2_000;
+
     /// <summary>With room for so many, who needs more knows it.</summary>
     private const int EnoughClients = 1_000;
 
@@ -89,7 +92,9 @@ public static class NodeChecks
 
     private static IEnumerable<Finding> Files(BrokerOptions options, long? limit)
     {
-        if (limit is { } most && most - options.Storage.MaxOpenFiles - OtherFiles is var clients && clients < Math.Min(options.Limits.MaxConnections, EnoughClients))
+        if (limit is { } most
+            && most - Math.Min(options.Storage.MaxOpenFiles, Math.Max(EnoughLogFiles, most / 2)) - OtherFiles is var clients
+            && clients < Math.Min(options.Limits.MaxConnections, EnoughClients))
         {
             yield return Finding.Warning(
                 $"the process is limited to {most} open files and sockets, which is enough for only {Math.Max(0, clients)} clients",

@@ -462,7 +462,7 @@ public sealed record StorageOptions
     public int CommitLogBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>Most log files that stay open while nobody uses them; never more than half of the files that the process may open.</summary>
-    public int MaxOpenFiles { get; init; } = 2_000;
+    public int MaxOpenFiles { get; init; } = 100_000;
 
     public CleanerOptions Cleaner { get; init; } = new();
 

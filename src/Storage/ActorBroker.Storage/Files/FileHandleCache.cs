@@ -4,8 +4,11 @@ namespace ActorBroker.Storage.Files;
 /// used since the hand last passed them are closed (second chance). Shared by all logs of a node.</summary>
 public sealed class FileHandleCache(IFileSystem fileSystem, int capacity)
 {
+    private const int MinSweepCount = 256;
+
     private readonly Lock gate = new();
     private readonly Queue<LogFile> open = new();
+    private int sweepAtCount = MinSweepCount;
 
     public IFileSystem FileSystem => fileSystem;
 
@@ -34,6 +37,11 @@ public sealed class FileHandleCache(IFileSystem fileSystem, int capacity)
             }
 
             open.Enqueue(file);
+            if (open.Count >= sweepAtCount)
+            {
+                RemoveClosed();
+            }
+
             // Twice around at most: the first pass may only take away the marks of recent use.
             for (var tries = 2 * open.Count; open.Count > capacity && tries > 0; tries--)
             {
@@ -44,5 +52,20 @@ public sealed class FileHandleCache(IFileSystem fileSystem, int capacity)
                 }
             }
         }
+    }
+
+    /// <summary>Drops the entries of deleted and closed files, which would otherwise accumulate up to the capacity.</summary>
+    private void RemoveClosed()
+    {
+        for (var remaining = open.Count; remaining > 0; remaining--)
+        {
+            var file = open.Dequeue();
+            if (!file.TryDelistClosed())
+            {
+                open.Enqueue(file);
+            }
+        }
+
+        sweepAtCount = Math.Max(MinSweepCount, 2 * open.Count);
     }
 }

@@ -241,6 +241,16 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
         }
     }
 
+    /// <summary>Returns whether the file is closed, in which case the caller must remove it from the cache's list.</summary>
+    internal bool TryDelistClosed()
+    {
+        lock (gate)
+        {
+            enlisted = file is not null;
+            return !enlisted;
+        }
+    }
+
     /// <summary>Closes the handle when nobody used it since the last call. True: the file is closed and off the list.</summary>
     internal bool TryCloseIdle()
     {
