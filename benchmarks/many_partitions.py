@@ -136,7 +136,7 @@ def measure_throughput(cluster: Cluster, topic: str, consumer: SessionConsumer, 
     """Returns the MB/s of producing to all partitions, and of then fetching those records."""
     megabytes = producing = fetching = 0.0
     for _ in range(passes):
-        warm_memory(PASS_BYTES)
+        warm_memory(2 * PASS_BYTES)  # for the page cache and the prepared requests
         produced = wire.produce(cluster.bootstrap, topic, PASS_BYTES, BATCH_BYTES, 1024, 1, BATCHES_PER_REQUEST, 2)
         started = time.perf_counter()
         consumer.consume(int(produced["records"]))
