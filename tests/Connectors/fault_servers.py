@@ -182,7 +182,11 @@ class S3(Process):
             query["continuation-token"] = page.findtext("{*}NextContinuationToken", "")
 
     def call(self, method: str, path: str, query: Mapping[str, str] | None = None) -> bytes:
-        """Sends a request without a body, signed with AWS Signature Version 4."""
+        target, headers = self.sign(method, path, query)
+        return request(self.port, method, target, None, headers)
+
+    def sign(self, method: str, path: str, query: Mapping[str, str] | None = None) -> tuple[str, dict[str, str]]:
+        """Returns the target and the headers of a request without a body, signed with AWS Signature Version 4."""
         now, empty = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), hashlib.sha256().hexdigest()
         headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": empty, "x-amz-date": now}
         names, scope = ";".join(headers), f"{now[:8]}/{self.REGION}/s3/aws4_request"
@@ -192,4 +196,4 @@ class S3(Process):
         for part in [*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"]:
             signature = hmac.digest(signature, part.encode(), "sha256")
         headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={self.KEY}/{scope}, SignedHeaders={names}, Signature={signature.hex()}"
-        return request(self.port, method, f"{quote(path)}?{parameters}", None, headers)
+        return f"{quote(path)}?{parameters}", headers
