@@ -71,10 +71,6 @@ internal sealed class TieringContext
     public TimeSpan Backoff(int failures) =>
         TimeSpan.FromMilliseconds(Math.Min(Options.TaskIntervalMs, FirstBackoffMs * Math.Pow(2, failures - 1)));
 
-    /// <summary>Waits until the image is no longer <paramref name="seen"/>, or until the timeout expires.</summary>
-    public Task WhenImageChangesAsync(ClusterImage seen, TimeSpan timeout, CancellationToken cancellation) =>
-        Cluster.WhenAsync(image => !ReferenceEquals(image, seen), timeout, Time).WaitAsync(cancellation);
-
     /// <summary>Returns whether an object belongs to a finished segment in the catalog.</summary>
     public bool IsInUse(string key) => SegmentKey.Parse(key) is { } segment
         && Cluster.Image.RemoteLogOf(new(segment.Topic.Id, segment.Partition)).Segments.GetValueOrDefault(segment.Id)
