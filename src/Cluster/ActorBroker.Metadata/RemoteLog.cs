@@ -24,7 +24,7 @@ internal sealed record RemoteLog
     /// <summary>Gets the number that a leader's next command must name, so that a delayed command has no effect.</summary>
     public long Revision { get; init; }
 
-    /// <summary>Gets the log start offset that a leader last recorded. It applies only while there are finished segments.</summary>
+    /// <summary>Gets the log start offset that a leader last recorded. Without finished segments, only a new log uses it.</summary>
     public Offset StartOffset { get; init; }
 
     /// <summary>Gets the segments in every state.</summary>

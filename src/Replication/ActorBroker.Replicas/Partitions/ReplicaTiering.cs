@@ -47,7 +47,7 @@ internal sealed class ReplicaTiering(ReplicaContext replica)
     {
         if (Catalog is not { } catalog)
         {
-            return null;
+            return FindExpiredHistory();
         }
 
         var view = replica.Log.View;
@@ -75,6 +75,13 @@ internal sealed class ReplicaTiering(ReplicaContext replica)
     private static LeaderEpochCache EpochsOf(RemoteLog catalog) => LeaderEpochCache.From(catalog.Finished
         .SelectMany(static copy => copy.Epochs.Where(entry => entry.StartOffset < copy.EndOffset))
         .Select(static entry => new EpochStart(entry.Epoch, entry.StartOffset)));
+
+    /// <summary>Returns where a new log starts if all copies have expired. A mirror's offsets follow its source instead.</summary>
+    private RemotePrefix? FindExpiredHistory() =>
+        Image is { RemoteTopics.IsEmpty: false } image && replica.Log.View.LogEndOffset == Offset.Zero && replica.Known.Mirror is null
+        && image.RemoteLogOf(replica.WirePartition).StartOffset is var start && start > Offset.Zero
+            ? new RemotePrefix(start, start, LeaderEpochCache.Empty, [])
+            : null;
 
     /// <summary>Returns the last segment boundary up to which the store has this replica's records.</summary>
     private Offset FindCopiedEnd()

@@ -16,7 +16,7 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
 
     /// <summary>The upload that may have left objects, until the catalog shows whether they are needed.</summary>
     private SegmentKey? unsettled;
-    private Offset writtenStart = Offset.Unknown;
+    private OffsetsDocument? writtenOffsets;
 
     public TopicPartition Name => new(topic.Name, index);
 
@@ -185,10 +185,11 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
         }
 
         await context.Archive.WriteTopicAsync(topic, context.ManifestOf(described), cancellation).ConfigureAwait(false);
-        if (remote.StartOffset != writtenStart)
+        var offsets = new OffsetsDocument(remote.StartOffset.Value, remote.EndOffset.Value);
+        if (offsets != writtenOffsets)
         {
-            await context.Archive.WriteLogStartAsync(topic, index, remote.StartOffset, cancellation).ConfigureAwait(false);
-            writtenStart = remote.StartOffset;
+            await context.Archive.WriteOffsetsAsync(topic, index, offsets, cancellation).ConfigureAwait(false);
+            writtenOffsets = offsets;
         }
     }
 

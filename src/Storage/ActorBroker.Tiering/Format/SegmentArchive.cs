@@ -159,23 +159,23 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
     public async Task<TopicManifest> ReadTopicAsync(TopicKey topic, CancellationToken cancellation) => DocumentEnvelope.Decode(
         topic.Manifest, await store.GetAsync(topic.Manifest, cancellation).ConfigureAwait(false), ArchiveJson.Default.TopicManifest);
 
-    /// <summary>Returns the recorded log start offset, or zero.</summary>
-    public async Task<Offset> ReadLogStartAsync(TopicKey topic, int partition, CancellationToken cancellation)
+    /// <summary>Returns the recorded offsets of a partition, or zeros.</summary>
+    public async Task<OffsetsDocument> ReadOffsetsAsync(TopicKey topic, int partition, CancellationToken cancellation)
     {
-        var key = topic.LogStartOf(partition);
+        var key = topic.OffsetsOf(partition);
         try
         {
             var bytes = await store.GetAsync(key, cancellation).ConfigureAwait(false);
-            return new(DocumentEnvelope.Decode(key, bytes, ArchiveJson.Default.LogStartDocument).LogStartOffset);
+            return DocumentEnvelope.Decode(key, bytes, ArchiveJson.Default.OffsetsDocument);
         }
         catch (ObjectNotFoundException)
         {
-            return Offset.Zero;
+            return new(0, 0);
         }
     }
 
-    public Task WriteLogStartAsync(TopicKey topic, int partition, Offset start, CancellationToken cancellation) => PutAsync(
-        topic.LogStartOf(partition), DocumentEnvelope.Encode(new(start.Value), ArchiveJson.Default.LogStartDocument), cancellation);
+    public Task WriteOffsetsAsync(TopicKey topic, int partition, OffsetsDocument offsets, CancellationToken cancellation) => PutAsync(
+        topic.OffsetsOf(partition), DocumentEnvelope.Encode(offsets, ArchiveJson.Default.OffsetsDocument), cancellation);
 
     private Task PutAsync(string key, byte[] bytes, CancellationToken cancellation) =>
         store.PutAsync(key, ObjectContent.Of(bytes), cancellation);

@@ -29,7 +29,7 @@ internal readonly record struct TopicKey(string Name, TopicId Id)
 
     public string FolderOf(int partition) => $"{Folder}{partition}/";
 
-    public string LogStartOf(int partition) => FolderOf(partition) + "start.json";
+    public string OffsetsOf(int partition) => FolderOf(partition) + "offsets.json";
 }
 
 /// <summary>Names the two objects of a remote segment.</summary>

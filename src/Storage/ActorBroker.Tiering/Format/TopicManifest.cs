@@ -12,8 +12,10 @@ namespace ActorBroker.Tiering.Format;
 internal sealed record TopicManifest(
     string Name, string ClusterId, int Partitions, int ReplicationFactor, IReadOnlyDictionary<string, string> Configs);
 
-/// <summary>A partition's log start offset, which keeps a restore from bringing back deleted records.</summary>
-internal sealed record LogStartDocument(long LogStartOffset);
+/// <summary>The range of a partition's remote records.</summary>
+/// <param name="LogStartOffset">Keeps a restore from bringing back deleted records.</param>
+/// <param name="EndOffset">The offset after the last finished copy, or zero. It lets a restore notice that the copy is lost.</param>
+internal sealed record OffsetsDocument(long LogStartOffset, long EndOffset);
 
 /// <summary>Wraps a JSON document with the CRC-32C of its text.</summary>
 internal sealed record DocumentEnvelope(int Version, uint Crc, JsonElement Content)
@@ -53,5 +55,5 @@ internal sealed record DocumentEnvelope(int Version, uint Crc, JsonElement Conte
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(DocumentEnvelope))]
 [JsonSerializable(typeof(TopicManifest))]
-[JsonSerializable(typeof(LogStartDocument))]
+[JsonSerializable(typeof(OffsetsDocument))]
 internal sealed partial class ArchiveJson : JsonSerializerContext;

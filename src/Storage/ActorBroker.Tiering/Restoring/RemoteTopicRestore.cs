@@ -77,7 +77,6 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
 
         // Segments also disappear when the source topic is deleted, which removes its manifest first.
         await RetryAsync(() => archive.ReadTopicAsync(source, cancellation)).ConfigureAwait(false);
-        command = command with { Logs = command.Logs.RemoveAll(static log => log.Segments.IsEmpty) };
 
         // Written last: a folder without it is never in use, and cannot be the source of another restore.
         manifest = manifest with { ClusterId = context.Cluster.ClusterId };
@@ -118,13 +117,18 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
 
     private async Task<RestoreRemoteTopic> PlanAsync(TopicKey source, TopicManifest manifest)
     {
+        Task<OffsetsDocument> ReadOffsetsAsync(int partition) =>
+            RetryAsync(() => archive.ReadOffsetsAsync(source, partition, cancellation)).Unwrap();
+
+        // A running source adds and expires segments, so the listing must follow the end offsets and precede the start offsets.
+        var earlier = await MapAsync([.. Enumerable.Range(0, manifest.Partitions)], ReadOffsetsAsync).ConfigureAwait(false);
         var keys = await RetryAsync(() => archive.ListAsync(source, null, cancellation)).Unwrap().ConfigureAwait(false);
         var copies = (await MapAsync(keys, DescribeAsync).ConfigureAwait(false)).OfType<StoredCopy>().ToList();
         var byPartition = copies.ToLookup(static copy => copy.Partition);
         var count = copies.Select(static copy => copy.Partition + 1).Append(manifest.Partitions).Max();
         var logs = await MapAsync([.. Enumerable.Range(0, count)], async index =>
         {
-            var start = await RetryAsync(() => archive.ReadLogStartAsync(source, index, cancellation)).Unwrap().ConfigureAwait(false);
+            var start = new Offset((await ReadOffsetsAsync(index).ConfigureAwait(false)).LogStartOffset);
             start = byPartition[index].Select(static copy => copy.LogStart).Append(start).Max();
             var log = RestoreRules.Rebuild(index, start, byPartition[index].Select(static copy => copy.Segment));
             if (log.StartOffset > start)
@@ -132,13 +136,19 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
                 WarnOfGap(index, start, log.StartOffset - 1);
             }
 
-            return log.Segments.IsEmpty && start > Offset.Zero ? RestartAtZero(index, start) : log;
+            var (end, recordedEnd) = (RestoreRules.EndOf(log), new Offset(earlier.ElementAtOrDefault(index)?.EndOffset ?? 0));
+            if (end < recordedEnd)
+            {
+                WarnOfGap(index, end, recordedEnd - 1);
+            }
+
+            return log;
         }).ConfigureAwait(false);
 
         var topic = NewTopicOf(manifest with { Partitions = count });
         Report(topic, logs);
         var producerIdFloor = copies.Max(static copy => (long?)copy.MaxProducerId) + 1 ?? 0;
-        return new(topic, [.. logs.Where(static log => !log.Segments.IsEmpty)], producerIdFloor, ValidateOnly: true);
+        return new(topic, [.. logs.Where(static log => RestoreRules.EndOf(log) > Offset.Zero)], producerIdFloor, ValidateOnly: true);
     }
 
     /// <summary>Returns null for an upload that did not finish.</summary>
@@ -201,14 +211,8 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
     }
 
     private static RestoredPartition SummaryOf(RestoredRemoteLog log) => new(
-        log.Partition, log.StartOffset.Value, log.Segments.LastOrDefault()?.EndOffset.Value ?? 0, log.Segments.Length,
+        log.Partition, log.StartOffset.Value, RestoreRules.EndOf(log).Value, log.Segments.Length,
         log.Segments.Sum(static segment => segment.SizeBytes));
-
-    private RestoredRemoteLog RestartAtZero(int partition, Offset start)
-    {
-        Warn($"Partition {partition} has no remote records left, so it starts at offset 0 instead of {start}. Reset its consumers.");
-        return new(partition, Offset.Zero, []);
-    }
 
     private async Task<RestoredRemoteLog> CopyAsync(TopicKey source, TopicKey target, RestoredRemoteLog log)
     {
@@ -236,9 +240,10 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
         var start = log.Segments.TakeWhile((_, index) => segments[index] is null).LastOrDefault()?.EndOffset ?? log.StartOffset;
         log = segments.OfType<RemoteSegment>().ToImmutableArray() is [var first, ..] copied
             ? log with { StartOffset = Offset.Max(start, first.BaseOffset), Segments = copied }
-            : RestartAtZero(log.Partition, start);
+            : log with { StartOffset = start, Segments = [] };
         Update(old => old with { Partitions = [.. old.Partitions.Select(one => one.Partition == log.Partition ? SummaryOf(log) : one)] });
-        await RetryAsync(() => archive.WriteLogStartAsync(target, log.Partition, log.StartOffset, cancellation)).ConfigureAwait(false);
+        var offsets = new OffsetsDocument(log.StartOffset.Value, log.Segments.LastOrDefault()?.EndOffset.Value ?? 0);
+        await RetryAsync(() => archive.WriteOffsetsAsync(target, log.Partition, offsets, cancellation)).ConfigureAwait(false);
         return log;
     }
 

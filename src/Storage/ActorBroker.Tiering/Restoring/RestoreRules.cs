@@ -32,8 +32,11 @@ internal static class RestoreRules
         }
 
         chain.RemoveAll(segment => segment.EndOffset <= logStart);
-        return new(partition, chain.Count == 0 ? Offset.Zero : Offset.Max(logStart, chain[0].BaseOffset), [.. chain]);
+        return new(partition, chain.Count == 0 ? logStart : Offset.Max(logStart, chain[0].BaseOffset), [.. chain]);
     }
+
+    /// <summary>Returns the offset of the first record that is produced after the restore.</summary>
+    public static Offset EndOf(RestoredRemoteLog log) => log.Segments.LastOrDefault()?.EndOffset ?? log.StartOffset;
 
     /// <summary>Returns the offset ranges between segments that no copy holds.</summary>
     public static IEnumerable<(Offset First, Offset Last)> GapsOf(RestoredRemoteLog log) => log.Segments

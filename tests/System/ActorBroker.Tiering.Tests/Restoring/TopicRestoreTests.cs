@@ -16,8 +16,7 @@ public sealed class TopicRestoreTests
         await using var old = await TieredCluster.StartAsync(1, static options => options.Config("log.retention.ms", "-1"));
         await old.StoreTopicAsync("orders", 25, partitions: 2);
         var source = old.Image.FindTopic("orders")!;
-        await old.Kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("orders", 0)] = 3 });
-        await Eventually.Holds(() => File.ReadAllText($"{old.Store.Root}/orders-{source.Id}/0/start.json").Contains(":3}"));
+        await old.ExpireAsync("orders", 3);
 
         await using var fresh = await TieredCluster.StartAsync(3, shared: old.Store);
         Assert.Matches($@"orders +{source.Id} +\S+ +2", await fresh.RunAsync("topics --restore"));
@@ -81,7 +80,7 @@ public sealed class TopicRestoreTests
 
     [Theory]
     [InlineData("/0{20}-", 0, "Offsets 0 to .* were deleted from the source")]
-    [InlineData("(log|manifest)$", 0, "starts at offset 0 instead of 12")]
+    [InlineData("(log|manifest)$", 0, "0 +12 +12 ")]
     [InlineData("/0{20}-.*log$", 1, @"\.log")]
     [InlineData(".", 1, "topic.json")]
     public async Task A_restore_tolerates_retention_in_the_source_but_not_damage_or_deletion(string lost, int exitCode, string message)
@@ -118,6 +117,43 @@ public sealed class TopicRestoreTests
         await using var fresh = await TieredCluster.StartAsync(shared: old.Store);
         File.Delete(Path.Join(old.Store.Root, old.Store.Keys.First(static key => key.EndsWith(".manifest", StringComparison.Ordinal))));
         Assert.Contains("does not have offsets 0 to ", await fresh.RunAsync(Restore + " --dry-run"));
+    }
+
+    [Theory]
+    [InlineData(".manifest")]
+    [InlineData(".manifest", ".log")]
+    public async Task A_missing_last_segment_is_reported(params string[] lost)
+    {
+        await using var old = await TieredCluster.StartAsync();
+        await old.StoreTopicAsync("orders", 12);
+        await using var fresh = await TieredCluster.StartAsync(shared: old.Store);
+        Assert.DoesNotContain("does not have", await fresh.RunAsync(Restore + " --dry-run"));
+        foreach (var suffix in lost)
+        {
+            File.Delete(Path.Join(old.Store.Root, old.Store.Keys.Last(key => key.EndsWith(suffix, StringComparison.Ordinal))));
+        }
+
+        var first = old.CatalogOf("orders").Finished.Max!.BaseOffset;
+        Assert.Contains($"does not have offsets {first} to 11 of partition 0", await fresh.RunAsync(Restore));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_fully_expired_partition_continues_at_its_log_start(int brokers)
+    {
+        await using var old = await TieredCluster.StartAsync();
+        await old.StoreTopicAsync("orders", 3);
+        await old.ExpireAsync("orders", 3);
+        await using var fresh = await TieredCluster.StartAsync(brokers, shared: old.Store);
+
+        var output = await fresh.RunAsync($"{Restore} --replication-factor {brokers} --config min.insync.replicas={brokers}");
+        Assert.Matches("0 +3 +3 ", output);
+        await Eventually.Holds(() => fresh.Kafka.Nodes.All(static node => node.Image!.FindTopic("orders") is not null));
+        await fresh.ProduceAsync("orders", 1);
+        await fresh.WhenStoredAsync("orders", 4);
+
+        Assert.Equal(3, Assert.Single(await fresh.Kafka.RecordsAsync("orders")).Offset);
     }
 
     [Fact]

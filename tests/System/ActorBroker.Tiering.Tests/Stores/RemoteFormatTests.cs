@@ -21,7 +21,7 @@ public sealed class RemoteFormatTests
     {
         Assert.Equal("my-topic-AAAAAAAAAAAAAAAAAAAAAQ/3/00000000000000000010-00112233445566778899aabbccddeeff.log", Key.Log);
         Assert.Equal(Key, SegmentKey.Parse(Key.Manifest));
-        Assert.Null(SegmentKey.Parse(Key.Topic.LogStartOf(3)));
+        Assert.Null(SegmentKey.Parse(Key.Topic.OffsetsOf(3)));
         Assert.Null(TopicKey.Parse("backup-of.the.old.cluster.2026/"));
         Assert.Null(TopicKey.Parse("x-" + new string('z', 22) + "/"));
         Assert.InRange((Key.Topic with { Name = new('x', 249) }).Folder.Length, 1, 255);
