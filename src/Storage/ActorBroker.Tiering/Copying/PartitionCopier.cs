@@ -13,6 +13,7 @@ namespace ActorBroker.Tiering.Copying;
 internal sealed class PartitionCopier(TieringContext context, TopicKey topic, int index, LeaderEpoch epoch)
 {
     private readonly LeaderLogReader reader = new(context, new(topic.Id, index), epoch);
+    private readonly OrphanSweeper orphans = new(context, topic);
 
     /// <summary>The upload that may have left objects, until the catalog shows whether they are needed.</summary>
     private SegmentKey? unsettled;
@@ -111,8 +112,14 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
     {
         await SettleAsync(cancellation).ConfigureAwait(false);
         await WriteDescriptionAsync(cancellation).ConfigureAwait(false);
-        if (Read() is not var (log, view) || CopyRules.NextCopy(log, NowMs, Guid.NewGuid()) is not { } segment)
+        if (Read() is not var (log, view))
         {
+            return false;
+        }
+
+        if (CopyRules.NextCopy(log, NowMs, Guid.NewGuid()) is not { } segment)
+        {
+            await orphans.SweepIfDueAsync(log, cancellation).ConfigureAwait(false);
             return false;
         }
 
