@@ -256,7 +256,7 @@ internal sealed class NodeIncarnation : IDisposable
     {
         var node = await NodeParts.StartAsync(start, metadata).ConfigureAwait(false);
         Parts = node;
-        await using var tiering = options.Tiering.IsEnabled ? new NodeTiering(node, environment) : null;
+        await using var tiering = new NodeTiering(node, environment);
         CoordinatorMetrics.Declare(meters, node.Broker, node.Groups, node.Transactions.Coordinators);
         status.Explain(new GroupReporter(metadata.Cluster, node.Groups, environment.Clocks.Policy));
         var quotas = new NodeQuotas(options.Quotas) { Time = environment.Clocks.Policy };
@@ -307,7 +307,7 @@ internal sealed class NodeIncarnation : IDisposable
         GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel);
         start.Links?.AcceptTunnels(GatewayTarget);
         mirroring.FollowLinks();
-        tiering?.Start();
+        tiering.Start();
         await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
         Figures = figures;
         Access = access;

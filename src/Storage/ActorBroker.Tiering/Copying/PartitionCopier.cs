@@ -38,7 +38,7 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
     public async Task RunAsync(SemaphoreSlim uploads, SemaphoreSlim cleanups, CancellationToken stopping)
     {
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var copying = RepeatAsync("copy a segment", uploads, static () => true, CopyAsync, leading.Token);
+        var copying = RepeatAsync("copy a segment", uploads, () => context.Options.IsEnabled, CopyAsync, leading.Token);
         await RepeatAsync("apply the retention", cleanups, () => IsNeeded, CleanAsync, stopping).ConfigureAwait(false);
         await leading.CancelAsync().ConfigureAwait(false);
         await copying.ConfigureAwait(false);

@@ -4,7 +4,7 @@ using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Hosting;
 
-/// <summary>Runs the parts of tiered storage on one broker.</summary>
+/// <summary>Runs the parts of tiered storage on one broker. Without a store, it only applies retention.</summary>
 internal sealed class TieringHost : IAsyncDisposable
 {
     private readonly CancellationTokenSource stopping = new();
@@ -16,20 +16,21 @@ internal sealed class TieringHost : IAsyncDisposable
     {
         this.context = context;
         cache = new SegmentCache(context);
-        context.Partitions.RemoteTier = new RemoteLogReader(context, cache);
+        context.Partitions.RemoteTier = context.Options.IsEnabled ? new RemoteLogReader(context, cache) : null;
     }
-
-    public TieringContext Context => context;
 
     public RemoteStoreAdmin Admin => field ??= new(context, stopping.Token);
 
     /// <summary>Starts the background tasks, once the broker has registered.</summary>
     public void Start()
     {
-        Run("monitoring", new RemoteStoreMonitor(context).RunAsync);
-        Run("cache expiry", cache.ExpireAsync);
         Run("copying", new RemoteLogManager(context).RunAsync);
-        Run("deleting", new RemoteDeleter(context).RunAsync);
+        if (context.Options.IsEnabled)
+        {
+            Run("monitoring", new RemoteStoreMonitor(context).RunAsync);
+            Run("cache expiry", cache.ExpireAsync);
+            Run("deleting", new RemoteDeleter(context).RunAsync);
+        }
     }
 
     public async ValueTask DisposeAsync()
