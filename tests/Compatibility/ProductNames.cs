@@ -10,6 +10,12 @@ namespace ActorBroker.Compatibility;
 /// <summary>Reads the names of commands, settings and metrics from their declarations.</summary>
 internal static class ProductNames
 {
+    private static readonly string[] MetricPages =
+    [
+        "reference/metrics.md", "reference/connect-metrics.md", "reference/schema-registry.md", "operations/http.md",
+        "operations/mirroring.md", "operations/sql.md", "operations/tiered-storage.md",
+    ];
+
     public static IEnumerable<string> Commands()
     {
         var context = new CommandContext(static () => Stream.Null, TextWriter.Null, TextWriter.Null, false, false);
@@ -33,11 +39,15 @@ internal static class ProductNames
         ];
     }
 
-    /// <summary>Metrics exist only in a running node. MetricsTests keeps the reference table equal to what a node exports.</summary>
-    public static IEnumerable<string> Metrics() => MetricsOf("metrics.md").Concat(MetricsOf("connect-metrics.md"));
+    /// <summary>
+    /// Metrics exist only in a running node, so their names come from the manual. MetricsTests keeps the reference table equal to what a
+    /// node exports. Optional features have their own tables.
+    /// </summary>
+    public static IEnumerable<string> Metrics() => MetricPages.SelectMany(MetricsOf);
 
-    private static IEnumerable<string> MetricsOf(string page) => File.ReadLines(Path.Combine(Checkout.Root, "docs", "reference", page))
-        .SkipWhile(static line => !line.StartsWith("| metric | kind |", StringComparison.OrdinalIgnoreCase))
+    private static IEnumerable<string> MetricsOf(string page) => File.ReadLines(Path.Combine(Checkout.Root, "docs", page))
+        .SkipWhile(static line => !line.StartsWith("| metric |", StringComparison.OrdinalIgnoreCase))
+        .TakeWhile(static line => line.StartsWith('|'))
         .Where(static line => line.StartsWith("| `", StringComparison.Ordinal)).Select(static line => line.Split('`')[1]);
 
     private static IEnumerable<string> Describe(Command command) => command.Options

@@ -75,6 +75,25 @@ public sealed class StoreHealthTests
         Assert.DoesNotContain("hunter2", error.Message);
     }
 
+    [Fact]
+    public async Task The_manual_lists_every_metric()
+    {
+        await using var cluster = await TieredCluster.StartAsync();
+        List<string> names = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Name == TieringMetrics.MeterName && instrument.Meter.Scope == cluster.Kafka.Nodes[0].Parts!.Start.Meters)
+            {
+                names.Add(instrument.Name.Replace('.', '_') + (instrument is ObservableCounter<long> ? "_total" : ""));
+            }
+        };
+        listener.Start();
+
+        var page = await File.ReadAllTextAsync(Path.Join(Checkout.Root, "docs", "operations", "tiered-storage.md"));
+        Assert.Equal(names.Order(), page.Split('`').Where(static word => word.Split('_') is ["actorbroker" or "kafka", _, ..]).Order());
+    }
+
     /// <summary>Returns the first node's measurement without tags.</summary>
     private static long? Measure(TieredCluster cluster, string name)
     {
