@@ -28,6 +28,9 @@ public sealed class S3RetryTests
             Assert.Same(next, await Task.WhenAny(next, upload));
             var call = await next;
             Assert.Equal(7, call.Request.InputStream.ReadByte());
+
+            // S3 accepts this checksum on a presigned URL only with Signature Version 4, whose parameter this is.
+            Assert.Contains(Checksum, call.Request.QueryString["X-Amz-SignedHeaders"]);
             call.Response.StatusCode = status;
             call.Response.KeepAlive = false;
             call.Response.Headers[Checksum] = call.Request.Headers[Checksum];
