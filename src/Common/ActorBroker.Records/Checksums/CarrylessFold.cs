@@ -18,6 +18,7 @@ internal static class CarrylessFold
 
     private static readonly Vector128<ulong> Ahead128 = Multipliers(128);
     private static readonly Vector128<ulong> Ahead512 = Multipliers(512);
+    private static readonly Vector128<ulong> Ahead1024 = Multipliers(1024);
     private static readonly Vector512<ulong> Ahead512Wide = Broadcast(Multipliers(512));
     private static readonly Vector512<ulong> Ahead2048Wide = Broadcast(Multipliers(2048));
 
@@ -34,6 +35,12 @@ internal static class CarrylessFold
             lane = Wide(state, ref at, length & ~63);
             at = ref Unsafe.Add(ref at, length & ~63);
             length &= 63;
+        }
+        else if (Pclmulqdq.V256.IsSupported && length >= 512)
+        {
+            lane = Medium(state, ref at, length & ~127);
+            at = ref Unsafe.Add(ref at, length & ~127);
+            length &= 127;
         }
         else
         {
@@ -79,6 +86,30 @@ internal static class CarrylessFold
         }
         var (low, high) = (a.GetLower(), a.GetUpper());
         return Merge(low.GetLower(), low.GetUpper(), high.GetLower(), high.GetUpper());
+    }
+
+    /// <summary>Eight lanes in four 256-bit registers; <paramref name="length"/> is a positive multiple of 128.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static Vector128<ulong> Medium(uint state, ref byte at, int length)
+    {
+        var a = LoadMedium(ref at, 0) ^ Vector256.CreateScalar((ulong)state);
+        var b = LoadMedium(ref at, 32);
+        var c = LoadMedium(ref at, 64);
+        var d = LoadMedium(ref at, 96);
+        var ahead = Vector256.Create(Ahead1024);
+        for (length -= 128; length > 0; length -= 128)
+        {
+            at = ref Unsafe.Add(ref at, 128);
+            a = FoldMedium(a, ahead) ^ LoadMedium(ref at, 0);
+            b = FoldMedium(b, ahead) ^ LoadMedium(ref at, 32);
+            c = FoldMedium(c, ahead) ^ LoadMedium(ref at, 64);
+            d = FoldMedium(d, ahead) ^ LoadMedium(ref at, 96);
+        }
+
+        ahead = Vector256.Create(Ahead512);
+        c ^= FoldMedium(a, ahead);
+        d ^= FoldMedium(b, ahead);
+        return Merge(c.GetLower(), c.GetUpper(), d.GetLower(), d.GetUpper());
     }
 
     /// <summary>Four lanes; <paramref name="length"/> is a multiple of 64 and at least 64.</summary>
@@ -128,6 +159,13 @@ internal static class CarrylessFold
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<ulong> LoadWide(ref byte at, int offset) =>
         Unsafe.ReadUnaligned<Vector512<ulong>>(ref Unsafe.Add(ref at, offset));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector256<ulong> FoldMedium(Vector256<ulong> lanes, Vector256<ulong> ahead) =>
+        Pclmulqdq.V256.CarrylessMultiply(lanes, ahead, 0x00) ^ Pclmulqdq.V256.CarrylessMultiply(lanes, ahead, 0x11);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector256<ulong> LoadMedium(ref byte at, nuint offset) => Vector256.LoadUnsafe(ref at, offset).AsUInt64();
 
     private static Vector512<ulong> Broadcast(Vector128<ulong> lane) => Vector512.Create(Vector256.Create(lane, lane), Vector256.Create(lane, lane));
 
