@@ -12,8 +12,6 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
 {
     public override ExecutorService Produce(string id) => new Service(id);
 
-    internal static void RunInPool(IRunnable run) => ThreadPool.UnsafeQueueUserWorkItem(run as IThreadPoolWorkItem ?? new WorkItem(run), preferLocal: false);
-
     private sealed class Service(string id) : ExecutorService(id), IThreadPoolWorkItem
     {
         /// <summary>Turns that run are not counted: one that waits for a disk keeps no other from its thread.</summary>
@@ -52,10 +50,5 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
         public override void Shutdown()
         {
         }
-    }
-
-    private sealed class WorkItem(IRunnable run) : IThreadPoolWorkItem
-    {
-        public void Execute() => run.Run();
     }
 }

@@ -1,23 +1,26 @@
 using System.Diagnostics;
 using ActorBroker.Links;
+using ActorBroker.Model;
 using Akka.Dispatch;
 
 namespace ActorBroker.Engine;
 
 /// <summary>
-/// The turns of actors that a thread owes. A thread that takes in many messages at once, such as that of a link, gathers the turns that they cause and takes them itself when it has handed all
-/// over: no other thread is woken, and what came together is handled together. Only actors on a dispatcher with <see cref="NearbyExecutor"/> have such turns.
+/// Collects the mailbox runs that a thread causes while it delivers messages, and then executes them on that thread as one
+/// <see cref="IoBatch"/>. This saves a wake-up per actor. It applies only to actors whose dispatcher uses <see cref="NearbyExecutor"/>.
 /// </summary>
 public sealed class NearbyTurns : ILinkRound
 {
-    /// <summary>Turns beyond these are the pool's: work for many actors is better shared among processors.</summary>
-    private const int Most = 4;
+    /// <summary>Further runs go to the thread pool, which spreads them over the CPUs.</summary>
+    private const int MaxRuns = 16;
 
-    /// <summary>A turn that takes longer has waited for something, mostly a disk: others shall not wait with it.</summary>
-    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(5);
+    /// <summary>After a slow run, the thread uses the pool for this multiple of the run's duration.</summary>
+    private const int BackoffFactor = 20;
 
-    /// <summary>Then the pool has all turns for so long.</summary>
-    private static readonly TimeSpan PauseAfterSlow = TimeSpan.FromSeconds(1);
+    /// <summary>A longer run has probably waited for a disk, which must not delay the other actors.</summary>
+    private static readonly TimeSpan SlowRun = TimeSpan.FromMilliseconds(5);
+
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
     [ThreadStatic]
     private static NearbyTurns? current;
@@ -25,49 +28,40 @@ public sealed class NearbyTurns : ILinkRound
     [ThreadStatic]
     private static NearbyTurns? ofThread;
 
-    private readonly Queue<IRunnable> owed = new(Most);
-    private long pausedSince;
+    private readonly DeferredWork runs = new(MaxRuns);
+    private long slowRunEndedAt;
+    private TimeSpan backoff;
 
-    /// <summary>For a thread that takes in messages now and then, without turns of its own.</summary>
+    /// <summary>Gets the instance of the calling thread.</summary>
     public static NearbyTurns OfThread => ofThread ??= new NearbyTurns();
 
-    /// <summary>From here on the calling thread gathers turns, until <see cref="End"/>.</summary>
-    public void Begin() => current = pausedSince != 0 && Stopwatch.GetElapsedTime(pausedSince) < PauseAfterSlow ? null : this;
+    /// <summary>Starts collecting mailbox runs on the calling thread, until <see cref="End"/>.</summary>
+    public void Begin() => current = Stopwatch.GetElapsedTime(slowRunEndedAt) < backoff ? null : this;
 
-    /// <summary>Takes the turns that were gathered, one of each actor. What they cause is the pool's. No lock may be held.</summary>
+    /// <summary>Executes the collected runs. The runs that these cause go to the thread pool. The caller must not hold a lock.</summary>
     public void End()
     {
         current = null;
+        using var batch = IoBatch.Begin();
         try
         {
-            while (owed.TryDequeue(out var turn))
+            while (runs.TryTake(out var run))
             {
-                var began = Stopwatch.GetTimestamp();
-                turn.Run();
-                if (Stopwatch.GetElapsedTime(began) >= Slow)
+                var startedAt = Stopwatch.GetTimestamp();
+                run.Execute();
+                if (Stopwatch.GetElapsedTime(startedAt) is var duration && duration >= SlowRun)
                 {
-                    pausedSince = Stopwatch.GetTimestamp();
+                    slowRunEndedAt = Stopwatch.GetTimestamp();
+                    backoff = TimeSpan.FromTicks(Math.Min(BackoffFactor * duration.Ticks, MaxBackoff.Ticks));
                     break;
                 }
             }
         }
         finally
         {
-            while (owed.TryDequeue(out var left))
-            {
-                NearbyExecutor.RunInPool(left);
-            }
+            runs.MoveToThreadPool();
         }
     }
 
-    internal static bool TryOwe(IRunnable turn)
-    {
-        if (current is not { } turns || turns.owed.Count >= Most)
-        {
-            return false;
-        }
-
-        turns.owed.Enqueue(turn);
-        return true;
-    }
+    internal static bool TryOwe(IRunnable turn) => current is { } turns && turns.runs.TryAdd(turn);
 }

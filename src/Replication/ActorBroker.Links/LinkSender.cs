@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using ActorBroker.Model;
 
 namespace ActorBroker.Links;
 
@@ -7,10 +8,10 @@ namespace ActorBroker.Links;
 /// The sending half of a connection. Whoever sends while it is idle writes to the socket itself, without waiting; what the socket does not take, and what comes while somebody writes, is
 /// gathered for the writer, a thread of this connection. Payload needs credit from the other end: without it messages wait in order, up to a bound.
 /// </summary>
-internal sealed class LinkSender
+internal sealed class LinkSender : IThreadPoolWorkItem
 {
     /// <summary>More than this is written by the writer: it takes time.</summary>
-    private const int PromptBytes = 128 * 1024;
+    private const int PromptBytes = 512 * 1024;
 
     /// <summary>Batches that one caller writes in a row before the writer goes on.</summary>
     private const int PromptBatches = 4;
@@ -77,7 +78,12 @@ internal sealed class LinkSender
             }
 
             AddPending(message, payload);
-            if (!MayWriteHere())
+            if (pending.Bytes <= PromptBytes && IoBatch.TryDefer(this))
+            {
+                return true;
+            }
+
+            if (!MayWriteHere() || Stopwatch.GetTimestamp() - lastWriteAt < StreamPause)
             {
                 WakeWriter();
                 return true;
@@ -174,6 +180,28 @@ internal sealed class LinkSender
         }
     }
 
+    /// <summary>Writes the frames that were added during an <see cref="IoBatch"/>.</summary>
+    void IThreadPoolWorkItem.Execute()
+    {
+        lock (gate)
+        {
+            if (isClosed || pending.IsEmpty)
+            {
+                return;
+            }
+
+            if (!MayWriteHere())
+            {
+                WakeWriter();
+                return;
+            }
+
+            BeginWriting();
+        }
+
+        WriteHere();
+    }
+
     private void AddPending(LinkMessage message, int payload)
     {
         AddReturned();
@@ -190,8 +218,7 @@ internal sealed class LinkSender
         }
     }
 
-    private bool MayWriteHere() =>
-        !isWriting && writing.IsEmpty && (writer is null || isParked) && pending.Bytes <= PromptBytes && Stopwatch.GetTimestamp() - lastWriteAt >= StreamPause;
+    private bool MayWriteHere() => !isWriting && writing.IsEmpty && (writer is null || isParked) && pending.Bytes <= PromptBytes;
 
     private void BeginWriting()
     {
@@ -255,6 +282,12 @@ internal sealed class LinkSender
 
     private void WakeWriter()
     {
+        if (isWriting)
+        {
+            // The thread that is writing checks for pending frames when it is done.
+            return;
+        }
+
         if (writer is null)
         {
             writer = new Thread(Run) { IsBackground = true, Name = "link-writer" };

@@ -9,7 +9,7 @@ namespace ActorBroker.Links;
 internal static partial class Sockets
 {
     /// <summary>Segments that one prompt call takes.</summary>
-    public const int MaxPromptSegments = 16;
+    public const int MaxPromptSegments = 64;
 
     /// <summary>Segments that one blocking call takes; the system allows 1,024.</summary>
     private const int MaxSegments = 512;

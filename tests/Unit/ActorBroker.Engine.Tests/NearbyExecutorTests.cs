@@ -39,4 +39,25 @@ public sealed class NearbyExecutorTests
         await all.Task.WaitAsync(TimeSpan.FromSeconds(60));
         Assert.InRange(await other.Task, 0, Turns / 2);
     }
+
+    [Fact]
+    public void A_blocked_run_does_not_block_the_runs_collected_after_it()
+    {
+        using var secondRan = new ManualResetEventSlim();
+        var ranWhileBlocked = false;
+        var turns = new NearbyTurns();
+        using var firstEnded = new ManualResetEventSlim();
+
+        turns.Begin();
+        executor.Execute(new ActionRunnable(() =>
+        {
+            ranWhileBlocked = secondRan.Wait(TimeSpan.FromSeconds(30));
+            firstEnded.Set();
+        }));
+        executor.Execute(new ActionRunnable(secondRan.Set));
+        turns.End();
+
+        Assert.True(firstEnded.Wait(TimeSpan.FromSeconds(60)));
+        Assert.True(ranWhileBlocked);
+    }
 }

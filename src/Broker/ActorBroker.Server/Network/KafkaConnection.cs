@@ -300,7 +300,7 @@ internal sealed class KafkaConnection
         {
             while (ending is null && receiver.TryRead(out var frame))
             {
-                if (!Start(frame))
+                if (!StartReceived(frame))
                 {
                     return;
                 }
@@ -342,6 +342,28 @@ internal sealed class KafkaConnection
         {
             services.Metrics.Malformed();
             NetworkTrace.TruncatedFrame(services.Logger, Info, receiver.PartialBytes);
+        }
+    }
+
+    /// <summary>Starts a request and those that arrived with it, and then runs their appends together.</summary>
+    /// <returns>False if the connection must be closed.</returns>
+    private bool StartReceived(Frame frame)
+    {
+        try
+        {
+            do
+            {
+                if (!Start(frame))
+                {
+                    return false;
+                }
+            }
+            while (ending is null && pipeline.IsOpen && receiver.TryRead(out frame));
+            return true;
+        }
+        finally
+        {
+            NearbyTurns.OfThread.End();
         }
     }
 
@@ -479,8 +501,20 @@ internal sealed class KafkaConnection
 
     private static void Handle(RequestContext context)
     {
-        var turns = context.Length <= MaxBytesWrittenHere ? NearbyTurns.OfThread : null;
-        turns?.Begin();
+        var turns = NearbyTurns.OfThread;
+        var isSmall = context.Length <= MaxBytesWrittenHere;
+        var isBatched = isSmall && context.ApiKey == ApiKey.Produce;
+        if (!isBatched)
+        {
+            // Earlier appends must not wait for a handler that may be slow.
+            turns.End();
+        }
+
+        if (isSmall)
+        {
+            turns.Begin();
+        }
+
         try
         {
             context.Handler.Handle(context);
@@ -491,7 +525,10 @@ internal sealed class KafkaConnection
         }
         finally
         {
-            turns?.End();
+            if (!isBatched)
+            {
+                turns.End();
+            }
         }
     }
 

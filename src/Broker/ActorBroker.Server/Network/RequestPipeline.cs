@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorBroker.Model;
 using ActorBroker.Network;
 using System.Threading.Tasks.Sources;
 
@@ -28,6 +29,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     private readonly RequestContext?[] batch = new RequestContext?[Math.Min(SendBatch, maxInFlight)];
     private ManualResetValueTaskSourceCore<bool> wakeUp = new() { RunContinuationsAsynchronously = true };
     private RequestContext? exclusive;
+    private DeferredSend? deferredSend;
     private LoopWait loopWait;
     private bool sending;
     private bool broken;
@@ -157,8 +159,13 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
             wake = loopWait == LoopWait.ForTurn && TryWake();
             if (!wake && !sending && responses.HasReady)
             {
-                send = sending = true;
                 sendHere = unsentBytes <= MaxBytesSentByCompleter;
+                if (sendHere && IoBatch.TryDefer(deferredSend ??= new DeferredSend(this)))
+                {
+                    return;
+                }
+
+                send = sending = true;
             }
         }
 
@@ -330,5 +337,11 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
                 connection.OnAllAnswered();
             }
         }
+    }
+
+    /// <summary>Sends the responses that were completed during an <see cref="IoBatch"/> with one write.</summary>
+    private sealed class DeferredSend(RequestPipeline pipeline) : IThreadPoolWorkItem
+    {
+        public void Execute() => _ = pipeline.FlushAsync();
     }
 }

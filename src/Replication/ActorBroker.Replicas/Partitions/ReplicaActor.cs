@@ -169,6 +169,7 @@ public sealed class ReplicaActor : UntypedActor
     /// <summary>Everything that has arrived is looked at before anything is written.</summary>
     private void TakeInbox()
     {
+        using var batch = IoBatch.Begin();
         var messages = lifetime.Partition!.Inbox.TakeAll();
         var next = 0;
         try

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorBroker.Model;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Storage.Commits;
@@ -7,7 +8,7 @@ namespace ActorBroker.Storage.Commits;
 /// The group commit of one log directory: logs that ask while a commit runs are committed together by the next one. Its thread starts with the first
 /// request. Logs that are not for the commit log are handed to the pool.
 /// </summary>
-internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposable
+internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposable, IThreadPoolWorkItem
 {
     private readonly object gate = new();
     private readonly List<ICommittable> logs = [];
@@ -15,6 +16,7 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
     private Dictionary<ICommittable, IFlushListener> waiting = [];
     private Dictionary<ICommittable, IFlushListener> taken = [];
     private Thread? thread;
+    private bool isIdle;
     private bool stopping;
 
     /// <summary>Logs that wait for a commit.</summary>
@@ -48,7 +50,10 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
                 thread.UnsafeStart();
             }
 
-            Monitor.Pulse(gate);
+            if (isIdle && !IoBatch.TryDefer(this))
+            {
+                Wake();
+            }
         }
     }
 
@@ -62,6 +67,24 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
         }
 
         thread?.Join();
+    }
+
+    /// <summary>Starts one commit for all logs that were written during an <see cref="IoBatch"/>.</summary>
+    void IThreadPoolWorkItem.Execute()
+    {
+        lock (gate)
+        {
+            if (isIdle && waiting.Count > 0)
+            {
+                Wake();
+            }
+        }
+    }
+
+    private void Wake()
+    {
+        isIdle = false;
+        Monitor.Pulse(gate);
     }
 
     private void Run()
@@ -85,6 +108,7 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
         {
             while (waiting.Count == 0 && !stopping)
             {
+                isIdle = true;
                 Monitor.Wait(gate);
             }
 
@@ -112,6 +136,7 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
             return rest.Length;
         }
 
+        using var acknowledgements = IoBatch.Begin();
         foreach (var log in rest[..count])
         {
             if (left.Contains(log))
