@@ -24,7 +24,9 @@ internal sealed class RequestMetrics
         meter.CreateObservableCounter("kafka.network.requestmetrics.requests", Requests, description: "Requests, by API (request) and version");
         meter.CreateObservableCounter(
             "kafka.network.requestmetrics.errors",
-            () => errors.Select(static entry => new Measurement<long>(entry.Value.Total, new("request", entry.Key.Api.DisplayName()), new KeyValuePair<string, object?>("error", KafkaNameOf(entry.Key.Error)))),
+            () => errors.Select(static entry => new Measurement<long>(
+                entry.Value.Total, new("request", entry.Key.Api.DisplayName()),
+                new KeyValuePair<string, object?>("error", KafkaNameOf(entry.Key.Error)))),
             description: "Error responses, by API (request) and error; for produce and fetch requests, partitions with an error");
         Phase("kafka.network.requestmetrics.requestqueuetimems",
             "Milliseconds that requests waited behind earlier requests on their connection, by API", static api => api.Queue);

@@ -25,7 +25,8 @@ internal sealed class RequestTraces(double share)
         // Whoever looks at the spans of a thread must not take another's for the parent.
         var outer = Activity.Current;
         Activity.Current = null;
-        using (var span = Source.StartActivity(ActivityKind.Server, default(ActivityContext), TagsOf(context), trace.Links, At(phases.Received), context.ApiKey.DisplayName()))
+        using (var span = Source.StartActivity(
+            ActivityKind.Server, default(ActivityContext), TagsOf(context), trace.Links, At(phases.Received), context.ApiKey.DisplayName()))
         {
             if (span is not null)
             {

@@ -33,7 +33,8 @@ public sealed partial class KafkaAdmin
                 },
                 cancellation).ConfigureAwait(false);
             found.AddRange(response.Results.Select(result => new ConfigDescription(
-                new ConfigResource((ConfigResourceType)result.ResourceType, result.ResourceName), result.ErrorCode, result.ErrorMessage, [.. result.Configs.Select(ConfigEntryMapping.ToEntry)])));
+                new ConfigResource((ConfigResourceType)result.ResourceType, result.ResourceName), result.ErrorCode, result.ErrorMessage,
+                [.. result.Configs.Select(ConfigEntryMapping.ToEntry)])));
         }
 
         return found;
