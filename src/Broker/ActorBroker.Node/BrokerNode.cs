@@ -115,7 +115,9 @@ public sealed class BrokerNode : IAsyncDisposable
     public string DescribeActors() => current?.DescribeActors() ?? "";
 
     /// <summary>The cluster's metadata as this node has them; null until it serves clients.</summary>
-    public ClusterImage? Image => current?.Parts?.Broker.Cluster.Image ?? current?.WorkerTarget?.Cluster.Image;
+    public ClusterImage? Image => Cluster?.Image;
+
+    private ClusterState? Cluster => current?.Parts?.Broker.Cluster ?? current?.WorkerTarget?.Cluster;
 
     /// <summary>Asks the nodes of the cluster for what consoles show. Those that are not alive or do not answer within two seconds are left out, and all before this node serves.</summary>
     /// <param name="node">Only this one; null for all.</param>
@@ -186,7 +188,16 @@ public sealed class BrokerNode : IAsyncDisposable
         using var incarnation = NodeIncarnation.Open(options, environment, logger, Workers, () => ending);
         current = incarnation;
         opened.TrySetResult(incarnation);
-        return await incarnation.RunAsync(() => ready.TrySetResult(), stop.Token).ConfigureAwait(false);
+        return await incarnation.RunAsync(OnReady, stop.Token).ConfigureAwait(false);
+    }
+
+    private void OnReady()
+    {
+        ready.TrySetResult();
+        if (Cluster is { } cluster)
+        {
+            Workers.WatchTopics(cluster);
+        }
     }
 }
 

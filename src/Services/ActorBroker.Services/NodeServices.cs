@@ -10,8 +10,6 @@ namespace ActorBroker.Services;
 /// <summary>Runs services next to a node. Until the first connection, it holds only listening sockets.</summary>
 internal sealed class NodeServices : IAsyncDisposable
 {
-    private static readonly TimeSpan ActivationInterval = TimeSpan.FromSeconds(1);
-
     private readonly Lock gate = new();
     private readonly List<ServicePort> ports = [];
     private readonly BrokerOptions options;
@@ -67,9 +65,9 @@ internal sealed class NodeServices : IAsyncDisposable
         node = started;
         foreach (var service in services)
         {
-            if (service.ActivationTopic is { } topic)
+            if (service.ActivationTopic is not null)
             {
-                _ = ActivateAsync(started, service.Name, topic);
+                _ = ActivateAsync(started, service.Name);
             }
         }
     }
@@ -149,14 +147,9 @@ internal sealed class NodeServices : IAsyncDisposable
         }
     }
 
-    private async Task ActivateAsync(BrokerNode started, string service, string topic)
+    private async Task ActivateAsync(BrokerNode started, string service)
     {
-        await started.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        while (stopping is null && started.Image?.FindTopic(topic) is null)
-        {
-            await Task.Delay(ActivationInterval).ConfigureAwait(false);
-        }
-
+        await started.Workers.WhenActivated(service).ConfigureAwait(false);
         await UseHostAsync(loaded => loaded.Activate(service), null).ConfigureAwait(false);
     }
 

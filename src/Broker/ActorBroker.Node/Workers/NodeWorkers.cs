@@ -12,6 +12,9 @@ namespace ActorBroker.Node.Workers;
 internal sealed class NodeWorkers(BrokerOptions options, IReadOnlyDictionary<string, string> topics)
 {
     private readonly Dictionary<string, ShardedWork> kinds = [];
+    private readonly Dictionary<string, TaskCompletionSource> activations = topics.Keys.ToDictionary(
+        static kind => kind, static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+
     private volatile ActorSystem? clustered;
 
     /// <summary>Gets the node ids of the workers in ascending order.</summary>
@@ -25,6 +28,21 @@ internal sealed class NodeWorkers(BrokerOptions options, IReadOnlyDictionary<str
         !topics.ContainsKey(kind.Name) ? throw new ArgumentException($"No service named {kind.Name} has an activation topic.", nameof(kind))
         : options.Cluster.IsClustered ? WorkOf(kind.Name).Join(kind)
         : new LocalWorkGroup(kind);
+
+    /// <summary>Returns a task that completes when the node is ready and the topic for this kind of work exists.</summary>
+    public Task WhenActivated(string kind) => activations[kind].Task;
+
+    /// <summary>Watches for the activation topics. Call it whenever an incarnation becomes ready.</summary>
+    public void WatchTopics(ClusterState cluster) => cluster.Follow(() =>
+    {
+        foreach (var (kind, activation) in activations)
+        {
+            if (cluster.Image.FindTopic(topics[kind]) is not null)
+            {
+                activation.TrySetResult();
+            }
+        }
+    });
 
     /// <summary>Connects a new incarnation of a clustered node.</summary>
     public void Attach(ActorSystem system, ClusterState cluster)
