@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
@@ -18,8 +19,6 @@ public readonly record struct NodeId(int Value) : IComparable<NodeId>
 /// <summary>A topic's 16-byte id (KIP-516). Its text form is URL-safe base64 without padding, 22 characters.</summary>
 public readonly record struct TopicId(Guid Value)
 {
-    private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
     /// <summary>Gets the all-zero id, which means no id.</summary>
     public static TopicId Zero => default;
 
@@ -43,31 +42,15 @@ public readonly record struct TopicId(Guid Value)
         }
     }
 
-    /// <summary>
-    /// Returns the id as 22 characters of URL-safe base64. The encoding is done inline to avoid the JIT cost of the
-    /// framework's encoder.
-    /// </summary>
-    public override string ToString()
-    {
-        Span<byte> bytes = stackalloc byte[17];
-        bytes.Clear();
-        Value.TryWriteBytes(bytes, bigEndian: true, out _);
-        Span<char> text = stackalloc char[22];
-        for (var i = 0; i < text.Length; i++)
-        {
-            var (whole, bit) = (6 * i / 8, 6 * i % 8);
-            var two = (bytes[whole] << 8) | bytes[whole + 1];
-            text[i] = Letters[(two >> (10 - bit)) & 0x3f];
-        }
-
-        return new string(text);
-    }
+    /// <summary>Returns the id as 22 characters of URL-safe base64.</summary>
+    public override string ToString() => Base64Url.EncodeToString(Value.ToByteArray(bigEndian: true));
 
     /// <summary>Parses an id. Returns false if the text is not 22 characters of URL-safe base64.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out TopicId id)
     {
         Span<byte> bytes = stackalloc byte[16];
-        if (text is { Length: 22 } && Base64Url.TryDecodeFromChars(text, bytes, out var written) && written == 16)
+        if (text is { Length: 22 } && Base64Url.DecodeFromChars(text, bytes, out _, out var written) == OperationStatus.Done
+            && written == 16)
         {
             id = new TopicId(new Guid(bytes, bigEndian: true));
             return true;

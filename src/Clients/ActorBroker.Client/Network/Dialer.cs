@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -36,7 +35,7 @@ internal static class Dialer
     /// <exception cref="KafkaException">The node cannot be reached.</exception>
     public static Socket Connect(BrokerAddress address, ClientOptions options, CancellationToken cancellation)
     {
-        var ip = ReadAddress(address.Host);
+        var ip = IPAddress.TryParse(address.Host, out var parsed) && parsed.AddressFamily == AddressFamily.InterNetwork ? parsed : null;
         var socket = NewSocket(options, ip?.AddressFamily);
         socket.SendTimeout = options.ConnectTimeoutMs; // Linux takes it for connecting as well.
         using var ending = cancellation.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
@@ -75,22 +74,6 @@ internal static class Dialer
         {
             throw Unreachable(address, problem.Message, problem);
         }
-    }
-
-    /// <summary>Reads an address of four numbers; null for all else. The code with which .NET reads it would be compiled in each process, which takes longer than to connect.</summary>
-    private static IPAddress? ReadAddress(string host)
-    {
-        var numbers = host.Split('.');
-        var bytes = new byte[4];
-        for (var i = 0; i < numbers.Length; i++)
-        {
-            if (numbers.Length != bytes.Length || (numbers[i].Length > 1 && numbers[i][0] == '0') || !byte.TryParse(numbers[i], NumberStyles.None, CultureInfo.InvariantCulture, out bytes[i]))
-            {
-                return null;
-            }
-        }
-
-        return new IPAddress(bytes);
     }
 
     /// <param name="family">Null for one that reaches all addresses.</param>
