@@ -1,6 +1,6 @@
 namespace ActorBroker.Model;
 
-/// <summary>Sorts without LINQ: its code for that is compiled in each process that sorts, which takes a command longer than to ask a broker.</summary>
+/// <summary>Shortcuts for <c>Array.Sort</c>, retained for compatibility. Use LINQ in new code.</summary>
 public static class Sorting
 {
     /// <summary>The items in order. Those that compare as equal may change places.</summary>

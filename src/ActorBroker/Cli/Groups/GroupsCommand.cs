@@ -285,7 +285,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     /// <summary>A share group has no committed offsets: it says up to where everything is done with.</summary>
     private async Task<object> ShareOffsetsAsync(KafkaAdmin admin, GroupDescription group, ParseResult arguments, CancellationToken cancellation)
     {
-        var rows = (await admin.ListShareGroupOffsetsAsync(group.GroupId, cancellation)).Sorted(static (one, other) => one.Partition.CompareTo(other.Partition));
+        var rows = (await admin.ListShareGroupOffsetsAsync(group.GroupId, cancellation))
+            .OrderBy(static row => row.Partition.Topic, StringComparer.Ordinal).ThenBy(static row => row.Partition.Partition).ToArray();
         if (!arguments.GetValue(json) && rows.Length > 0)
         {
             context.Line();
@@ -324,7 +325,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             Row(end.Partition).End = end.Offset;
         }
 
-        var rows = found.Values.Sorted(static (one, other) => one.Partition.CompareTo(other.Partition));
+        var rows = found.Values
+            .OrderBy(static row => row.Partition.Topic, StringComparer.Ordinal).ThenBy(static row => row.Partition.Partition).ToArray();
         if (!arguments.GetValue(json) && rows.Length > 0)
         {
             context.Line();

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
-using ActorBroker.Model;
 using ActorBroker.Model.Security;
 
 namespace ActorBroker.Cli.Security;
@@ -110,7 +109,7 @@ internal sealed class UsersCommand(CommandContext context)
 
     private void Show(IReadOnlyList<UserDescription> users, bool asJson)
     {
-        var sorted = users.SortedBy(static user => user.Name);
+        var sorted = users.OrderBy(static user => user.Name, StringComparer.Ordinal).ToArray();
         if (asJson)
         {
             context.Json(sorted.Select(static user => new { user.Name, Credentials = user.Credentials.Select(static one => new { Mechanism = NameOf(one.Mechanism), one.Iterations }) }));

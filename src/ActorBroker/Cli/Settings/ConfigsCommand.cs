@@ -4,7 +4,6 @@ using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Configuration;
-using ActorBroker.Model;
 
 namespace ActorBroker.Cli.Settings;
 
@@ -100,7 +99,8 @@ internal sealed class ConfigsCommand(CommandContext context)
         foreach (var description in await admin.DescribeConfigsAsync(await ResourcesAsync(admin, type, name, cancellation), cancellation: cancellation))
         {
             new OperationResult<ConfigResource>(description.Resource, description.Error, description.Message).ThrowIfFailed();
-            described.Add(description with { Entries = description.Entries.Where(entry => arguments.GetValue(all) || IsDynamic(entry)).SortedBy(static entry => entry.Name) });
+            var entries = description.Entries.Where(entry => arguments.GetValue(all) || IsDynamic(entry));
+            described.Add(description with { Entries = [.. entries.OrderBy(static entry => entry.Name, StringComparer.Ordinal)] });
         }
 
         if (arguments.GetValue(json))

@@ -90,7 +90,8 @@ internal sealed class GetOffsetsCommand(CommandContext context)
 
         without.ForEach(name => context.Error.WriteLine($"Skip getting offsets for topic-partition {name} since it has no leader right now."));
         var offsets = await admin.ListOffsetsAsync(specs, cancellation: cancellation);
-        var known = offsets.Where(static one => one.Error == ErrorCode.None && one.Offset >= 0).Sorted(static (one, other) => one.Partition.CompareTo(other.Partition));
+        var known = offsets.Where(static one => one.Error == ErrorCode.None && one.Offset >= 0)
+            .OrderBy(static row => row.Partition.Topic, StringComparer.Ordinal).ThenBy(static row => row.Partition.Partition).ToArray();
         if (arguments.GetValue(json))
         {
             context.Json(known.Select(static one => new { one.Partition.Topic, one.Partition.Partition, one.Offset, Timestamp = one.Timestamp < 0 ? (long?)null : one.Timestamp }));

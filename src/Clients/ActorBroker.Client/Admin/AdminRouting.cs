@@ -113,7 +113,7 @@ internal static class AdminRouting
         this ClusterClient cluster, ClusterSnapshot snapshot, CancellationToken cancellation)
     {
         var connections = new List<(BrokerAddress, BrokerConnection)>();
-        foreach (var node in snapshot.Brokers.Values.Sorted(static (one, other) => one.NodeId.CompareTo(other.NodeId)))
+        foreach (var node in snapshot.Brokers.Values.OrderBy(static item => item.NodeId))
         {
             connections.Add((node, await cluster.ConnectAsync(node, ConnectionPurpose.General, cancellation).ConfigureAwait(false)));
         }

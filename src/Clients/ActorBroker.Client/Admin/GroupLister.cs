@@ -1,4 +1,3 @@
-using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
@@ -28,6 +27,6 @@ internal static class GroupLister
             }
         }
 
-        return [.. groups.Values.SortedBy(static group => group.GroupId)];
+        return [.. groups.Values.OrderBy(static group => group.GroupId, StringComparer.Ordinal)];
     }
 }

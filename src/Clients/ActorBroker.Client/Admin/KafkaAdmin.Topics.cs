@@ -1,4 +1,3 @@
-using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
@@ -57,7 +56,8 @@ public sealed partial class KafkaAdmin
         async token =>
         {
             var topics = await LoadTopicsAsync(null, token).ConfigureAwait(false);
-            return topics.Values.Where(topic => includeInternal || !topic.IsInternal).SortedBy(static topic => topic.Name);
+            return topics.Values.Where(topic => includeInternal || !topic.IsInternal)
+                .OrderBy(static topic => topic.Name, StringComparer.Ordinal).ToArray();
         },
         cancellation);
 

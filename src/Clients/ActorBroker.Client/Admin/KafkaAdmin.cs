@@ -70,7 +70,8 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
             if (!connection.Versions.Has(ApiKey.DescribeCluster))
             {
                 var snapshot = await cluster.RefreshAsync(token).ConfigureAwait(false);
-                return new ClusterDescription(snapshot.ClusterId, snapshot.ControllerId, [.. snapshot.Brokers.Values.Sorted(static (one, other) => one.NodeId.CompareTo(other.NodeId))]);
+                return new ClusterDescription(
+                    snapshot.ClusterId, snapshot.ControllerId, [.. snapshot.Brokers.Values.OrderBy(static item => item.NodeId)]);
             }
 
             var response = await connection.SendAsync<DescribeClusterResponse>(new DescribeClusterRequest(), token).ConfigureAwait(false);
@@ -78,7 +79,8 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
             return new ClusterDescription(
                 response.ClusterId,
                 response.ControllerId,
-                [.. response.Brokers.Sorted(static (one, other) => one.BrokerId.CompareTo(other.BrokerId)).Select(broker => new BrokerAddress(broker.BrokerId, broker.Host, broker.Port, broker.Rack))]);
+                [.. response.Brokers.OrderBy(static item => item.BrokerId)
+                    .Select(broker => new BrokerAddress(broker.BrokerId, broker.Host, broker.Port, broker.Rack))]);
         },
         cancellation);
 
@@ -88,7 +90,8 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
         var found = new Dictionary<BrokerAddress, IReadOnlyList<ApiVersionListing>>();
         foreach (var (node, connection) in await cluster.ConnectAllAsync(cancellation).ConfigureAwait(false))
         {
-            found.Add(node, [.. connection.Versions.All.Sorted(static (one, other) => one.ApiKey.CompareTo(other.ApiKey)).Select(api => new ApiVersionListing((ApiKey)api.ApiKey, api.MinVersion, api.MaxVersion))]);
+            found.Add(node, [.. connection.Versions.All.OrderBy(static item => item.ApiKey)
+                .Select(api => new ApiVersionListing((ApiKey)api.ApiKey, api.MinVersion, api.MaxVersion))]);
         }
 
         return found;

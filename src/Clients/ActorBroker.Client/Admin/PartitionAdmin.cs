@@ -47,7 +47,7 @@ public sealed class PartitionAdmin
         return response.Topics
             .SelectMany(static topic => topic.Partitions.Select(partition => new PartitionReassignment(
                 new TopicPartition(topic.Name, partition.PartitionIndex), partition.Replicas, partition.AddingReplicas, partition.RemovingReplicas)))
-            .Sorted(static (one, other) => one.Partition.CompareTo(other.Partition));
+            .OrderBy(static row => row.Partition.Topic, StringComparer.Ordinal).ThenBy(static row => row.Partition.Partition).ToArray();
     }
 
     /// <summary>Triggers leader elections (KIP-460).</summary>

@@ -32,7 +32,7 @@ public sealed class TransactionAdmin
                     found.AddRange(response.TransactionStates.Select(one => new TransactionListing(one.TransactionalId, one.ProducerId, one.TransactionState, node.NodeId)));
                 }
 
-                return found.SortedBy(static one => one.TransactionalId);
+                return found.OrderBy(static one => one.TransactionalId, StringComparer.Ordinal).ToArray();
             },
             cancellation);
     }

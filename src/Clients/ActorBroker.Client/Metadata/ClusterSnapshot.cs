@@ -98,7 +98,7 @@ internal sealed class ClusterSnapshot
         topic.Name!,
         topic.TopicId,
         topic.IsInternal,
-        [.. topic.Partitions.Sorted(static (one, other) => one.PartitionIndex.CompareTo(other.PartitionIndex)).Select(partition => new PartitionDescription(
+        [.. topic.Partitions.OrderBy(static item => item.PartitionIndex).Select(partition => new PartitionDescription(
             partition.PartitionIndex, partition.LeaderId, partition.LeaderEpoch, partition.ReplicaNodes, partition.IsrNodes, partition.OfflineReplicas, partition.ErrorCode))],
         topic.ErrorCode);
 }

@@ -1,4 +1,3 @@
-using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
@@ -17,7 +16,7 @@ internal sealed class ApiVersionTable(ApiVersionsResponse response)
     /// <summary>All features that the node knows, in the order of their names.</summary>
     public IReadOnlyList<FeatureDescription> Features =>
     [
-        .. response.SupportedFeatures.SortedBy(static known => known.Name)
+        .. response.SupportedFeatures.OrderBy(static known => known.Name, StringComparer.Ordinal)
             .Select(known => new FeatureDescription(known.Name, known.MinVersion, known.MaxVersion, LevelOf(known.Name), response.FinalizedFeaturesEpoch)),
     ];
 

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using ActorBroker.Model.Services;
-using ActorBroker.Network;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
