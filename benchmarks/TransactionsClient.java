@@ -1,4 +1,4 @@
-// Apache Kafka's Java client at transactions, timed; transactions-beside-kafka runs it as a single source file with the jars of ../shared/peers/kafka/libs.
+// Apache Kafka's Java client at transactions, timed; transactions-beside-kafka runs it as a single source file with the jars of KAFKA_HOME.
 //   TransactionsClient produces BOOTSTRAP TOPIC SECONDS         producer-perf-test with 1 KiB records, without transactions and with one committed every 100 ms: MB/s of both
 //   TransactionsClient commits BOOTSTRAP TOPIC SECONDS          small transactions one after the other, at most 200 a second: milliseconds of each commit and of each whole transaction
 //   TransactionsClient reads BOOTSTRAP TOPIC RECORDS            reads the topic again and again, uncommitted and committed in turns: MB/s of each turn

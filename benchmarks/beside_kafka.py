@@ -7,35 +7,60 @@ import argparse, json, mmap, os, re, shutil, signal, statistics, subprocess, sys
 here = os.path.dirname(os.path.realpath(__file__))
 root = os.path.realpath(os.path.join(here, ".."))
 peers = os.environ.get("PEERS") or os.path.join(os.path.dirname(root), "shared", "peers")
-sys.path[:0] = [peers, os.path.join(root, "tests", "Harness")]
+KAFKA_CLUSTER, KAFKA_TOOL = (os.path.join(here, "apache-kafka", name) for name in ("cluster", "tool"))
+sys.path.insert(0, os.path.join(root, "tests", "Harness"))
 import wire
 from launcher import Launcher
 
 CPU_OF_PROCESS = 2  # which of a process's clocks: the time that the scheduler gave it
 
 
+def kafka_classpath() -> str:
+    """Returns the class path of the Kafka in KAFKA_HOME. Exits with the reason if Kafka or Java is missing or unusable."""
+    found = subprocess.run([os.path.join(here, "apache-kafka", "classpath"), "--check"], capture_output=True, text=True)
+    if found.returncode:
+        sys.exit(found.stderr.strip())
+    return found.stdout.strip()
+
+
+def check_launchers(*launchers: str) -> None:
+    """Exits before anything is measured if a launcher cannot run."""
+    for launcher in launchers:
+        if not shutil.which(launcher):
+            sys.exit(f"The launcher {launcher} is not an executable file.")
+        if launcher == KAFKA_CLUSTER:
+            kafka_classpath()
+
+
 class Cluster(Launcher):
     """Running nodes in a new directory."""
 
-    def __init__(self, launcher, nodes, port, settings=None):
+    def __init__(self, launcher: str, nodes: int, port: int, settings=None) -> None:
         super().__init__(tempfile.mkdtemp(prefix="beside.", dir=os.environ.get("BENCHMARK_DIR")), port, nodes, script=launcher)
         self.settings = settings(self.is_ours, port) if settings else []
         self.replication = min(nodes, 3)
 
     def __enter__(self):
-        self.start()
+        try:
+            self.start()
+            self.await_brokers()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def await_brokers(self) -> None:
         end = time.time() + 60
         for node in self.processes:
             wire.first_metadata("127.0.0.1:%d" % node["port"])
         while len(wire.metadata(wire.connect(self.bootstrap.split(",")[0]))[0]) < self.nodes and time.time() < end:
             time.sleep(0.05)
-        return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.stop()
         shutil.rmtree(self.dir, ignore_errors=True)
 
-    def end(self, node, how):
+    def end(self, node: int, how: int) -> None:
         """Sends the signal and waits until the process is gone."""
         os.kill(self.pid(node), how)
         self.await_end(node)
@@ -44,24 +69,24 @@ class Cluster(Launcher):
         while is_running(self.pid(node)):
             time.sleep(0.01)
 
-    def restart(self, node):
+    def restart(self, node: int) -> None:
         self.await_end(node)
         super().restart(node)
 
-    def topic(self, name, partitions):
+    def topic(self, name: str, partitions: int) -> str:
         wire.create_topic(self.bootstrap, name, partitions, self.replication)
         return name
 
-    def cpu(self):
+    def cpu(self) -> float:
         """Seconds of processor time that the nodes have taken, to the nanosecond."""
         return sum(time.clock_gettime(~node["pid"] << 3 | CPU_OF_PROCESS) for node in self.processes if is_running(node["pid"]))
 
-    def resident(self):
+    def resident(self) -> float:
         """MiB of memory that the nodes have."""
         return sum(int(re.search(r"VmRSS:\s+(\d+)", open("/proc/%d/status" % node["pid"]).read())[1]) for node in self.processes) / 1024
 
 
-def is_running(pid):
+def is_running(pid: int) -> bool:
     """A process whose first thread is a zombie may still have others, and its files, for a moment."""
     try:
         with open("/proc/%d/stat" % pid) as stat:
@@ -77,11 +102,11 @@ def warm_memory(size):
 
 def java_client(source, verb, c, *more):
     """The figures that a single source file prints, run with Kafka's own jars."""
-    command = ["java", "-Xmx512m", "-cp", os.path.join(peers, "kafka", "libs", "*"), os.path.join(here, source), verb, c.bootstrap, *map(str, more)]
+    command = ["java", "-Xmx512m", "-cp", kafka_classpath(), os.path.join(here, source), verb, c.bootstrap, *map(str, more)]
     return json.loads(subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=300).stdout.splitlines()[-1])
 
 
-def figure(value):
+def figure(value: float) -> str:
     return "{:,.0f}".format(value) if abs(value) >= 100 else "%.3g" % value
 
 
@@ -111,13 +136,14 @@ def main(description, measures, port, nodes="1", add_options=lambda parser: None
     p.add_argument("--rounds", type=int, default=3)
     p.add_argument("--seconds", type=int, default=4)
     p.add_argument("--port", type=int, default=port)
-    p.add_argument("--theirs", default=os.path.join(peers, "kafka", "cluster"))
+    p.add_argument("--theirs", default=KAFKA_CLUSTER)
     p.add_argument("--ours", default=os.path.join(root, "deploy", "local-cluster"))
     p.add_argument("--json")
     add_options(p)
     a = p.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # and with it the nodes
     systems = {name: os.path.abspath(launcher) for name, launcher in (("Kafka", a.theirs), ("ActorBroker", a.ours)) if launcher != "none"}
+    check_launchers(*systems.values())
     results = json.load(open(a.json)) if a.json and os.path.exists(a.json) else {}
     for round_ in range(a.rounds):
         for nodes in map(int, a.nodes.split(",")):

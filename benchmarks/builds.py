@@ -11,7 +11,8 @@ class Node:
     """A running node, and what it takes."""
 
     def __init__(self, program, *settings, port):
-        launcher = os.path.join(*((beside_kafka.peers, "kafka", "cluster") if program == "kafka" else (beside_kafka.root, "deploy", "local-cluster")))
+        launcher = beside_kafka.KAFKA_CLUSTER if program == "kafka" else os.path.join(beside_kafka.root, "deploy", "local-cluster")
+        beside_kafka.check_launchers(launcher)
         if program not in ("kafka", "published"):
             os.environ["ACTORBROKER"] = os.path.abspath(program)
         self.cluster = beside_kafka.Cluster(launcher, 1, port, lambda *_: settings)

@@ -91,11 +91,13 @@ class RecordCount:
 def encrypted_connections(listener):
     """The load generators' new connections to this address are encrypted meanwhile."""
     plain = wire.connect
-    wire.connect = lambda address, timeout=5: EncryptedSocket(plain(address, timeout)) if address == listener else plain(address, timeout)
+    wire.tls_listeners.add(listener)
+    wire.connect = lambda address, timeout=5: EncryptedSocket(wire.connect_tcp(address, timeout)) if address == listener else plain(address, timeout)
     try:
         yield
     finally:
         wire.connect = plain
+        wire.tls_listeners.discard(listener)
 
 
 class PreparedProducer:
