@@ -95,7 +95,7 @@ def is_running(pid: int) -> bool:
         return False
 
 
-def warm_memory(size):
+def warm_memory(size: int) -> None:
     """Touches so many bytes and frees them. A virtual machine may give memory that is free for a while back to its host; who takes it next, for the page cache too, pays up to 3 CPU s/GB for that."""
     mmap.mmap(-1, size, mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
 

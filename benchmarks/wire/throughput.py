@@ -4,7 +4,7 @@ import math
 import select
 import selectors
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, closing
 from typing import TypedDict
 
@@ -43,8 +43,11 @@ class _Producer:
 
 
 def produce(bootstrap: str, topic: str, total_bytes: float, batch_bytes: int, record_bytes: int, acks: int = -1, per_request: int = 1,
-            connections: int = 1, in_flight: int = 5, seconds: float = math.inf) -> Produced:
-    """Sends about `total_bytes`, for at most `seconds`, on `connections` per leader, and waits for every response."""
+            connections: int = 1, in_flight: int = 5, seconds: float = math.inf, on_start: Callable[[], None] = lambda: None) -> Produced:
+    """Sends about `total_bytes`, for at most `seconds`, on `connections` per leader, and waits for every response.
+
+    `on_start` is called when the connections and the requests are ready, and the clock starts.
+    """
     per_batch = records_per_batch(batch_bytes, record_bytes)
     batches = [batch(per_batch, record_bytes, seed) for seed in range(4)]
     sent = Produced(records=0, bytes=0, seconds=0, requests=0)
@@ -53,6 +56,7 @@ def produce(bootstrap: str, topic: str, total_bytes: float, batch_bytes: int, re
             _Producer(stack.enter_context(closing(open_channel(address))), topic, led[i::connections] or led, batches, per_request, acks)
             for address, led in sorted(leaders(bootstrap, topic).items()) for i in range(connections)]
         max_requests = max(1, total_bytes / sum(producer.request_bytes for producer in producers)) * len(producers)
+        on_start()
         start, acknowledged = time.perf_counter(), 0
 
         def fill(producer: _Producer) -> int:

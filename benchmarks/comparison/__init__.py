@@ -1,0 +1,1 @@
+"""The comparison with Apache Kafka that benchmarks/report runs, and the page that it writes."""

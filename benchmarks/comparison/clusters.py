@@ -1,0 +1,87 @@
+"""Clusters with a plaintext and a TLS listener on every node, configured alike for both systems."""
+import contextlib
+import importlib
+import os
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+import wire
+from beside_kafka import KAFKA_CLUSTER, Cluster, is_running
+
+failovers = importlib.import_module("failovers")  # The module is untyped.
+
+TLS_PORT_OFFSET = 50
+LOAD_TOPIC, STREAM_TOPIC = "load", "stream"
+RETENTION_CHECK_SECONDS = 1
+# Retention recycles the page cache, as in a cluster in service, and keeps the load from filling the disk.
+SHORT_RETENTION = {"retention.bytes": 32 << 20, "segment.bytes": 64 << 20}
+
+
+class ComparedCluster(Cluster):
+    def __init__(self, launcher: str, nodes: int, port: int, *, for_load: bool) -> None:
+        """Without `for_load`, the nodes keep their default settings."""
+        super().__init__(launcher, nodes, port)
+        self.acks = 1 if nodes == 1 else -1
+        self.tls_bootstrap = ""
+        self.is_warm = False
+        if for_load:
+            self.settings = [f"log.retention.check.interval.ms={RETENTION_CHECK_SECONDS * 1000}", "log.segment.delete.delay.ms=100",
+                             *failovers.settings(self.is_ours, port), *([] if self.is_ours else ["log.initial.task.delay.ms=0"])]
+            if self.is_ours or launcher == KAFKA_CLUSTER:  # Another launcher may not expand {port}.
+                self._add_tls_listeners()
+
+    def _add_tls_listeners(self) -> None:
+        key, certificate, store = (f"{self.dir}/node.{extension}" for extension in ("key", "crt", "p12"))
+        for arguments in (
+                ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=127.0.0.1",
+                 "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate],
+                ["pkcs12", "-export", "-inkey", key, "-in", certificate, "-passout", "pass:benchmark", "-out", store]):
+            subprocess.run(["openssl", *arguments], check=True, capture_output=True)
+        listeners = advertised = f"PLAINTEXT://127.0.0.1:{{port}},SSL://127.0.0.1:{{port+{TLS_PORT_OFFSET}}}"
+        protocols = "PLAINTEXT:PLAINTEXT,SSL:SSL"
+        if not self.is_ours:
+            listeners += ",CONTROLLER://127.0.0.1:{port+101}"
+            protocols += ",CONTROLLER:PLAINTEXT"
+        self.settings += [f"listeners={listeners}", f"advertised.listeners={advertised}", f"listener.security.protocol.map={protocols}",
+                          f"ssl.keystore.location={store}", "ssl.keystore.password=benchmark", "ssl.keystore.type=PKCS12"]
+        addresses = [f"127.0.0.1:{self.port + TLS_PORT_OFFSET + index}" for index in range(self.nodes)]
+        wire.tls_listeners.update(addresses)
+        self.tls_bootstrap = ",".join(addresses)
+
+    @property
+    def listeners(self) -> dict[str, str]:
+        """The bootstrap addresses by protocol."""
+        return {"plaintext": self.bootstrap} | ({"TLS": self.tls_bootstrap} if self.tls_bootstrap else {})
+
+    @property
+    def is_complete(self) -> bool:
+        return all(is_running(node["pid"]) for node in self.processes)
+
+    def stop(self) -> None:
+        """Skips the graceful shutdown, because the data is deleted next."""
+        for node in self.processes:
+            if is_running(node["pid"]):
+                self.end(node["id"], signal.SIGKILL)
+        with contextlib.suppress(subprocess.CalledProcessError):  # A launcher that failed to start may also fail to stop.
+            super().stop()
+
+    def topics(self) -> set[str]:
+        with wire.connect(self.address(), 60) as connection:
+            return {name for name in wire.metadata(connection)[1] if not name.startswith("_")}
+
+    def delete(self, topics: set[str]) -> None:
+        """Deletes topics, and waits until their files are gone."""
+        if topics:
+            wire.delete_topics(self.bootstrap, topics)
+            failovers.until("the logs are deleted", lambda: not any(any(Path(self.dir).glob(f"data-*/{topic}-*")) for topic in topics))
+
+    def settle(self) -> None:
+        """Waits for retention and writeback, so that the next turn does not pay for this one."""
+        time.sleep(RETENTION_CHECK_SECONDS + 0.2)
+        os.sync()
+
+    def log_tails(self) -> str:
+        return "\n".join(f"{log.name}: {line[:300]}" for log in sorted(Path(self.dir).glob("*.log"))
+                         for line in log.read_text(errors="replace").splitlines()[-8:])

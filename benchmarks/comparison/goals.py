@@ -1,0 +1,61 @@
+"""The performance goals, each with the section of docs/internals/profiles.md that explains a miss."""
+import re
+from typing import NamedTuple
+
+from .results import OURS, Rounds, median, ratio
+
+
+class Goal(NamedTuple):
+    pattern: str  # Matches the names of the measures.
+    bound: float
+    profile: str
+    is_relative: bool = True  # The bound applies to the ratio to Kafka.
+
+    def is_met(self, key: str, rounds: Rounds) -> bool | None:
+        """Returns None if a required figure is missing."""
+        value = ratio(rounds) if self.is_relative else median(rounds, OURS)
+        if value is None:
+            return None
+        return value >= self.bound if is_higher_better(key) else value <= self.bound
+
+
+def absolute(pattern: str, bound: float, profile: str) -> Goal:
+    return Goal(pattern, bound, profile, is_relative=False)
+
+
+# The first match in a section applies.
+GOALS = {
+    "node": [Goal("^produce.*MB/s", 3, "producing"), Goal("^produce.*CPU", 0.28, "producing")],
+    "cluster": [Goal("64K.*MB/s", 2.5, "replicated-writes"), Goal("MB/s", 3, "replicated-writes"), Goal("CPU", 0.25, "replicated-writes")],
+    "requests": [Goal("^one node.*p50", 0.7, "small-requests-to-one-node"), Goal("^RF3.*p50", 0.7, "small-requests-to-three-nodes")],
+    "end-to-end": [Goal("p99", 0.3, "end-to-end-latency")],
+    "tls": [Goal("MB/s", 1.5, "tls")],
+    "reading": [Goal("GB/s", 1.5, "reading"), Goal("CPU", 0.6, "reading")],
+    "partitions": [
+        Goal("10,000, MB/s", 2, "many-partitions"),
+        absolute("^producing, 10,000 to", 0.8, "many-partitions"),
+        absolute("^fetching, 10,000 to", 0.6, "many-partitions")],
+    "partition-costs": [
+        absolute("^idle CPU, 10,000 to", 2, "many-partitions"),
+        absolute("^memory of an idle replica", 64, "many-partitions"),
+        absolute("^start after", 3, "many-partitions"),
+        absolute("^(creating|deleting)", 10, "many-partitions")],
+    "failover": [
+        absolute("^kill -9 of a leader, median", 0.3, "failover"),
+        absolute("^kill -9 of a leader, longest|^kill -9.*controller.*median", 0.6, "failover"),
+        absolute("^kill -9.*controller.*longest", 1, "failover"),
+        absolute("controller.*silent.*median", 1.5, "a-silent-controller"),
+        absolute("silent.*median", 1.2, "failover"),
+        absolute("silent.*longest", 2, "a-silent-controller"),
+        absolute("^orderly stop.*median", 0.05, "failover")],
+    "connections": [absolute("10,000 idle connections", 8, "many-connections")],
+    "catch-up": [absolute("ratio of catch-up to quiet", 3, "catching-up")],
+}
+
+
+def is_higher_better(key: str) -> bool:
+    return bool(re.search(r"([MG]B|requests)/s$|^(producing|fetching), ", key))
+
+
+def find(section: str, key: str) -> Goal | None:
+    return next((goal for goal in GOALS.get(section, []) if re.search(goal.pattern, key)), None)

@@ -1,0 +1,68 @@
+"""The steps of a full run. A stage's steps share its clusters, and those that restart nodes come last."""
+import importlib
+from argparse import Namespace
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import many_partitions
+
+from . import producing, reading, restarts
+from .clusters import LOAD_TOPIC, STREAM_TOPIC, ComparedCluster, failovers
+from .end_to_end import EndToEnd
+from .results import OURS, THEIRS, Figures
+
+scale = importlib.import_module("scale")  # The module is untyped.
+
+
+@dataclass(frozen=True)
+class Step:
+    section: str
+    measure: Callable[[ComparedCluster, Namespace], Figures]
+    systems: tuple[str, ...] = (THEIRS, OURS)
+    once: bool = False  # Runs one round only.
+    needs_warm_up: bool = True
+    triggers_retention: bool = False
+
+
+@dataclass(frozen=True)
+class Stage:
+    nodes: int
+    steps: list[Step]
+    for_load: bool = False  # The clusters have TLS listeners and prompt retention, and are warmed up.
+
+
+def failover(cluster: ComparedCluster, options: Namespace) -> Figures:
+    cluster.delete(cluster.topics())
+    return dict(failovers.measure(cluster, options))
+
+
+def partition_throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
+    cluster.delete(cluster.topics() - {LOAD_TOPIC, STREAM_TOPIC, "few", "many"})
+    return many_partitions.measure(cluster, options)
+
+
+def stages() -> list[Stage]:
+    end_to_end = EndToEnd()
+    return [
+        Stage(1, for_load=True, steps=[
+            Step("node", producing.throughput, triggers_retention=True),
+            Step("requests", producing.light_load),
+            Step("tls", producing.tls_throughput, triggers_retention=True),
+            Step("tls", reading.tls_throughput),
+            Step("cold", reading.cold),
+            Step("reading", reading.CachedReads().measure),
+            Step("partitions", partition_throughput)]),
+        Stage(3, for_load=True, steps=[
+            Step("cluster", producing.throughput, triggers_retention=True),
+            Step("requests", producing.light_load),
+            Step("tls", producing.tls_throughput, triggers_retention=True),
+            Step("end-to-end", end_to_end.maximum, triggers_retention=True),
+            Step("end-to-end", end_to_end.latency, triggers_retention=True),
+            Step("failover", failover, (THEIRS,), once=True, needs_warm_up=False),
+            Step("catch-up", restarts.catch_up, (OURS,)),
+            Step("failover", failover, (OURS,), once=True, needs_warm_up=False)]),
+        Stage(1, [Step("node", restarts.start), Step("node", restarts.idle), Step("recovery", restarts.recovery)]),
+        Stage(1, [Step("connections", scale.connections, (OURS,), once=True)]),
+        Stage(1, [Step("partition-costs", scale.partitions, (OURS,), once=True)]),
+        Stage(3, [Step("partition-costs", scale.lost_leaders, (OURS,), once=True)]),
+    ]

@@ -1,0 +1,55 @@
+"""Produce throughput, and the latency of acknowledgements."""
+import math
+from argparse import Namespace
+from typing import NamedTuple
+
+import wire
+
+from .clusters import LOAD_TOPIC, ComparedCluster
+from .results import Figures
+
+CONNECTIONS_PER_LEADER = 2
+LIGHT_RATE = 500
+
+
+class Shape(NamedTuple):
+    name: str
+    batch_bytes: int
+    record_bytes: int
+    batches_per_request: int
+
+
+LARGE, SMALL = Shape("64K batches x8", 65536, 1024, 8), Shape("16K batches", 16384, 1024, 1)
+SHAPES = (LARGE, SMALL, Shape("100 B records", 16384, 100, 4))
+
+
+def run_slice(cluster: ComparedCluster, bootstrap: str, shape: Shape, seconds: float) -> Figures:
+    cpu_at_start: list[float] = []
+    sent = wire.produce(bootstrap, LOAD_TOPIC, math.inf, shape.batch_bytes, shape.record_bytes, cluster.acks, shape.batches_per_request,
+                        CONNECTIONS_PER_LEADER, seconds=seconds, on_start=lambda: cpu_at_start.append(cluster.cpu()))
+    cpu = cluster.cpu() - cpu_at_start[0]
+    name = f"produce {'acks=1' if cluster.nodes == 1 else 'RF3 acks=all'} {shape.name}"
+    return {f"{name} MB/s": sent["bytes"] / sent["seconds"] / 1e6, f"{name} CPU s/GB": cpu / sent["bytes"] * 1e9}
+
+
+def _run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ...], seconds: float) -> Figures:
+    run_slice(cluster, bootstrap, shapes[0], seconds * 0.6)  # The lead-in restarts retention and writeback after the pause.
+    return {key: value for shape in shapes for key, value in run_slice(cluster, bootstrap, shape, seconds).items()}
+
+
+def throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
+    figures = _run_slices(cluster, cluster.bootstrap, SHAPES, options.seconds)
+    return figures | {"RSS per node after load MiB": cluster.resident() / cluster.nodes}
+
+
+def tls_throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
+    return _run_slices(cluster, cluster.tls_bootstrap, (LARGE,), options.seconds) if cluster.tls_bootstrap else {}
+
+
+def light_load(cluster: ComparedCluster, options: Namespace) -> Figures:
+    wire.latency(cluster.bootstrap, LOAD_TOPIC, LIGHT_RATE, options.seconds / 4, acks=cluster.acks)
+    cpu = cluster.cpu()
+    times = wire.latency(cluster.bootstrap, LOAD_TOPIC, LIGHT_RATE, options.seconds * 1.5, acks=cluster.acks)
+    name = f"{'one node' if cluster.nodes == 1 else 'RF3 acks=all'}, {LIGHT_RATE} requests/s"
+    return {f"{name}, p50 ms": times["p50"], f"{name}, p99 ms": times["p99"],
+            f"{name}, CPU microseconds a request": (cluster.cpu() - cpu) / times["requests"] * 1e6}

@@ -1,0 +1,48 @@
+"""The contents of docs/performance/results.json."""
+import json
+import re
+import statistics
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+
+OURS, THEIRS = "ActorBroker", "Kafka"
+Figures = dict[str, float]
+Rounds = dict[str, list[float]]  # The values of one measure, by system.
+
+
+@dataclass
+class Section:
+    date: str
+    commit: str
+    machine: str
+    load: float  # The load average before the run.
+    stolen: float = 0  # The highest share of CPU time that the hypervisor took during a step.
+    kafka: str = ""
+    method: str = ""
+    errors: list[str] = field(default_factory=list)
+    figures: dict[str, Rounds] = field(default_factory=dict)
+
+    def add(self, system: str, figures: Figures) -> None:
+        for key, value in figures.items():
+            self.figures.setdefault(key, {}).setdefault(system, []).append(float(f"{value:.4g}"))
+
+
+def median(rounds: Rounds, system: str) -> float | None:
+    return statistics.median(rounds[system]) if rounds.get(system) else None
+
+
+def ratio(rounds: Rounds) -> float | None:
+    ours, theirs = median(rounds, OURS), median(rounds, THEIRS)
+    return ours / theirs if ours is not None and theirs else None
+
+
+def load(docs: Path) -> dict[str, Section]:
+    path = docs / "performance" / "results.json"
+    return {name: Section(**fields) for name, fields in json.loads(path.read_text()).items()} if path.exists() else {}
+
+
+def save(docs: Path, sections: dict[str, Section]) -> None:
+    """Writes one line per measure, which keeps diffs readable."""
+    text = json.dumps({name: asdict(section) for name, section in sections.items()}, indent=1)
+    (docs / "performance").mkdir(parents=True, exist_ok=True)
+    (docs / "performance" / "results.json").write_text(re.sub(r"\s*\n {4,}|\s*\n {3}(?=})", " ", text) + "\n")
