@@ -145,7 +145,7 @@ def gap(cluster, kind, run):
 def measure(cluster, a):
     """Kafka takes ten seconds for each, and gets fewer runs."""
     figures = {}
-    for kind in KINDS:
+    for kind in KINDS if cluster.is_ours or a.failovers >= 10 else ("kill -9 of a leader", "orderly stop of a leader"):
         gaps = sorted(gap(cluster, kind, run) for run in range(a.failovers if cluster.is_ours else max(1, a.failovers // 10)))
         figures["%s, median s" % kind], figures["%s, longest s" % kind] = gaps[len(gaps) // 2], gaps[-1]
     return figures

@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import time
+from argparse import Namespace
 from pathlib import Path
 
 import wire
@@ -13,10 +14,16 @@ from beside_kafka import KAFKA_CLUSTER, Cluster, is_running
 failovers = importlib.import_module("failovers")  # The module is untyped.
 
 TLS_PORT_OFFSET = 50
-LOAD_TOPIC, STREAM_TOPIC = "load", "stream"
+LOAD_TOPIC, STREAM_TOPIC, END_TO_END_TOPIC = "load", "stream", "delivery"
 RETENTION_CHECK_SECONDS = 1
 # Retention recycles the page cache, as in a cluster in service, and keeps the load from filling the disk.
 SHORT_RETENTION = {"retention.bytes": 32 << 20, "segment.bytes": 64 << 20}
+
+
+def rest_disk(options: Namespace) -> None:
+    """Waits before a latency is measured. A virtual disk can stall syncs for seconds after bulk writes and deletions."""
+    os.sync()
+    time.sleep(3 * options.seconds)
 
 
 class ComparedCluster(Cluster):
@@ -60,7 +67,7 @@ class ComparedCluster(Cluster):
         return all(is_running(node["pid"]) for node in self.processes)
 
     def stop(self) -> None:
-        """Skips the graceful shutdown, because the data is deleted next."""
+        """Skips the graceful shutdown, because the data is not used again."""
         for node in self.processes:
             if is_running(node["pid"]):
                 self.end(node["id"], signal.SIGKILL)

@@ -6,7 +6,7 @@ from collections import defaultdict
 import wire
 from wire.latencies import Sample
 
-from .clusters import STREAM_TOPIC, ComparedCluster
+from .clusters import END_TO_END_TOPIC, ComparedCluster, rest_disk
 from .results import Figures
 
 BATCH_RECORDS, RECORD_BYTES = 15, 1024
@@ -14,10 +14,10 @@ PERCENTAGES = (25, 50, 80)
 LEAD_IN_SHARE = 0.15
 
 
-def stream(bootstrap: str, rate: float | None, seconds: float) -> list[Sample]:
+def stream(bootstrap: str, rate: float | None, seconds: float, topic: str = END_TO_END_TOPIC) -> list[Sample]:
     """Returns the batches that were due during `seconds` after a lead-in, in which the brokers set up the new connections."""
     lead_in = seconds * LEAD_IN_SHARE
-    samples = wire.end_to_end(bootstrap, STREAM_TOPIC, rate, lead_in + seconds, BATCH_RECORDS, RECORD_BYTES)
+    samples = wire.end_to_end(bootstrap, topic, rate, lead_in + seconds, BATCH_RECORDS, RECORD_BYTES)
     start = min(sample.due for sample in samples) + lead_in
     return [sample for sample in samples if sample.due >= start]
 
@@ -37,6 +37,7 @@ class EndToEnd:
         return figures
 
     def latency(self, cluster: ComparedCluster, options: Namespace) -> Figures:
+        rest_disk(options)
         figures = {}
         for protocol, maxima in self._reference_maxima.items():
             for percentage in PERCENTAGES:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 import many_partitions
 
 from . import producing, reading, restarts
-from .clusters import LOAD_TOPIC, STREAM_TOPIC, ComparedCluster, failovers
+from .clusters import LOAD_TOPIC, STREAM_TOPIC, ComparedCluster, failovers, rest_disk
 from .end_to_end import EndToEnd
 from .results import OURS, THEIRS, Figures
 
@@ -21,6 +21,7 @@ class Step:
     systems: tuple[str, ...] = (THEIRS, OURS)
     once: bool = False  # Runs one round only.
     needs_warm_up: bool = True
+    needs_rested_disk: bool = False
     triggers_retention: bool = False
 
 
@@ -33,6 +34,7 @@ class Stage:
 
 def failover(cluster: ComparedCluster, options: Namespace) -> Figures:
     cluster.delete(cluster.topics())
+    rest_disk(options)
     return dict(failovers.measure(cluster, options))
 
 
@@ -44,25 +46,25 @@ def partition_throughput(cluster: ComparedCluster, options: Namespace) -> Figure
 def stages() -> list[Stage]:
     end_to_end = EndToEnd()
     return [
+        Stage(3, for_load=True, steps=[
+            Step("cluster", producing.throughput, triggers_retention=True),
+            Step("requests", producing.light_load, needs_rested_disk=True),
+            Step("tls", producing.tls_throughput, triggers_retention=True),
+            Step("end-to-end", end_to_end.maximum),
+            Step("end-to-end", end_to_end.latency),
+            Step("failover", failover, (THEIRS,), once=True, needs_warm_up=False),
+            Step("catch-up", restarts.catch_up, (OURS,)),
+            Step("failover", failover, (OURS,), once=True, needs_warm_up=False)]),
         Stage(1, for_load=True, steps=[
             Step("node", producing.throughput, triggers_retention=True),
-            Step("requests", producing.light_load),
+            Step("requests", producing.light_load, needs_rested_disk=True),
             Step("tls", producing.tls_throughput, triggers_retention=True),
             Step("tls", reading.tls_throughput),
             Step("cold", reading.cold),
             Step("reading", reading.CachedReads().measure),
             Step("partitions", partition_throughput)]),
-        Stage(3, for_load=True, steps=[
-            Step("cluster", producing.throughput, triggers_retention=True),
-            Step("requests", producing.light_load),
-            Step("tls", producing.tls_throughput, triggers_retention=True),
-            Step("end-to-end", end_to_end.maximum, triggers_retention=True),
-            Step("end-to-end", end_to_end.latency, triggers_retention=True),
-            Step("failover", failover, (THEIRS,), once=True, needs_warm_up=False),
-            Step("catch-up", restarts.catch_up, (OURS,)),
-            Step("failover", failover, (OURS,), once=True, needs_warm_up=False)]),
-        Stage(1, [Step("node", restarts.start), Step("node", restarts.idle), Step("recovery", restarts.recovery)]),
+        Stage(1, [Step("node", restarts.start), Step("node", restarts.idle), Step("recovery", restarts.recovery, once=True)]),
         Stage(1, [Step("connections", scale.connections, (OURS,), once=True)]),
-        Stage(1, [Step("partition-costs", scale.partitions, (OURS,), once=True)]),
         Stage(3, [Step("partition-costs", scale.lost_leaders, (OURS,), once=True)]),
+        Stage(1, [Step("partition-costs", scale.partitions, (OURS,), once=True)]),
     ]

@@ -1,6 +1,5 @@
 """Start, crash recovery, and the catch-up of a follower that has lost its logs."""
 import multiprocessing
-import os
 import shutil
 import signal
 import struct
@@ -12,7 +11,7 @@ from pathlib import Path
 import wire
 from wire.messages import array
 
-from .clusters import ComparedCluster, failovers
+from .clusters import ComparedCluster, failovers, rest_disk
 from .results import Figures
 
 LOST_TOPIC, STEADY_TOPIC, STEADY_RATE = "lost", "steady", 200
@@ -36,7 +35,7 @@ def idle(cluster: ComparedCluster, options: Namespace) -> Figures:
 
 
 def recovery(cluster: ComparedCluster, options: Namespace) -> Figures:
-    topic = cluster.topic(f"crash{time.time_ns()}", 100)
+    topic = cluster.topic("crash", 100)
     sent = wire.produce(cluster.bootstrap, topic, 2 * options.data_bytes, 65536, 1024, 1, 10, 2)
     cluster.end(1, signal.SIGKILL)
     started = time.monotonic()
@@ -44,7 +43,6 @@ def recovery(cluster: ComparedCluster, options: Namespace) -> Figures:
     failovers.until("all partitions serve fetches", lambda: wire.is_serving(cluster.bootstrap, topic))
     figures = {"recovery s": time.monotonic() - started, "recovery CPU s": cluster.cpu()}
     read = wire.consume(cluster.bootstrap, topic, until=sent["records"])
-    wire.delete_topics(cluster.bootstrap, [topic])
     return figures | {"acknowledged records missing": sent["records"] - read["records"]}
 
 
@@ -74,7 +72,7 @@ def _restore(cluster: ComparedCluster, follower: int, address: str) -> tuple[flo
 
 def catch_up(cluster: ComparedCluster, options: Namespace) -> Figures:
     """One producer runs throughout, because the nodes learn the quiet latency from it and stop pacing without it."""
-    cluster.delete(cluster.topics())
+    cluster.delete(cluster.topics() & {LOST_TOPIC, STEADY_TOPIC})
     sent = wire.produce(cluster.bootstrap, cluster.topic(LOST_TOPIC, 8), options.data_bytes, 65536, 1024, -1, 8, 2)
     controller = failovers.until("a controller", lambda: failovers.controller(cluster.address()))
     follower, address = controller % 3 + 1, cluster.address(controller)
@@ -84,7 +82,7 @@ def catch_up(cluster: ComparedCluster, options: Namespace) -> Figures:
                     lambda: all(follower not in in_sync for _, in_sync in failovers.states_at(address, LOST_TOPIC).values()))
     for log in Path(cluster.data(follower)).glob(f"{LOST_TOPIC}-*"):
         shutil.rmtree(log)
-    os.sync()
+    rest_disk(options)
     pipe, child_pipe = multiprocessing.Pipe()
     producer = multiprocessing.get_context("fork").Process(target=_produce_steadily, args=(address, child_pipe))
     producer.start()

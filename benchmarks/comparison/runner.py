@@ -1,6 +1,7 @@
 """Runs the steps, alternating between the systems. A failure costs only the turn in which it happens."""
 import copy
 import os
+import shutil
 import signal
 import sys
 import time
@@ -10,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from . import environment, page, results
-from .clusters import ComparedCluster
+from .clusters import ComparedCluster, rest_disk
 from .plan import Stage, Step
 from .results import OURS, THEIRS, Section
 from .warm_up import warm_up
@@ -41,6 +42,7 @@ class Runner:
         self._options, self._launchers, self._sections = options, launchers, sections
         self._clusters: dict[str, ComparedCluster] = {}
         self._unavailable: set[str] = set()
+        self._directories: list[str] = []
         self._started = time.monotonic()
 
     def run(self, stages: list[Stage], names: list[str]) -> None:
@@ -61,7 +63,12 @@ class Runner:
                     page.write(self._options.into, self._sections)
             finally:
                 self._stop(set(self._clusters))
-        self._log("done")
+        self._log("the page is written")
+
+    def close(self) -> None:
+        """Deletes the nodes' data. Deleting tens of thousands of files between the stages would delay and disturb them."""
+        for directory in self._directories:
+            shutil.rmtree(directory, ignore_errors=True)
 
     def _run_step(self, stage: Stage, step: Step) -> None:
         section, systems = self._sections[step.section], [system for system in step.systems if system in self._launchers]
@@ -73,6 +80,8 @@ class Runner:
                 self._unavailable.add(system)
                 self._stop({system})
                 systems.remove(system)
+        if step.needs_rested_disk:
+            rest_disk(self._options)
         stolen, total = environment.cpu_ticks()
         for round_number in range(1, 2 if step.once else self._options.rounds + 1):
             for system in list(systems):
@@ -108,7 +117,7 @@ class Runner:
 
     def _run_turn(self, step: Step, system: str) -> None:
         os.sync()
-        with time_limit(120 + 15 * self._options.seconds + (40 * self._options.failovers if step.section == "failover" else 0)):
+        with time_limit(210 + 15 * self._options.seconds + (40 * self._options.failovers if step.section == "failover" else 0)):
             figures = step.measure(self._clusters[system], self._options)
         self._sections[step.section].add(system, figures)
         if step.triggers_retention and not self._options.quick:
@@ -122,7 +131,9 @@ class Runner:
 
     def _stop(self, systems: set[str]) -> None:
         for system in systems & set(self._clusters):
-            self._clusters.pop(system).__exit__()
+            cluster = self._clusters.pop(system)
+            self._directories.append(cluster.dir)
+            cluster.stop()
 
     def _log(self, message: str) -> None:
         print(f"{time.monotonic() - self._started:5.0f} s  {message}", file=sys.stderr, flush=True)

@@ -17,10 +17,10 @@ METHOD = """\
   over TLS. Kafka gets longer, because the JVM needs that time to compile its hot paths.
 - **Rounds.** The systems alternate, and one idles while the other is measured. Dirty pages are synced between turns.
   A produce throughput is measured for 2 s per round and a latency for 3 s, each after a lead-in. Rarer stalls can
-  fall outside these slices.
+  fall outside these slices. The disk rests for 6 s between bulk writes and a latency measurement with a goal.
 - **Settings.** Both systems use their defaults, Kafka with the 1 GiB heap of its start script, and ActorBroker's
   clusters with `hocon/cluster.conf`. To bound disk use, sustained loads write to 64 MiB segments with a retention of
-  32 MiB per partition, which is enforced every second.
+  32 MiB per partition, which is enforced every second. The end-to-end topic deletes nothing during the run.
 - **Load.** A Python generator sends prepared, uncompressed batches without idempotence. Latency loads are open-loop
   with a microsecond schedule, and each latency starts when the request was due.
 - **Tables.** A result is the median of the rounds, followed by their range. The ratio is ActorBroker's median divided
@@ -82,7 +82,7 @@ from the page cache of one node. Replication is unencrypted in both systems, als
 One node has a topic with 100 partitions and a topic with 10,000. Both receive the same data in 16 KiB batches, 50 per
 request. A consumer then reads it with an incremental fetch session and the size limits of Kafka's Java consumer."""),
     "partition-costs": ("Operating 10,000 partitions", """\
-One round on a new ActorBroker node. The last two rows use three new nodes with 10,000 replicas each, one of which is
+One round on a new ActorBroker node. The first two rows use three new nodes with 10,000 replicas each, one of which is
 killed."""),
     "reading": ("Reading", """\
 Consumers receive from the page cache and discard the records. *one* reads eight partitions of 64 KiB batches, and
@@ -94,11 +94,11 @@ A consumer reads 512 MiB that are not in the page cache, while a producer sends 
 topic. Each p99 covers about one second per round."""),
     "recovery": ("Recovery", """\
 One node receives 512 MiB in 100 partitions and is killed with `kill -9`. Recovery is the time from its restart until
-all partitions serve fetches."""),
+all partitions serve fetches. It is measured once."""),
     "failover": ("Failover", """\
 The longest time between two acknowledgements for a producer that refreshes its metadata every 10 ms while it waits,
-with three nodes and acks=all. Kafka has fewer runs, because its timeouts dominate the result. ActorBroker's flap
-detection is off."""),
+with three nodes and acks=all. Kafka has fewer runs, because its timeouts dominate the result; `--failovers 10` or more
+measures it in every row. ActorBroker's flap detection is off."""),
     "catch-up": ("A follower that has lost its logs", """\
 One of three ActorBroker nodes returns without its 256 MiB in eight partitions, while a producer sends 200 requests per
 second to the other two. The catch-up is [paced](concepts/replication.md#pacing). Each p99 covers all requests of its

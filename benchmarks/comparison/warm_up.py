@@ -9,7 +9,7 @@ from functools import partial
 import wire
 
 from . import end_to_end, producing, reading
-from .clusters import LOAD_TOPIC, SHORT_RETENTION, STREAM_TOPIC, ComparedCluster
+from .clusters import END_TO_END_TOPIC, LOAD_TOPIC, SHORT_RETENTION, STREAM_TOPIC, ComparedCluster
 
 MAX_ERRORS = 5
 
@@ -17,13 +17,14 @@ MAX_ERRORS = 5
 def warm_up(cluster: ComparedCluster, options: Namespace) -> None:
     wire.create_topic(cluster.bootstrap, LOAD_TOPIC, 8, cluster.replication, SHORT_RETENTION)
     wire.create_topic(cluster.bootstrap, STREAM_TOPIC, 6, cluster.replication, SHORT_RETENTION)
+    cluster.topic(END_TO_END_TOPIC, 6)
     seconds = (options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes
     each = min(1, seconds / 20)
     loads: list[Callable[[], object]] = [partial(wire.latency, cluster.bootstrap, LOAD_TOPIC, 500, each / 2, acks=cluster.acks)]
     for bootstrap in cluster.listeners.values():
         shapes = producing.SHAPES if bootstrap == cluster.bootstrap else (producing.LARGE,)
         loads += [partial(producing.run_slice, cluster, bootstrap, shape, each) for shape in shapes]
-        loads.append(partial(end_to_end.stream, bootstrap, None, each))
+        loads.append(partial(end_to_end.stream, bootstrap, None, each, STREAM_TOPIC))
         if cluster.nodes == 1:
             loads.append(partial(reading.read_backlog, cluster, bootstrap, reading.ensure_backlog(cluster, options)))
     deadline, errors = time.monotonic() + seconds, 0
