@@ -30,6 +30,14 @@ internal sealed class LatencyCounts
 
     public int CountAbove(double latencyMs) => counts.Skip(BucketOf(latencyMs) + 1).Sum();
 
+    public void AddTo(LatencyCounts target)
+    {
+        for (var i = 0; i < Buckets; i++)
+        {
+            target.counts[i] += counts[i];
+        }
+    }
+
     public void MoveTo(LatencyCounts target)
     {
         for (var i = 0; i < Buckets; i++)

@@ -24,7 +24,11 @@ internal sealed class PacingCore(int latencyIncreasePercent, double minRate)
     /// <summary>Bounds the unused allowance that excuses a later outlier.</summary>
     private const int MaxSavedIntervals = 4;
 
-    private readonly QuietLatency quiet = new();
+    private readonly LatencyBaseline quiet = new();
+
+    /// <summary>Includes catch-up traffic, so it bounds the quiet latency. A new node gets its first producers while it copies.</summary>
+    private readonly LatencyBaseline recent = new();
+
     private long withoutRequestsMs = IdleMs;
     private long withoutCatchUpMs = IdleMs;
 
@@ -34,9 +38,9 @@ internal sealed class PacingCore(int latencyIncreasePercent, double minRate)
     /// <summary>Gets the allowed bytes per second; infinite on a node without producers.</summary>
     public double Rate { get; private set; } = double.PositiveInfinity;
 
-    public double TargetMs => quiet.P99Ms * (1 + (latencyIncreasePercent / 100.0));
+    public double TargetMs => Math.Min(quiet.P99Ms, recent.P99Ms) * (1 + (latencyIncreasePercent / 100.0));
 
-    /// <param name="requests">The requests completed in the interval. The core consumes them.</param>
+    /// <param name="requests">The requests completed in the interval.</param>
     /// <param name="catchUpBytes">The part of the rate that was used in the interval.</param>
     public void Step(long elapsedMs, LatencyCounts requests, long catchUpBytes)
     {
@@ -51,6 +55,11 @@ internal sealed class PacingCore(int latencyIncreasePercent, double minRate)
         {
             (Rate, debt) = (double.PositiveInfinity, 0);
         }
+        else if (withoutCatchUpMs >= IdleMs && debt > 0)
+        {
+            // A gap between two moves must not undo a slowdown.
+            (Rate, debt) = (Math.Min(Rate, minRate * StartFactor), debt - (requests.Total * SlowShare));
+        }
         else if (withoutCatchUpMs >= IdleMs || double.IsInfinity(Rate))
         {
             (Rate, debt) = (minRate * StartFactor, 0);
@@ -60,6 +69,7 @@ internal sealed class PacingCore(int latencyIncreasePercent, double minRate)
             Adjust(requests, catchUpBytes * 1000.0 / elapsedMs);
         }
 
+        recent.Learn(requests, elapsedMs);
         if (isQuiet)
         {
             quiet.Learn(requests, elapsedMs);

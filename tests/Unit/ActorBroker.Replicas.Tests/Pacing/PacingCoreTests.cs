@@ -76,6 +76,27 @@ public sealed class PacingCoreTests
         Assert.Equal(DiskRate, Run(5, DiskRate, _ => 50).Rate);
     }
 
+    [Fact]
+    public void A_node_that_was_never_quiet_learns_its_target_while_it_copies()
+    {
+        Run(5, DiskRate, _ => 2);
+
+        Assert.Equal(4, core.TargetMs);
+    }
+
+    [Fact]
+    public void A_slowdown_outlasts_a_short_gap_between_copies_but_not_a_long_one()
+    {
+        Run(20, 0, _ => 2);
+        Run(1, DiskRate, _ => 50);
+
+        Run(3, 0, _ => 2);
+        Assert.Equal(MinRate, core.Rate);
+
+        Run(10, 0, _ => 2);
+        Assert.Equal(4 * MinRate, core.Rate);
+    }
+
     private (double Rate, List<double> Latencies) Run(int seconds, double demand, Func<double, double> latencyAt, int requests = 100)
     {
         var (bytes, latencies) = (0L, new List<double>());

@@ -1,10 +1,10 @@
 namespace ActorBroker.Replicas.Pacing;
 
 /// <summary>
-/// Estimates the producers' p99 without catch-up traffic, as the median of recent samples. A mean would remember the
-/// stall of a broker failure, which comes just before most catching up.
+/// Estimates the producers' usual p99 as the median of recent samples. A mean would remember the stall of a broker
+/// failure, which comes just before most catching up.
 /// </summary>
-internal sealed class QuietLatency
+internal sealed class LatencyBaseline
 {
     private const int MaxSamples = 15;
     private const int MinSampleRequests = 200;
@@ -20,7 +20,7 @@ internal sealed class QuietLatency
 
     public void Learn(LatencyCounts requests, long elapsedMs)
     {
-        requests.MoveTo(sample);
+        requests.AddTo(sample);
         sampleMs += sample.Total > 0 ? Math.Min(elapsedMs, MinSampleMs) : 0;
         if (sampleMs < (sample.Total >= MinSampleRequests ? MinSampleMs : MaxSampleMs))
         {
