@@ -116,20 +116,41 @@ internal sealed class WorkingLayout
         return partition.Obstacle is not { } obstacle ? null : new BalanceRefusal(name, obstacle, obstacle switch
         {
             BalanceObstacle.TooFewBrokers =>
-                $"{name} needs more replicas than the {Open.Length} available broker(s) can hold. "
-                + "Add a broker, or use a lower replication factor.",
+                $"{name} needs another replica, but every available broker already holds one. "
+                + Advise(partition, "add a broker", "use a lower replication factor"),
             BalanceObstacle.TooFewRacks =>
-                $"{name} would span fewer racks than it does now. Add a broker in the same rack or a new one, "
-                + "or use a lower replication factor.",
+                $"{name} would span fewer racks than it does now. "
+                + Advise(partition, "add a broker in the same rack or a new one", "use a lower replication factor"),
             BalanceObstacle.NoCapacity =>
                 $"{name} ({partition.Load.Bytes} bytes) would fill every eligible broker beyond {Options.MaxDiskUse * 100:0}% of its disk. "
-                + "Free some space, or add a broker.",
+                + Advise(partition, "free some space", "add a broker"),
             BalanceObstacle.NoInSyncReplica when partition.Load.Leader < 0 =>
                 $"{name} has no leader to copy from. Start one of its brokers ({string.Join(", ", partition.Load.Replicas)}).",
             BalanceObstacle.NoInSyncReplica =>
                 $"{name} has no other in-sync replica that can lead. Wait for a replica to catch up, or raise the replication factor.",
             _ => $"{name} is being reassigned. Wait for the reassignment to complete, or cancel it.",
         });
+    }
+
+    /// <summary>Returns a sentence of remedies. Returning an existing broker to service is the cheapest, so it comes first.</summary>
+    private string Advise(WorkingPartition partition, string remedy, string lastResort)
+    {
+        var spare = Brokers.Where(broker => !broker.IsOpen && !broker.IsLeaving && !partition.IsOn(broker));
+        if (partition.Obstacle == BalanceObstacle.TooFewRacks)
+        {
+            spare = spare.Where(broker => !partition.Replicas.Any(replica => !replica.IsLeaving && replica.Rack == broker.Rack));
+        }
+
+        var steps = from broker in spare
+                    group broker.Load.Id by broker.Load.Availability switch
+                    {
+                        BrokerAvailability.Maintenance => "end the maintenance of",
+                        BrokerAvailability.Offline => "start",
+                        _ => "uncordon a log directory of",
+                    } into ids
+                    select $"{ids.Key} broker(s) {string.Join(", ", ids)}";
+        var text = string.Join(", ", steps.Append(remedy));
+        return $"{char.ToUpperInvariant(text[0])}{text[1..]}, or {lastResort}.";
     }
 
     private BrokerTotals[] Totals(ClusterLoad state)

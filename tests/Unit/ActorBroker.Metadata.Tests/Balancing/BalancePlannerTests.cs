@@ -39,6 +39,22 @@ public sealed class BalancePlannerTests
         Assert.Equal([0, 8, 8, 8], plan.Brokers.Select(static row => row.After.Replicas));
     }
 
+    [Theory]
+    [InlineData(3, "End the maintenance of broker(s) 3, add a broker, or")]
+    [InlineData(4, "Start broker(s) 4, add a broker, or")]
+    [InlineData(5, "Uncordon a log directory of broker(s) 5, add a broker, or")]
+    [InlineData(6, ". Add a broker, or")]
+    public void The_advice_for_a_higher_factor_names_the_brokers_that_could_accept_the_replica(int spare, string advice)
+    {
+        var replicas = Enumerable.Range(1, 6).Where(id => id != spare).ToArray();
+        var cluster = new ClusterLoad([.. Brokers(4), new(5) { IsCordoned = true }, new(6)], Topic("t", 5, replicas))
+            .With(BrokerAvailability.Maintenance, 2, 3).With(BrokerAvailability.Offline, 4).With(BrokerAvailability.Draining, 6);
+
+        var plan = BalancePlanner.ChangeReplicationFactor(cluster, "t", 6);
+
+        Assert.Contains(advice, Assert.Single(plan.Refusals).Message);
+    }
+
     [Fact]
     public void Replicas_that_share_a_rack_are_separated()
     {
