@@ -37,7 +37,7 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
         var running = cluster.Running.Where(move => request.Operation switch
         {
             BalanceOperation.Rebalance => !request.LeadersOnly || planned.Contains(move.Partition),
-            BalanceOperation.Decommission => move.Replicas.Intersect(request.Brokers).Any() || planned.Contains(move.Partition),
+            BalanceOperation.Decommission => move.Replicas.Intersect(request.Brokers).Any(),
             BalanceOperation.Maintenance => false,
             _ => request.Topics.Contains(move.Partition.Topic),
         });
@@ -72,7 +72,11 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
             warnings.Add($"The metadata quorum shrinks to {remaining} voter(s) and then tolerates no controller failure.");
         }
 
-        return BalancePlanner.Drain(load, options);
+        // Changing the leader of a partition that moves between other brokers would mean waiting for that move.
+        var unrelated = cluster.Running.Where(move => !move.Replicas.Intersect(request.Brokers).Any())
+            .Select(static move => move.Partition).ToHashSet();
+        load = load with { Partitions = [.. load.Partitions.Select(one => one with { IsPinned = unrelated.Contains(one.Partition) })] };
+        return BalancePlanner.Drain(load, options, request.Brokers);
     }
 
     private async Task<BalancePlan> PlanMaintenanceAsync(CancellationToken cancellation)

@@ -32,6 +32,7 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
     {
         ThrowIfRefused(preview);
         var request = preview.Request;
+        await CheckPermissionAsync(request, cancellation);
         var registered = await admin.DescribeRegisteredBrokersAsync(cancellation);
         var marked = request.Brokers.Intersect(registered.Select(static broker => broker.Id)).ToList();
         await SetModeAsync(marked, ModeOf(request), cancellation);
@@ -59,6 +60,7 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
     /// <returns>The number of reverted moves.</returns>
     public async Task<int> CancelAsync(BalanceRequest request, CancellationToken cancellation)
     {
+        await CheckPermissionAsync(request, cancellation);
         var current = await modes.DescribeModesAsync(cancellation);
         var registered = (await admin.DescribeRegisteredBrokersAsync(cancellation)).Select(static broker => broker.Id).ToHashSet();
         var running = await admin.Partitions.ListReassignmentsAsync(cancellation);
@@ -94,6 +96,17 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
         if (preview.Refusals is [var first, ..])
         {
             throw new BalanceException(first);
+        }
+    }
+
+    /// <summary>A broker's mode needs only AlterConfigs, so a caller without Alter would change it and then fail at the moves.</summary>
+    private async Task CheckPermissionAsync(BalanceRequest request, CancellationToken cancellation)
+    {
+        if (request.Operation == BalanceOperation.Decommission && !await admin.IsAuthorizedOnClusterAsync(AclOperation.Alter, cancellation))
+        {
+            throw new KafkaException(
+                ErrorCode.ClusterAuthorizationFailed,
+                "Starting or cancelling a decommission requires Alter on the cluster. Nothing was changed.");
         }
     }
 

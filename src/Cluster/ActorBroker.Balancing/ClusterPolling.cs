@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Client;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Balancing;
 
@@ -29,10 +30,13 @@ internal static class ClusterPolling
             {
                 return await step();
             }
-            catch (KafkaException error) when (error.IsRetriable && outage.Elapsed < MaxOutage)
+            catch (KafkaException error) when (IsTransient(error) && outage.Elapsed < MaxOutage)
             {
                 await Task.Delay(Interval, cancellation);
             }
         }
     }
+
+    /// <summary>A broker can be fenced after a step has listed it. The next attempt no longer contacts that broker.</summary>
+    private static bool IsTransient(KafkaException error) => error.IsRetriable || error.Error == ErrorCode.BrokerNotAvailable;
 }

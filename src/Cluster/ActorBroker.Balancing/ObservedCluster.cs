@@ -45,8 +45,11 @@ internal sealed record ObservedCluster(
 
         var names = topics.Select(static topic => topic.Name).ToHashSet();
         var unlisted = sizes.Select(static size => size.Key.Topic).Except(names).ToList();
-        var hasHiddenTopics = unlisted.Count > 0 && (await admin.DescribeTopicsAsync(unlisted, cancellation))
-            .Any(static topic => topic.Error == ErrorCode.TopicAuthorizationFailed);
+
+        // Kafka and earlier releases do not report hidden topics, but the log directories reveal those on live brokers.
+        var hasHiddenTopics = await balancing.HasHiddenTopicsAsync(cancellation)
+            || (unlisted.Count > 0 && (await admin.DescribeTopicsAsync(unlisted, cancellation))
+                .Any(static topic => topic.Error == ErrorCode.TopicAuthorizationFailed));
         var brokers = registered.Keys.Union(partitions.SelectMany(static partition => partition.Replicas)).Order().Select(id => WithDisks(
             new BrokerLoad(id, registered.GetValueOrDefault(id).Rack, AvailabilityOf(modes.Of(new NodeId(id)), live.Contains(id))),
             [.. directories.Where(directory => directory.BrokerId == id && directory.Error == ErrorCode.None)],

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Model;
+using HiddenTopicsEntry = ActorBroker.Model.Configs.HiddenTopicsEntry;
 
 namespace ActorBroker.Client;
 
@@ -28,6 +29,13 @@ internal sealed class BalancingAdmin(KafkaAdmin admin)
     {
         var entries = await ReadAsync(broker, [PartitionTraffic.EntryName], cancellation).ConfigureAwait(false);
         return [.. PartitionTraffic.Parse(entries.GetValueOrDefault(PartitionTraffic.EntryName))];
+    }
+
+    /// <summary>Returns whether the cluster reports topics that the caller is not authorized to describe.</summary>
+    public async Task<bool> HasHiddenTopicsAsync(CancellationToken cancellation = default)
+    {
+        var entries = await ReadAsync(null, [HiddenTopicsEntry.Name], cancellation).ConfigureAwait(false);
+        return HiddenTopicsEntry.Parse(entries.GetValueOrDefault(HiddenTopicsEntry.Name));
     }
 
     private async Task<Dictionary<string, string>> ReadAsync(int? broker, string[] names, CancellationToken cancellation)

@@ -35,12 +35,13 @@ internal static class BalancePlanner
     }
 
     /// <summary>Empties draining and lost brokers and copies nothing else. If any replica moves, leaders are evened out too.</summary>
-    public static BalancePlan Drain(ClusterLoad cluster, PlannerOptions? options = null)
+    /// <param name="only">The draining or lost brokers to empty; null for all of them.</param>
+    public static BalancePlan Drain(ClusterLoad cluster, PlannerOptions? options = null, IReadOnlyList<int>? only = null)
     {
         var layout = new WorkingLayout(cluster, options);
         var required = new RequiredMoves(layout);
         var moved = false;
-        while (required.Evacuate() | ReplicaLeveler.Redirect(layout))
+        while (required.Evacuate(only) | ReplicaLeveler.Redirect(layout))
         {
             moved = true;
         }

@@ -3,7 +3,7 @@ namespace ActorBroker.Metadata.Balancing;
 /// <summary>The steps that hard constraints demand. Each public method returns whether it changed the layout.</summary>
 internal sealed class RequiredMoves(WorkingLayout layout)
 {
-    public bool Evacuate()
+    public bool Evacuate(IReadOnlyList<int>? only = null)
     {
         var changed = false;
         foreach (var partition in layout.Partitions)
@@ -11,7 +11,8 @@ internal sealed class RequiredMoves(WorkingLayout layout)
             partition.Obstacle = null;
             foreach (var from in partition.Replicas)
             {
-                if (from.IsLeaving && RequireMovable(partition) && RequireTarget(partition, from) is { } to)
+                var mustLeave = from.IsLeaving && (only is null || only.Contains(from.Load.Id));
+                if (mustLeave && RequireMovable(partition) && RequireTarget(partition, from) is { } to)
                 {
                     partition.Move(from, to, from.Load.Availability == BrokerAvailability.Lost ? MoveReason.LostBroker : MoveReason.Drain);
                     changed = true;

@@ -16,9 +16,10 @@ public sealed class DeclaredNeedsTests
         (ApiKey.IncrementalAlterConfigs, AclOperation.ClusterAction, ResourceType.Cluster), // on Kafka's controllers
     ];
 
-    /// <summary>The permissions of the APIs that Kafka does not have.</summary>
+    /// <summary>The permissions of the APIs and entries that Kafka does not have.</summary>
     private static readonly (ApiKey Api, AclOperation Operation, ResourceType Type)[] OfPrivateApis =
     [
+        (ApiKey.DescribeConfigs, AclOperation.Describe, ResourceType.Topic), // for actorbroker.hidden.topics
         (ClusterLinksApi.Key, AclOperation.Describe, ResourceType.Cluster),
         (ClusterLinksApi.Key, AclOperation.Alter, ResourceType.Cluster),
         (ClusterLinksApi.Key, AclOperation.Describe, ResourceType.Topic),

@@ -22,6 +22,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         Checks(AclOperation.DescribeConfigs, ResourceType.Topic),
         Checks(AclOperation.DescribeConfigs, ResourceType.Group),
         Checks(AclOperation.DescribeConfigs, ResourceType.Cluster),
+        Checks(AclOperation.Describe, ResourceType.Topic),
     ];
 
     // An empty list of names means all settings, as null does: so does Kafka.
@@ -53,6 +54,8 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(
                 PartitionTraffic.EntryName, ConfigType.List,
                 () => PartitionTraffic.Format(broker.Partitions.All.Select(static partition => partition.RecentTraffic)));
+            AddIfRequested(HiddenTopicsEntry.Name, ConfigType.Boolean, () => HiddenTopicsEntry.Format(
+                broker.Cluster.Image.Topics.Keys.Any(topic => !context.Allows(AclOperation.Describe, Resource.Topic(topic)))));
         }
 
         return result;
