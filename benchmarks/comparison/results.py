@@ -15,7 +15,7 @@ class Section:
     date: str
     commit: str
     machine: str
-    load: float  # The load average before the run.
+    load: float | None = None  # The load average before the run, if it was recorded.
     stolen: float = 0  # The highest share of CPU time that the hypervisor took during a step.
     kafka: str = ""
     method: str = ""
