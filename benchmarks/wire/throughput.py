@@ -43,13 +43,15 @@ class _Producer:
 
 
 def produce(bootstrap: str, topic: str, total_bytes: float, batch_bytes: int, record_bytes: int, acks: int = -1, per_request: int = 1,
-            connections: int = 1, in_flight: int = 5, seconds: float = math.inf, on_start: Callable[[], None] = lambda: None) -> Produced:
+            connections: int = 1, in_flight: int = 5, seconds: float = math.inf, on_start: Callable[[], None] = lambda: None,
+            prepared_batch: bytes | None = None) -> Produced:
     """Sends about `total_bytes`, for at most `seconds`, on `connections` per leader, and waits for every response.
 
     `on_start` is called when the connections and the requests are ready, and the clock starts.
+    `prepared_batch` replaces the batches that are generated from `batch_bytes` and `record_bytes`.
     """
-    per_batch = records_per_batch(batch_bytes, record_bytes)
-    batches = [batch(per_batch, record_bytes, seed) for seed in range(4)]
+    per_batch = scan(memoryview(prepared_batch), 0)[1] if prepared_batch else records_per_batch(batch_bytes, record_bytes)
+    batches = [prepared_batch] if prepared_batch else [batch(per_batch, record_bytes, seed) for seed in range(4)]
     sent = Produced(records=0, bytes=0, seconds=0, requests=0)
     with ExitStack() as stack, selectors.DefaultSelector() as selector:
         producers = [
