@@ -13,8 +13,8 @@ over to dedicated servers. [One command](contributing.md#benchmarks) measures ev
 METHOD = """\
 ## Method
 
-- **Warm-up.** Each system starts once per cluster size, and is warmed up with produce and fetch loads in plaintext and
-  over TLS. Kafka gets longer, because the JVM needs that time to compile its hot paths.
+- **Warm-up.** For throughput and latency, each system starts once per cluster size, and is warmed up with produce and
+  fetch loads in plaintext and over TLS. Kafka gets longer, because the JVM needs that time to compile its hot paths.
 - **Rounds.** The systems alternate, and one idles while the other is measured. Dirty pages are synced between turns.
   A produce throughput is measured for 2 s per round and a latency for 3 s, each after a lead-in. Rarer stalls can
   fall outside these slices. The disk rests for 6 s between bulk writes and a latency measurement with a goal.
@@ -61,8 +61,8 @@ request has one batch for each of its connection's four partitions: either 64 Ki
 100-byte records. In the *16 KiB* load, it has a single batch of 1 KiB records.
 Neither broker syncs before it acknowledges.
 
-Start time is the restart of an empty node until it responds to Metadata. Idle memory and CPU are read at least 12 s
-after a start."""),
+Start time is the restart of a separate, empty node until it responds to Metadata. Idle memory and CPU are read at least
+12 s after its last start."""),
     "cluster": ("Three nodes", """\
 The same loads with three replicas and acks=all. The partitions are spread over three leaders, so a request has at most
 two batches. **ActorBroker syncs each record on all three replicas before it acknowledges; Kafka does not sync.**
@@ -80,7 +80,8 @@ Clients use TLS 1.3 and 64 KiB batches, and encrypt and decrypt on the nodes' co
 from the page cache of one node. Replication is unencrypted in both systems, also in the end-to-end figures."""),
     "partitions": ("Many partitions", """\
 One node has a topic with 100 partitions and a topic with 10,000. Both receive the same data in 16 KiB batches, 50 per
-request. A consumer then reads it with an incremental fetch session and the size limits of Kafka's Java consumer."""),
+request. A consumer then reads it with an incremental fetch session and the size limits of Kafka's Java consumer.
+Both brokers check retention every second here too, instead of every five minutes."""),
     "partition-costs": ("Operating 10,000 partitions", """\
 One round on a new ActorBroker node. The first two rows use three new nodes with 10,000 replicas each, one of which is
 killed."""),
