@@ -119,7 +119,8 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         found.AddRange(await health.AuthenticationAsync(cancellation));
-        found.AddRange([.. (await ServiceChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation)).Except(found)]);
+        var unreported = cluster.Brokers.Where(broker => !ServiceChecks.IsReported(broker.NodeId, found));
+        found.AddRange(await ServiceChecks.OfBrokersAsync(admin, unreported, cancellation));
         found.AddRange(await TieringHealth.RunAsync(admin, cluster.Brokers, cancellation));
         context.Progress("checking disks and transactions");
         found.AddRange(await new DiskHealth(admin, topics, directories).RunAsync(TimeProvider.System, cancellation));

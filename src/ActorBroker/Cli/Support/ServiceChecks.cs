@@ -8,8 +8,10 @@ internal static class ServiceChecks
 {
     private const string EntryName = Model.Configs.ServiceProblemsEntry.Name;
 
-    public static Finding Of(int nodeId, string problem) =>
-        Finding.Problem(problem, $"Check the log of node {nodeId} for the cause. The broker is not affected");
+    public static Finding Of(int nodeId, string problem) => Finding.Problem(problem, AdviceFor(nodeId));
+
+    /// <summary>Returns whether the findings cover a node's services. A second query could report the same failure differently.</summary>
+    public static bool IsReported(int nodeId, List<Finding> found) => found.Exists(finding => finding.Advice == AdviceFor(nodeId));
 
     /// <summary>Brokers that do not know the entry, such as Kafka's, report nothing.</summary>
     public static async Task<List<Finding>> OfBrokersAsync(
@@ -26,4 +28,6 @@ internal static class ServiceChecks
 
         return found;
     }
+
+    private static string AdviceFor(int nodeId) => $"Check the log of node {nodeId} for the cause. The broker is not affected";
 }
