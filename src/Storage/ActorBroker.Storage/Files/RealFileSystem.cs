@@ -248,10 +248,12 @@ public sealed partial class RealFileSystem : IFileSystem
         private const int ReadWriteFlag = 2;
         private const int CreateFlag = 0x40;
         private const int TruncateFlag = 0x200;
+        private const int NoAccessTimeFlag = 0x40000;
         private const int CloseOnExecFlag = 0x80000;
         private const int EverybodyReadsAndWrites = 0b110_110_110;
         private const uint WriteRangeFlag = 2;
         private const int KeepSizeFlag = 1;
+        private const int NotPermitted = 1;
         private const int Interrupted = 4;
         private const int NoSuchCall = 22;
 
@@ -268,7 +270,19 @@ public sealed partial class RealFileSystem : IFileSystem
                 FileOpenMode.OpenOrCreate => ReadWriteFlag | CreateFlag,
                 _ => ReadWriteFlag | CreateFlag | TruncateFlag,
             };
-            return Environment.Is64BitProcess && Open(path, flags | CloseOnExecFlag, EverybodyReadsAndWrites) is >= 0 and var descriptor ? new SafeFileHandle(descriptor, ownsHandle: true) : null;
+            if (!Environment.Is64BitProcess)
+            {
+                return null;
+            }
+
+            // Even with relatime, the first read after each append would journal the inode. Only the file's owner may use O_NOATIME.
+            var descriptor = Open(path, flags | CloseOnExecFlag | NoAccessTimeFlag, EverybodyReadsAndWrites);
+            if (descriptor < 0 && Marshal.GetLastPInvokeError() == NotPermitted)
+            {
+                descriptor = Open(path, flags | CloseOnExecFlag, EverybodyReadsAndWrites);
+            }
+
+            return descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : null;
         }
 
         [UnsupportedOSPlatform("windows")]
