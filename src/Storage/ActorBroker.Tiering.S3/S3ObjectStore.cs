@@ -40,7 +40,9 @@ internal sealed class S3ObjectStore : IObjectStore
     {
         if (!await uploader.PutAsync(options.Prefix + key, content, cancellation).ConfigureAwait(false))
         {
-            using var stored = await OpenAsync(key, null, cancellation).ConfigureAwait(false);
+            // Without a range, the SDK also computes an MD5 in managed code, which costs far more than the CRC-32C.
+            var whole = content.Size > 0 ? new ByteRange("bytes=0-") : null;
+            using var stored = await OpenAsync(key, whole, cancellation).ConfigureAwait(false);
             if (!await content.MatchesAsync(stored.ResponseStream, cancellation).ConfigureAwait(false))
             {
                 throw new IOException("The stored object differs from the uploaded bytes.");

@@ -14,11 +14,8 @@ public sealed class S3RetryTests
     public async Task An_upload_retries_transient_errors_a_few_times(params int[] statuses)
     {
         const string Checksum = "x-amz-checksum-crc32c";
-        var url = $"http://127.0.0.1:{FreePorts.One()}/";
-        using var server = new HttpListener { Prefixes = { url } };
-        server.Start();
-        var options = new S3StoreOptions("records", "", "us-east-1") { Endpoint = new(url), AccessKey = new("a"), SecretKey = new("b") };
-        using var store = ObjectStores.Open(new() { S3 = options });
+        using var server = new HttpListener();
+        using var store = Connect(server);
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
 
         var upload = store.PutAsync("t/x", ObjectContent.Of([7]), deadline.Token);
@@ -39,5 +36,38 @@ public sealed class S3RetryTests
 
         var error = await Record.ExceptionAsync(() => upload);
         Assert.Equal(statuses[^1] == 200 ? null : $"HTTP {statuses[^1]} ", error?.Message);
+    }
+
+    [Theory]
+    [InlineData(true, new byte[] { 7, 8 })]
+    [InlineData(false, new byte[] { 7, 9 })]
+    [InlineData(false, new byte[] { 7 })]
+    [InlineData(false, new byte[] { 7, 8, 9 })]
+    public async Task An_upload_whose_checksum_is_not_confirmed_is_read_back(bool succeeds, byte[] stored)
+    {
+        using var server = new HttpListener();
+        using var store = Connect(server);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+
+        var upload = store.PutAsync("t/x", ObjectContent.Of([7, 8]), deadline.Token);
+        var put = await server.GetContextAsync().WaitAsync(deadline.Token);
+        await put.Request.InputStream.CopyToAsync(Stream.Null, deadline.Token);
+        put.Response.Close();
+        var get = await server.GetContextAsync().WaitAsync(deadline.Token);
+        Assert.Equal("bytes=0-", get.Request.Headers["Range"]);
+        get.Response.StatusCode = (int)HttpStatusCode.PartialContent;
+        get.Response.Close(stored, willBlock: true);
+
+        var error = await Record.ExceptionAsync(() => upload);
+        Assert.Equal(succeeds ? null : "The stored object differs from the uploaded bytes.", error?.Message);
+    }
+
+    private static IObjectStore Connect(HttpListener server)
+    {
+        var url = $"http://127.0.0.1:{FreePorts.One()}/";
+        server.Prefixes.Add(url);
+        server.Start();
+        var options = new S3StoreOptions("records", "", "us-east-1") { Endpoint = new(url), AccessKey = new("a"), SecretKey = new("b") };
+        return ObjectStores.Open(new() { S3 = options });
     }
 }
