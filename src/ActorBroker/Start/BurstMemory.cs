@@ -5,96 +5,69 @@ using ActorBroker.Model;
 namespace ActorBroker.Start;
 
 /// <summary>
-/// Gives memory back to the system when a burst of work is over, the first of which is the start: the garbage collector looks only while memory is asked for, and would keep what the burst needed for as long as the node rests.
-/// So does the C library with what the runtime needed to compile. Little work, as for open pages of the console, would also fill tens of megabytes before the collector looks: then the youngest memory is collected sooner.
-/// Large arrays, which only a full collection frees, count as a burst when enough of them have come together. A node that goes on asking for much memory is left alone.
+/// Returns memory to the OS after a burst of work. The runtime collects only while the process allocates, so a quiet node would
+/// retain its peak heap. Collections run in the background, because a node that allocates little may still serve clients.
 /// </summary>
 internal sealed class BurstMemory : IDisposable
 {
+    // Allocated bytes and compiled methods per interval.
     private const long BurstBytes = 16 << 20;
     private const long QuietBytes = 8 << 20;
-
-    /// <summary>So many methods are compiled when the node does something for the first time, as when somebody opens the console.</summary>
     private const long BurstMethods = 300;
 
-    /// <summary>So much may be asked for in quiet times before the youngest memory is collected, which takes about a millisecond.</summary>
-    private const long YoungBytes = 4 << 20;
+    /// <summary>The smallest amount of memory that justifies a collection.</summary>
+    private const long MinReclaimableBytes = 64 << 20;
 
-    /// <summary>The pause of a collection grows with the heap.</summary>
-    private const long LargestHeap = 256 << 20;
+    /// <summary>The runtime decommits a large region only after it has been free for five full collections, and then gradually.</summary>
+    private const int MaxCollectionsWithoutProgress = 8;
 
-    /// <summary>Above all it grows with the small objects that have survived: the 90 MiB of 10,000 replicas take half a second on a slow processor, and a node that is silent for a whole one is fenced.</summary>
-    private const long MostSurvivorBytes = 40 << 20;
+    /// <summary>Resident memory outside the heap above which free regions, rather than code and stacks, are the likely cause.</summary>
+    private const long MaxOverheadBytes = 256 << 20;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly Timer timer;
-    private long allocated;
-    private long collectedAt;
-    private int collections;
-    private long compiled;
-
-    /// <summary>The least that the heap had since memory was last given back.</summary>
-    private long heapBytes;
+    private long allocatedBytes;
+    private long compiledMethods;
+    private long residentBytes;
+    private long minHeapBytes;
+    private int collectionsLeft;
     private bool isAfterBurst = true;
 
-    public BurstMemory() => timer = new Timer(static self => ((BurstMemory)self!).Look(), this, Interval, Interval);
+    public BurstMemory() => timer = new Timer(static self => ((BurstMemory)self!).Check(), this, Interval, Interval);
 
     public void Dispose() => timer.Dispose();
 
-    /// <summary>Gives back what is not in use; a heap with much live data is not compacted.</summary>
-    private static void Release()
+    private void Check()
     {
-        // A large heap may consist of dead arrays. Sweeping them moves nothing, so its pause depends only on the small survivors.
-        if (GC.GetTotalMemory(forceFullCollection: false) >= LargestHeap)
+        var (allocated, compiled) = (GC.GetTotalAllocatedBytes(), JitInfo.GetCompiledMethodCount());
+        var (heap, resident) = (GC.GetTotalMemory(forceFullCollection: false), Environment.WorkingSet);
+        var (recent, released) = (allocated - allocatedBytes, residentBytes - resident);
+
+        // Large arrays can also accumulate slowly, and only a full collection frees them.
+        isAfterBurst |= recent >= BurstBytes || compiled - compiledMethods >= BurstMethods || heap - minHeapBytes >= MinReclaimableBytes;
+        (allocatedBytes, compiledMethods, residentBytes, minHeapBytes) = (allocated, compiled, resident, Math.Min(minHeapBytes, heap));
+        if (recent >= QuietBytes)
         {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: SurvivorBytes() < MostSurvivorBytes, compacting: false);
+            return;
         }
 
-        if (GC.GetTotalMemory(forceFullCollection: false) < LargestHeap && SurvivorBytes() < MostSurvivorBytes)
+        if (isAfterBurst || released >= MinReclaimableBytes)
         {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            collectionsLeft = MaxCollectionsWithoutProgress;
         }
 
-        TrimNativeHeap();
-    }
-
-    /// <summary>What the last collection left in the two older generations.</summary>
-    private static long SurvivorBytes()
-    {
-        var bytes = 0L;
-        foreach (var generation in GC.GetGCMemoryInfo().GenerationInfo[1..(GC.MaxGeneration + 1)])
+        // The collector's own statistics omit free regions, so only the resident set shows whether they have been returned.
+        if ((isAfterBurst && heap >= MinReclaimableBytes) || (collectionsLeft > 0 && resident - heap >= MaxOverheadBytes))
         {
-            bytes += generation.SizeAfterBytes - generation.FragmentationAfterBytes;
+            collectionsLeft--;
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         }
 
-        return bytes;
-    }
-
-    private void Look()
-    {
-        var now = GC.GetTotalAllocatedBytes();
-        var recent = now - allocated;
-        allocated = now;
-        var methods = JitInfo.GetCompiledMethodCount();
-        isAfterBurst |= recent >= BurstBytes || methods - compiled >= BurstMethods;
-        compiled = methods;
-        var heap = GC.GetTotalMemory(forceFullCollection: false);
-        heapBytes = Math.Min(heapBytes, heap);
-        isAfterBurst |= heap - heapBytes >= BurstBytes + YoungBytes;
-        if (isAfterBurst && recent < QuietBytes)
+        if (isAfterBurst)
         {
-            isAfterBurst = false;
-            Release();
-            heapBytes = GC.GetTotalMemory(forceFullCollection: false);
-        }
-        else if (recent < QuietBytes && now - collectedAt >= YoungBytes && GC.CollectionCount(0) == collections)
-        {
-            GC.Collect(0);
-        }
-
-        if (GC.CollectionCount(0) is var count && count != collections)
-        {
-            (collections, collectedAt) = (count, now);
+            (isAfterBurst, minHeapBytes) = (false, heap);
+            TrimNativeHeap();
         }
     }
 
