@@ -102,7 +102,7 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
     /// <summary>A broker's mode needs only AlterConfigs, so a caller without Alter would change it and then fail at the moves.</summary>
     private async Task CheckPermissionAsync(BalanceRequest request, CancellationToken cancellation)
     {
-        if (request.Operation == BalanceOperation.Decommission && !await admin.IsAuthorizedOnClusterAsync(AclOperation.Alter, cancellation))
+        if (request.Operation == BalanceOperation.Decommission && !await admin.Partitions.MayReassignAsync(cancellation))
         {
             throw new KafkaException(
                 ErrorCode.ClusterAuthorizationFailed,

@@ -17,17 +17,4 @@ public sealed partial class KafkaAdmin
                 return response.Brokers.Select(static broker => (broker.BrokerId, broker.Rack, broker.IsFenced)).ToList();
             },
             cancellation);
-
-    /// <summary>Returns whether the caller has a permission on the cluster (KIP-430).</summary>
-    internal Task<bool> IsAuthorizedOnClusterAsync(AclOperation operation, CancellationToken cancellation) =>
-        cluster.RetryAsync(
-            async token =>
-            {
-                var connection = await cluster.ConnectAnyAsync(token).ConfigureAwait(false);
-                var request = new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true };
-                var response = await connection.SendAsync<DescribeClusterResponse>(request, token).ConfigureAwait(false);
-                KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
-                return (response.ClusterAuthorizedOperations & (1 << (int)operation)) != 0;
-            },
-            cancellation);
 }

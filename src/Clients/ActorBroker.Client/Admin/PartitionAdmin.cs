@@ -38,6 +38,19 @@ public sealed class PartitionAdmin
             new OperationResult<TopicPartition>(new TopicPartition(topic.Name, partition.PartitionIndex), partition.ErrorCode, partition.ErrorMessage)))];
     }
 
+    /// <summary>Returns whether the caller has Alter on the cluster, which reassignments require.</summary>
+    internal Task<bool> MayReassignAsync(CancellationToken cancellation) =>
+        cluster.RetryAsync(
+            async token =>
+            {
+                var connection = await cluster.ConnectAnyAsync(token).ConfigureAwait(false);
+                var request = new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true };
+                var response = await connection.SendAsync<DescribeClusterResponse>(request, token).ConfigureAwait(false);
+                KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
+                return (response.ClusterAuthorizedOperations & (1 << (int)AclOperation.Alter)) != 0;
+            },
+            cancellation);
+
     /// <summary>Returns the reassignments in progress.</summary>
     public async Task<IReadOnlyList<PartitionReassignment>> ListReassignmentsAsync(CancellationToken cancellation = default)
     {
