@@ -42,5 +42,8 @@ public sealed class LocalPartitions
         Traffic.Leave(partition.Id.Topic);
         byName.TryRemove(new KeyValuePair<TopicPartition, Partition>(partition.Id, partition));
         byId.TryRemove(new KeyValuePair<TopicIdPartition, Partition>(new TopicIdPartition(partition.TopicId, partition.Id.Partition), partition));
+
+        // Fetch sessions do not look up idle partitions again, and a replica that is blocked on its disk cannot notify them.
+        partition.Readable.WakeAll();
     }
 }

@@ -72,6 +72,19 @@ public sealed class FetchPurgatoryTests
     }
 
     [Fact]
+    public void Removing_a_partition_wakes_its_fetches_without_the_replica()
+    {
+        var local = new LocalPartitions();
+        local.Add(partitions[0]);
+        using var fetch = Wait(int.MaxValue, partitions[0]);
+
+        local.Remove(partitions[0]);
+
+        Assert.Equal(1, woken);
+        Assert.True(fetch.HasEnough);
+    }
+
+    [Fact]
     public void Who_left_is_not_woken_and_not_counted()
     {
         var fetch = Wait(1, partitions);
