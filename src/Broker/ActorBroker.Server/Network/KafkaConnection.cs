@@ -503,7 +503,9 @@ internal sealed class KafkaConnection
     {
         var turns = NearbyTurns.OfThread;
         var isSmall = context.Length <= MaxBytesWrittenHere;
-        var isBatched = isSmall && context.ApiKey == ApiKey.Produce;
+
+        // A batched append runs after its handler has returned, where a request quota would not count it.
+        var isBatched = isSmall && context.ApiKey == ApiKey.Produce && !context.HasRequestQuota;
         if (!isBatched)
         {
             // Earlier appends must not wait for a handler that may be slow.

@@ -35,6 +35,8 @@ public sealed partial class RequestContext
     /// <summary>The quota that the client is above most; null when whoever set <see cref="ThrottleTimeMs"/> did not say.</summary>
     internal ClientQuota? ThrottledBy { get; private set; }
 
+    internal bool HasRequestQuota => quotas?.Requests is not null;
+
     /// <summary>Most bytes of records that the client may have at once.</summary>
     internal int MostFetchedAtOnce => quotas?.Fetch is { } quota ? (int)Math.Min(quota.MostAtOnce, int.MaxValue) : int.MaxValue;
 

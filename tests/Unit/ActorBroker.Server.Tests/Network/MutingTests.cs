@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Engine;
 using ActorBroker.Harness;
 using ActorBroker.Metadata;
 using ActorBroker.Model.Options;
@@ -6,6 +7,8 @@ using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Network;
 using ActorBroker.Server.Quotas;
+using Akka.Configuration;
+using Akka.Dispatch;
 
 namespace ActorBroker.Server.Tests.Network;
 
@@ -94,6 +97,23 @@ public sealed class MutingTests
         Assert.Equal(1_000, await Beat(client));
     }
 
+    [Fact]
+    public async Task An_append_on_the_request_thread_counts_towards_the_request_quota()
+    {
+        var handler = new SlowAppendHandler();
+        var quotas = Quotas(new ClientQuotaChanged(new QuotaEntity("ANONYMOUS", null), "request_percentage", 1));
+        await using var server = new TestServer(NeverIdle, quotas: quotas, handlers: handler);
+        handler.Time = server.Time;
+        using var client = await server.ConnectAsync();
+
+        // A thread that recently had a slow run leaves appends to the pool, so this may take several requests.
+        await Eventually.Holds(async () =>
+        {
+            await client.SendAsync(TestClient.Frame(new ProduceRequest { Acks = 1 }, 7, 1));
+            return (await client.ReceiveAsync<ProduceResponse>(7)).ThrottleTimeMs > 0;
+        });
+    }
+
     /// <summary>The node looks every second whether clients are still there.</summary>
     private static Task IsLeftAlone(TestServer server) => Eventually.Holds(
         () =>
@@ -114,6 +134,26 @@ public sealed class MutingTests
     {
         await client.SendAsync(TestClient.Frame(new HeartbeatRequest { GroupId = "g" }, 4, 1));
         return (await client.ReceiveAsync<HeartbeatResponse>(4)).ThrottleTimeMs;
+    }
+
+    /// <summary>Completes a request in a mailbox run, which takes a second if it is on the request's thread.</summary>
+    private sealed class SlowAppendHandler() : ApiHandler<ProduceRequest>(7, 7)
+    {
+        private readonly ExecutorService executor = new NearbyExecutor(Config.Empty, null!).Produce("replicas");
+
+        public ManualTime? Time { get; set; }
+
+        public override IReadOnlyList<Need> Needs => [];
+
+        protected override void Handle(RequestContext context, ProduceRequest request)
+        {
+            var requestThread = Environment.CurrentManagedThreadId;
+            executor.Execute(new ActionRunnable(() =>
+            {
+                Time!.Advance(TimeSpan.FromSeconds(Environment.CurrentManagedThreadId == requestThread ? 1 : 0));
+                context.Complete(new ProduceResponse());
+            }));
+        }
     }
 
     /// <summary>Works for a tenth of a second.</summary>
