@@ -50,6 +50,8 @@ def _summary_row(name: str, section: Section) -> dict[str, str]:
     title = text.SECTIONS[name][0]
     verdicts = [goal.is_met(key, rounds) for key, rounds in section.figures.items() if (goal := goals.find(name, key))]
     met = f"{verdicts.count(True)} of {len(verdicts)}" if verdicts else ""
+    if None in verdicts:
+        met += f" ({verdicts.count(None)} not measured)"
     return {"section": f"[{title}](#{anchor(title)})", "`--only`": f"`{name}`", "goals met": "incomplete" if section.errors else met}
 
 
