@@ -16,6 +16,7 @@ internal sealed class WorkAllocation(Cluster cluster, string role, ShardedWork w
 
     private Dictionary<string, int> unlistedRounds = [];
     private HashSet<IActorRef> previousRegions = [];
+    private HashSet<string> previousShards = [];
     private long startedMs;
 
     public void Start() => startedMs = Environment.TickCount64;
@@ -40,7 +41,11 @@ internal sealed class WorkAllocation(Cluster cluster, string role, ShardedWork w
         // A hand-off waits for every region, so it must not start while one of them may be gone.
         var isStable = previousRegions.SetEquals(currentShardAllocations.Keys) && rebalanceInProgress.Count == 0
             && !cluster.State.Unreachable.Any(member => member.HasRole(role));
-        previousRegions = [.. currentShardAllocations.Keys];
+
+        // A shard that has been handed off has no region for a moment, which makes the remaining ones look uneven.
+        var shards = currentShardAllocations.Values.SelectMany(static hosted => hosted).ToHashSet();
+        isStable &= previousShards.IsSubsetOf(shards);
+        (previousRegions, previousShards) = ([.. currentShardAllocations.Keys], shards);
         return Task.FromResult<IImmutableSet<string>>((isStable ? Choose([.. currentShardAllocations.Values]) : []).ToImmutableHashSet());
     }
 
