@@ -107,6 +107,15 @@ public sealed class ReplicaTests
 
         await node.Ask<DeleteTopicsReply>(new DeleteTopics([new TopicReference("t", default)]));
         Assert.True(await woken.WaitAsync(Eventually.Deadline));
+
+        // The removal from the node can wake the fetch first. The replica's stop must then wake it again.
+        fetch.BeginLook();
+        if (partition.IsServing)
+        {
+            fetch.Await(missing: 1_000_000);
+            Assert.True(await woken.WaitAsync(Eventually.Deadline));
+        }
+
         Assert.False(partition.IsServing);
     }
 
