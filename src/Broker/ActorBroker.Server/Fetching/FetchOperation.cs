@@ -194,7 +194,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             }
         }
 
-        waiting.Await(Math.Max(1, minBytes - read.Bytes));
+        waiting.Await(Math.Max(1, minBytes - read.Bytes - read.OmittedBytes));
         return null;
     }
 

@@ -16,6 +16,9 @@ internal sealed class FetchRead(int count)
 
     public long Bytes { get; set; }
 
+    /// <summary>Gets or sets the bytes that count towards the minimum size, but were cut off at a batch or segment boundary.</summary>
+    public long OmittedBytes { get; set; }
+
     /// <summary>Something that the client must hear of now, whatever its minimum of bytes.</summary>
     public bool IsUrgent { get; set; }
 
@@ -28,7 +31,7 @@ internal sealed class FetchRead(int count)
     public bool AwaitsStore => IsLoading && Bytes == 0 && !IsUrgent;
 
     /// <summary>Remote records end with their cache entry, so waiting would not add to them.</summary>
-    public bool Satisfies(int minBytes) => IsUrgent || RemoteBytes > 0 || (Bytes >= minBytes && !AwaitsStore);
+    public bool Satisfies(int minBytes) => IsUrgent || RemoteBytes > 0 || (Bytes + OmittedBytes >= minBytes && !AwaitsStore);
 
     public void Release()
     {
@@ -82,6 +85,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
             var limit = Math.Min(target.MaxBytes, (int)Math.Max(0, MaxBytes - read.Bytes));
             if (read.Bytes > 0 && target.StillExceeds(limit))
             {
+                read.OmittedBytes += Math.Max(0, limit);
                 read.Partitions.Add(null);
                 continue;
             }
@@ -163,6 +167,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
 
         target.IsCaughtUp = from >= (isolation == ReadIsolation.Committed ? found.LastStableOffset : found.HighWatermark);
         target.OversizedBatchBytes = found.OversizedBatchBytes;
+        read.OmittedBytes += Math.Max(0, found.OversizedBatchBytes > 0 ? limit : found.AvailableBytes - found.Records.Size);
         var data = new FetchResponse.PartitionData
         {
             PartitionIndex = target.Partition,

@@ -70,7 +70,7 @@ public sealed partial class Partition
                 ReadStatus.OffsetOutOfRange => ReadRemote(offsets, from, maxBytes, isolation, atLeastOneBatch),
                 ReadStatus.Corrupt => Damaged(from),
                 _ when result.Slice.IsEmpty => offsets with { OversizedBatchBytes = result.OversizedBatchBytes },
-                _ => WithRecords(offsets, view, result.Slice, from, upTo, isolation),
+                _ => WithRecords(offsets with { AvailableBytes = result.AvailableBytes }, view, result.Slice, from, upTo, isolation),
             };
         }
         catch (IOException)

@@ -37,6 +37,9 @@ public readonly record struct PartitionRead(
     /// <summary>Gets the size of the first local batch if it exceeded the limit of the read; otherwise 0.</summary>
     internal int OversizedBatchBytes { get; init; }
 
+    /// <inheritdoc cref="Storage.Reading.ReadResult.AvailableBytes"/>
+    internal int AvailableBytes { get; init; }
+
     public static PartitionRead Failed(ReplicaError error) => new(error, Offset.Unknown, Offset.Unknown, Offset.Unknown, default);
 }
 

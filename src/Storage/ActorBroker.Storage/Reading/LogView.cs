@@ -23,6 +23,12 @@ public readonly record struct ReadResult(ReadStatus Status, FileSlice Slice)
 {
     /// <summary>Gets the size of the first batch if it exceeded the limit of the read; otherwise 0.</summary>
     internal int OversizedBatchBytes { get; init; }
+
+    /// <summary>
+    /// Gets the bytes that count towards a fetch's minimum, as in Kafka: all readable bytes up to the limit of the read, or
+    /// <see cref="int.MaxValue"/> if they continue in a later segment, since waiting would not extend the slice.
+    /// </summary>
+    internal int AvailableBytes { get; init; }
 }
 
 /// <summary>An immutable view of a log, published by its writer. Anybody may read through it on any thread, for as long as they like; segments that
@@ -352,7 +358,10 @@ public sealed class LogView
             return new ReadResult(ReadStatus.Corrupt, default);
         }
 
-        return new ReadResult(ReadStatus.Ok, new FileSlice(log, log.Acquire(), first.Position, end - first.Position));
+        return new ReadResult(ReadStatus.Ok, new FileSlice(log, log.Acquire(), first.Position, end - first.Position))
+        {
+            AvailableBytes = upTo > content.EndOf(segment) ? int.MaxValue : Math.Min(limit - first.Position, maxBytes),
+        };
     }
 
     /// <summary>Bytes of the slice in front of the first batch that the tail knows to be another one. Behind a small batch one read of the file serves all

@@ -36,6 +36,7 @@ public sealed class IncrementalFetchTests : IAsyncLifetime
         foreach (var topic in Topics)
         {
             await node.CreateTopic(topic, ClusterNode.Self);
+            node.Apply(new ConfigChanged(ConfigResource.Topic(topic), "segment.ms", $"{long.MaxValue}"));
             node.Apply(new ConfigChanged(ConfigResource.Topic(topic), "retention.ms", "-1"));
             var partition = node.Partitions.Find(topic, 0)!;
             await Eventually.Holds(() => partition.Config.RetentionMs == -1);
@@ -95,6 +96,31 @@ public sealed class IncrementalFetchTests : IAsyncLifetime
         }
 
         Assert.Equal([("t2", 2L), ("t7", 1L), ("t9", 1L)], (await fetch).Select(topic => (topic.Topic, topic.Partitions[0].HighWatermark)));
+    }
+
+    [Fact]
+    public async Task The_end_of_a_closed_segment_does_not_wait_for_the_minimum_size()
+    {
+        node.Apply(new ConfigChanged(ConfigResource.Topic("t2"), "segment.ms", "1"));
+        await producer.Produce("t2");
+        await Eventually.Holds(() => node.Partitions.Find("t2", 0)!.SegmentCount == 2);
+        await producer.Produce("t2");
+
+        var fetched = Assert.Single(await session.Fetch(LongWaitMs, minBytes: 2 * WireClient.Batch().Length));
+
+        Assert.Equal(WireClient.Batch().Length, fetched.Partitions[0].Records!.Size);
+    }
+
+    [Fact]
+    public async Task A_batch_that_exceeds_the_response_limit_counts_towards_the_minimum_size()
+    {
+        var limit = session.MaxBytes = WireClient.Batch().Length + 1;
+        await producer.Produce("t2");
+        await producer.Produce("t2");
+
+        var fetched = Assert.Single(await session.Fetch(LongWaitMs, minBytes: limit));
+
+        Assert.Equal(limit - 1, fetched.Partitions[0].Records!.Size);
     }
 
     [Fact]
