@@ -1,7 +1,9 @@
+using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Testing.Tests;
 
@@ -43,5 +45,60 @@ public sealed class ReplacedLeaderTests
         Assert.Equal(ErrorCode.OffsetOutOfRange, error.Error);
 
         int LeaderOf(int index) => current.Image!.FindTopic("orders")!.Partitions[index].Leader.Value;
+    }
+
+    [Fact]
+    public async Task An_isolated_leader_delivers_nothing_to_a_share_group()
+    {
+        await using var kafka = await TestKafka.StartAsync(static o => o.Topic("jobs", partitions: 1, replicationFactor: 3).Brokers = 3);
+        var topic = kafka.Nodes[0].Image!.FindTopic("jobs")!;
+        var leader = kafka.Nodes.Single(node => node.Id == topic.Partitions[0].Leader.Value);
+        await kafka.Admin.AlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>>
+        {
+            [new(ConfigResourceType.Group, "workers")] = [new("share.auto.offset.reset", ConfigOperation.Set, "earliest")],
+        });
+        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = kafka.BootstrapServers });
+        for (var i = 0; i < 20; i++)
+        {
+            await producer.ProduceAsync(new ProducerRecord("jobs", null, "job"u8.ToArray()));
+        }
+
+        // This member makes the leader load the group's state, and leaves most records available.
+        await using var member = new KafkaShareConsumer(
+            new ShareConsumerOptions { BootstrapServers = kafka.BootstrapServers, GroupId = "workers", MaxPollRecords = 1 });
+        await member.SubscribeAsync(["jobs"]);
+        Assert.NotNull(await member.ConsumeAsync(Eventually.Deadline));
+
+        var cut = kafka.Faults.Partition([leader.Id]);
+        await Eventually.Holds(() => leader.State!.Connectivity.IsIsolated);
+        ShareFetchResponse.PartitionData? fetched = null;
+        await Eventually.Holds(() => (fetched = TryShareFetch(leader.Port, topic.Id)) is not null);
+        cut.Stop();
+
+        Assert.Empty(fetched!.AcquiredRecords);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, fetched.ErrorCode);
+    }
+
+    private static ShareFetchResponse.PartitionData? TryShareFetch(int port, TopicId topic)
+    {
+        var request = new ShareFetchRequest
+        {
+            GroupId = "workers",
+            MemberId = Guid.NewGuid().ToString("N"),
+            MinBytes = 1,
+            MaxRecords = 1,
+            BatchSize = 1,
+            Topics = [new() { TopicId = topic.Value, Partitions = [new()] }],
+        };
+        try
+        {
+            using var connection = new WireConnection(new IPEndPoint(IPAddress.Loopback, port));
+            return connection.Call<ShareFetchResponse>(request, 2).Responses.SingleOrDefault()?.Partitions[0];
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            // An isolated broker disconnects its clients.
+            return null;
+        }
     }
 }

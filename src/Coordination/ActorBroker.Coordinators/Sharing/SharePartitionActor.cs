@@ -192,6 +192,10 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
 
         switch (request)
         {
+            case AcquireShare when partition.HasOtherReplicas && parts.States.Cluster is { Connectivity.IsIsolated: true }:
+                // No write fences a delivery, and the group may have completed these records under a new leader.
+                request.Refuse(ShareError.NotLeader);
+                break;
             case AcquireShare acquire:
                 acquire.Reply(Acquire(core, acquire));
                 break;
