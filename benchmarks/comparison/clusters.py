@@ -74,7 +74,7 @@ class ComparedCluster(Cluster):
         with contextlib.suppress(subprocess.CalledProcessError):  # A launcher that failed to start may also fail to stop.
             super().stop()
 
-    def topics(self) -> set[str]:
+    def list_topics(self) -> set[str]:
         with wire.connect(self.address(), 60) as connection:
             return {name for name in wire.metadata(connection)[1] if not name.startswith("_")}
 

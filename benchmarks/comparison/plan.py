@@ -33,13 +33,13 @@ class Stage:
 
 
 def failover(cluster: ComparedCluster, options: Namespace) -> Figures:
-    cluster.delete(cluster.topics())
+    cluster.delete(cluster.list_topics())
     rest_disk(options)
     return dict(failovers.measure(cluster, options))
 
 
 def partition_throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
-    cluster.delete(cluster.topics() - {LOAD_TOPIC, STREAM_TOPIC, "few", "many"})
+    cluster.delete(cluster.list_topics() - {LOAD_TOPIC, STREAM_TOPIC, "few", "many"})
     return many_partitions.measure(cluster, options)
 
 

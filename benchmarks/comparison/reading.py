@@ -29,7 +29,7 @@ def _repeat(work: Callable[[], Figures], seconds: float) -> Figures:
 
 def ensure_backlog(cluster: ComparedCluster, options: Namespace) -> int:
     """Fills the backlog topic of a single node unless it exists, and returns its record count."""
-    if BACKLOG_TOPIC not in cluster.topics():
+    if BACKLOG_TOPIC not in cluster.list_topics():
         wire.produce(cluster.bootstrap, cluster.topic(BACKLOG_TOPIC, 8), 2 * options.data_bytes, 65536, 1024, 1, 8)
         os.sync()
     return sum(wire.end_offsets(cluster.bootstrap, BACKLOG_TOPIC, range(8)).values())

@@ -72,7 +72,7 @@ def _restore(cluster: ComparedCluster, follower: int, address: str) -> tuple[flo
 
 def catch_up(cluster: ComparedCluster, options: Namespace) -> Figures:
     """One producer runs throughout, because the nodes learn the quiet latency from it and stop pacing without it."""
-    cluster.delete(cluster.topics() & {LOST_TOPIC, STEADY_TOPIC})
+    cluster.delete(cluster.list_topics() & {LOST_TOPIC, STEADY_TOPIC})
     sent = wire.produce(cluster.bootstrap, cluster.topic(LOST_TOPIC, 8), options.data_bytes, 65536, 1024, -1, 8, 2)
     controller = failovers.until("a controller", lambda: failovers.controller(cluster.address()))
     follower, address = controller % 3 + 1, cluster.address(controller)
