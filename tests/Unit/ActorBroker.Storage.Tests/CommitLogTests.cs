@@ -74,10 +74,58 @@ public sealed class CommitLogTests
             node.Commit(0, 1);
         }
 
+        // A write-back follows its commit's acknowledgements, and precedes the next commit.
+        node.Append(1);
+        node.Commit(1);
         var segment = Path.Combine(node[0].DirectoryPath, "00000000000000000000.log");
-        Assert.Equal([(segment, 0, Step), (segment, Step, Step), (segment, 2 * Step, Step)], node.Disk.WrittenBack);
+        var steps = node.Disk.WrittenBack.ToList();
+        var first = steps[0].Length;
+        Assert.InRange(first, 1, Step);
+        Assert.Equal(0, first % 4096);
+        Assert.Equal(1 + ((expected.Count - first) / Step), steps.Count);
+        Assert.Equal([(segment, 0, first), .. Enumerable.Range(0, steps.Count - 1).Select(i => (segment, first + (i * Step), Step))], steps);
         node.LosePower();
         Assert.Equal([.. expected], node.Content(0));
+    }
+
+    [Fact]
+    public void Logs_that_grow_in_lockstep_are_not_written_back_together()
+    {
+        using var node = new CommitFixture(commitLogBytes: 64 << 20);
+        int[] partitions = [.. Enumerable.Range(0, 64)];
+        node.Begin(partitions.Length + 1);
+        List<int> stepsPerRound = [];
+        for (var round = 0; round < 17; round++)
+        {
+            Array.ForEach(partitions, partition => node.Append(partition, 16_000));
+            node.Commit(partitions);
+            node.Append(partitions.Length);
+            node.Commit(partitions.Length);
+            stepsPerRound.Add(node.Disk.WrittenBack.Count - stepsPerRound.Sum());
+        }
+
+        Assert.Equal(partitions.Length, node.Disk.WrittenBack.DistinctBy(static step => step.Path).Count());
+        Assert.InRange(stepsPerRound.Max(), 1, partitions.Length / 2);
+    }
+
+    [Fact]
+    public void A_commit_is_acknowledged_before_its_write_back_starts()
+    {
+        using var node = new CommitFixture(commitLogBytes: 8 << 20);
+        node.Begin(1);
+        using var listener = new WriteBackObserver(node.Disk);
+        for (var i = 0; i < 3; i++)
+        {
+            node.Append(0, 100_000);
+            node.Logs.RequestCommit(node[0], listener);
+            var writtenBack = listener.AwaitAcknowledgement();
+
+            Assert.InRange(writtenBack, 0, i * 101_000);
+        }
+
+        node.Append(0);
+        node.Commit(0);
+        Assert.NotEmpty(node.Disk.WrittenBack);
     }
 
     [Theory]
@@ -294,6 +342,21 @@ public sealed class CommitLogTests
             using var history = new PowerCutHistory(seed);
             history.Run(steps: 150);
         });
+    }
+
+    private sealed class WriteBackObserver(MemoryFileSystem disk) : IFlushListener, IDisposable
+    {
+        private readonly BlockingCollection<long> writtenBack = [];
+
+        /// <summary>Returns the bytes whose write-back had started when the commit was acknowledged.</summary>
+        public long AwaitAcknowledgement() =>
+            writtenBack.TryTake(out var bytes, TimeSpan.FromSeconds(30)) ? bytes : throw new TimeoutException();
+
+        public void OnFlushed(IFlushable log) => writtenBack.Add(disk.WrittenBack.Sum(static step => step.Length));
+
+        public void OnFlushFailed(IFlushable log, Exception error) => writtenBack.Add(-1);
+
+        public void Dispose() => writtenBack.Dispose();
     }
 
     /// <summary>Appends, commits, truncations and deletions of a few logs whose segments and commit files are soon full, against lists of batches. The power goes between or within them.</summary>

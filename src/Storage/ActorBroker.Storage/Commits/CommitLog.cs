@@ -23,6 +23,7 @@ internal sealed class CommitLog : IDisposable
     private readonly DirectoryState state;
     private readonly CommitBlock block = new();
     private readonly List<(ICommittable Log, LogTail Tail)> staged = [];
+    private readonly List<LogTail> committed = [];
     private readonly int maxBlockBytes;
     private CommitFile current;
     private CommitFile other;
@@ -56,6 +57,7 @@ internal sealed class CommitLog : IDisposable
         {
             try
             {
+                committed.Clear();
                 ThrowIfOffline();
                 var count = Stage(logs, left);
                 var isWritten = block.IsEmpty || TryWrite();
@@ -64,7 +66,7 @@ internal sealed class CommitLog : IDisposable
                     if (isWritten)
                     {
                         current.Segments[tail.Directory] = tail.File;
-                        SegmentSync.WriteBack(tail);
+                        committed.Add(tail);
                         log.NoteCommitted(tail);
                     }
                     else
@@ -83,6 +85,24 @@ internal sealed class CommitLog : IDisposable
             {
                 staged.Clear();
             }
+        }
+    }
+
+    /// <summary>Starts the write-back for the last <see cref="Commit"/>. Call it after the acknowledgements, which need not wait.</summary>
+    public void BeginWriteBack()
+    {
+        lock (gate)
+        {
+            foreach (var tail in committed)
+            {
+                // A forgotten log is synced already, and its files may be about to move.
+                if (current.Segments.ContainsKey(tail.Directory))
+                {
+                    SegmentSync.WriteBack(tail);
+                }
+            }
+
+            committed.Clear();
         }
     }
 

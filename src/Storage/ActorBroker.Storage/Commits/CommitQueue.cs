@@ -95,6 +95,7 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
             for (var rest = CollectionsMarshal.AsSpan(logs); !rest.IsEmpty;)
             {
                 rest = rest[Commit(rest)..];
+                commits.BeginWriteBack();
             }
 
             logs.Clear();

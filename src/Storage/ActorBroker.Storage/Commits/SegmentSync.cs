@@ -10,13 +10,18 @@ internal static class SegmentSync
 
     private const int StepBytes = 256 * 1024;
 
+    /// <summary>The granularity of a log's step boundaries, a multiple of the usual page sizes.</summary>
+    private const int PhaseBytes = 16 * 1024;
+
     /// <summary>
     /// Sends each whole step of a segment to the disk when the tail that completes it is committed. Else all of a commit file's bytes go there at once when it is full, and commits queue behind them.
     /// The rest of the tail stays, since its last page is written to again.
     /// </summary>
     public static void WriteBack(in LogTail tail)
     {
-        var (from, to) = (tail.Position / StepBytes * StepBytes, (tail.Position + tail.Length) / StepBytes * StepBytes);
+        // Evenly loaded partitions grow in lockstep. With the same boundaries, their steps would all reach the disk together.
+        var phase = (uint)StringComparer.Ordinal.GetHashCode(tail.Directory.Path) % (StepBytes / PhaseBytes) * PhaseBytes;
+        var (from, to) = (StepStart(tail.Position, phase), StepStart(tail.Position + tail.Length, phase));
         if (to > from)
         {
             tail.File.BeginWriteBack(from, to - from);
@@ -42,4 +47,6 @@ internal static class SegmentSync
             }
         }
     }
+
+    private static long StepStart(long position, long phase) => Math.Max(0, position - ((position + phase) % StepBytes));
 }

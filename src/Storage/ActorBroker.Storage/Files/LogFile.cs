@@ -162,12 +162,24 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
     }
 
     /// <inheritdoc cref="IFile.BeginWriteBack"/>
+    /// <remarks>Skips a file that was closed or deleted after the write. Durability never depends on this call.</remarks>
     public void BeginWriteBack(long position, long length)
     {
-        var file = Acquire();
+        IFile open;
+        lock (gate)
+        {
+            if (file is null)
+            {
+                return;
+            }
+
+            open = file;
+            leases++;
+        }
+
         try
         {
-            file.BeginWriteBack(position, length);
+            open.BeginWriteBack(position, length);
         }
         finally
         {
