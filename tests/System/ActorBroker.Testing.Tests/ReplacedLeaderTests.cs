@@ -50,9 +50,55 @@ public sealed class ReplacedLeaderTests
     [Fact]
     public async Task An_isolated_leader_delivers_nothing_to_a_share_group()
     {
-        await using var kafka = await TestKafka.StartAsync(static o => o.Topic("jobs", partitions: 1, replicationFactor: 3).Brokers = 3);
-        var topic = kafka.Nodes[0].Image!.FindTopic("jobs")!;
-        var leader = kafka.Nodes.Single(node => node.Id == topic.Partitions[0].Leader.Value);
+        await using var kafka = await StartWithJobsAsync();
+        await using var member = await JoinAsync(kafka);
+        var (leader, topic) = LeaderOfJobs(kafka);
+
+        var cut = kafka.Faults.Partition([leader.Id]);
+        await Eventually.Holds(() => leader.State!.Connectivity.IsIsolated);
+        ShareFetchResponse.PartitionData? fetched = null;
+        await Eventually.Holds(() => (fetched = TryShareFetch(leader.Port, topic)) is not null);
+        cut.Stop();
+
+        Assert.Empty(fetched!.AcquiredRecords);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, fetched.ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_leader_that_may_be_replaced_delivers_nothing_before_it_detects_its_isolation()
+    {
+        await using var kafka = await StartWithJobsAsync();
+        await using var member = await JoinAsync(kafka);
+        var (leader, topic) = LeaderOfJobs(kafka);
+
+        var cut = kafka.Faults.Partition([leader.Id]);
+        await Eventually.Holds(() => leader.State!.MayBeReplaced);
+        var fetched = TryShareFetch(leader.Port, topic);
+        cut.Stop();
+
+        Assert.Empty(fetched?.AcquiredRecords ?? []);
+    }
+
+    [Fact]
+    public async Task A_leader_whose_heartbeat_is_overdue_delivers_while_it_can_store_the_groups_state()
+    {
+        await using var kafka = await StartWithJobsAsync();
+        await using var member = await JoinAsync(kafka);
+        var (leader, topic) = LeaderOfJobs(kafka);
+
+        for (var i = 0; i < 5; i++)
+        {
+            leader.State!.HeartbeatValidUntil = 0;
+            var fetched = TryShareFetch(leader.Port, topic);
+
+            Assert.Equal(ErrorCode.None, fetched?.ErrorCode);
+            Assert.Single(fetched!.AcquiredRecords);
+        }
+    }
+
+    private static async Task<TestKafka> StartWithJobsAsync()
+    {
+        var kafka = await TestKafka.StartAsync(static o => o.Topic("jobs", partitions: 1, replicationFactor: 3).Brokers = 3);
         await kafka.Admin.AlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>>
         {
             [new(ConfigResourceType.Group, "workers")] = [new("share.auto.offset.reset", ConfigOperation.Set, "earliest")],
@@ -63,20 +109,23 @@ public sealed class ReplacedLeaderTests
             await producer.ProduceAsync(new ProducerRecord("jobs", null, "job"u8.ToArray()));
         }
 
-        // This member makes the leader load the group's state, and leaves most records available.
-        await using var member = new KafkaShareConsumer(
+        return kafka;
+    }
+
+    /// <summary>Returns a member that has made the leader load the group's state, and leaves most records available.</summary>
+    private static async Task<KafkaShareConsumer> JoinAsync(TestKafka kafka)
+    {
+        var member = new KafkaShareConsumer(
             new ShareConsumerOptions { BootstrapServers = kafka.BootstrapServers, GroupId = "workers", MaxPollRecords = 1 });
         await member.SubscribeAsync(["jobs"]);
         Assert.NotNull(await member.ConsumeAsync(Eventually.Deadline));
+        return member;
+    }
 
-        var cut = kafka.Faults.Partition([leader.Id]);
-        await Eventually.Holds(() => leader.State!.Connectivity.IsIsolated);
-        ShareFetchResponse.PartitionData? fetched = null;
-        await Eventually.Holds(() => (fetched = TryShareFetch(leader.Port, topic.Id)) is not null);
-        cut.Stop();
-
-        Assert.Empty(fetched!.AcquiredRecords);
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, fetched.ErrorCode);
+    private static (TestNode Leader, TopicId Topic) LeaderOfJobs(TestKafka kafka)
+    {
+        var topic = kafka.Nodes[0].Image!.FindTopic("jobs")!;
+        return (kafka.Nodes.Single(node => node.Id == topic.Partitions[0].Leader.Value), topic.Id);
     }
 
     private static ShareFetchResponse.PartitionData? TryShareFetch(int port, TopicId topic)

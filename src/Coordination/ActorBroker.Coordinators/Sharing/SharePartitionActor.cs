@@ -35,6 +35,10 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
     private readonly DeadLetterDelivery deadLetters = new(key, partition, parts, Context);
     private List<AcknowledgeShare> unwritten = [];
     private List<AcknowledgeShare> inWrite = [];
+
+    /// <summary>Fetches that wait for the next write, and for the write in flight, to confirm that this node is still the leader.</summary>
+    private List<AcquireShare> unconfirmed = [];
+    private List<AcquireShare> inConfirmation = [];
     private SharePartition? core;
     private int stateEpoch;
     private SharePartitionReader reader = new(partition, parts.ConfigOf(key.GroupId), null, parts.Time);
@@ -62,6 +66,8 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
     private sealed record CheckTimes(MonotonicTime At);
 
     private bool IsLeader => partition.IsServing && partition.LeaderEpoch == epoch;
+
+    private bool MayBeReplaced => partition.HasOtherReplicas && parts.States.Cluster is { MayBeReplaced: true };
 
     private MonotonicTime Now => MonotonicTime.Of(parts.Time);
 
@@ -196,6 +202,11 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
                 // No write fences a delivery, and the group may have completed these records under a new leader.
                 request.Refuse(ShareError.NotLeader);
                 break;
+            case AcquireShare acquire when MayBeReplaced && reader.Measure(core, acquire.MaxBytes) > 0:
+                // A successor fences this leader's writes before it delivers anything.
+                unconfirmed.Add(acquire);
+                core.MarkStart();
+                break;
             case AcquireShare acquire:
                 acquire.Reply(Acquire(core, acquire));
                 break;
@@ -323,6 +334,7 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
         if (core.BeginWrite() is { } change)
         {
             (inWrite, unwritten) = (unwritten, inWrite);
+            (inConfirmation, unconfirmed) = (unconfirmed, inConfirmation);
             parts.States.AskAsync(key, new ShareStateRequest.Write(default, stateEpoch, epoch, change.StartOffset, change.DeliveryCompleteCount, change.Batches))
                 .PipeTo(Self, Self, static reply => new Stored(reply));
         }
@@ -344,6 +356,12 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
         }
 
         inWrite.Clear();
+        foreach (var acquire in inConfirmation)
+        {
+            acquire.Reply(error == ShareError.None && IsLeader ? Acquire(core, acquire) : SharedRecords.Nothing(ShareError.NotLeader));
+        }
+
+        inConfirmation.Clear();
         if (error is ShareError.None or ShareError.CoordinatorNotAvailable)
         {
             Changed();
@@ -393,7 +411,7 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
 
     private void RefuseAll(ShareError error)
     {
-        foreach (var request in early.Concat(inWrite).Concat(unwritten))
+        foreach (var request in early.Concat(inWrite).Concat(unwritten).Concat(inConfirmation).Concat(unconfirmed))
         {
             request.Refuse(error);
         }
@@ -401,6 +419,8 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
         early.Clear();
         inWrite.Clear();
         unwritten.Clear();
+        inConfirmation.Clear();
+        unconfirmed.Clear();
         WakeAll();
     }
 }
