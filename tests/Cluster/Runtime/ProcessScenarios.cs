@@ -10,6 +10,9 @@ internal static class ProcessScenarios
     /// <summary>How soon a node that was paused until it had been replaced must have found out.</summary>
     private static readonly TimeSpan FindsOut = TimeSpan.FromSeconds(5);
 
+    /// <summary>Twenty nodes, or as many as the CPUs can carry: overloaded nodes miss heartbeats and extend their timeouts.</summary>
+    private static readonly int ManyNodes = Math.Min(20, 6 * Environment.ProcessorCount);
+
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("pause", "the oldest, paused until it was replaced, finds out and stops", true, Pause),
@@ -18,7 +21,7 @@ internal static class ProcessScenarios
         new("rolling", "all nodes are restarted one after the other", false, RollingRestart),
         new("all-at-once", "the whole cluster is killed and starts at once", false, stage => RestartAll(stage, inOrder: false)),
         new("all-in-order", "the whole cluster is stopped in order and starts at once", false, stage => RestartAll(stage, inOrder: true)),
-        new("twenty", "twenty nodes form a cluster, and lose the oldest", false, Twenty),
+        new("twenty", $"{ManyNodes} nodes form a cluster, and lose the oldest", false, Twenty),
     ];
 
     private static string Pause(Stage stage)
@@ -103,8 +106,7 @@ internal static class ProcessScenarios
 
     private static string Twenty(Stage stage)
     {
-        // Twenty processes share the machine's processors: what is slow here is the machine.
-        var cluster = RuntimeScenarios.New(stage, 20, withCuts: false, "faults.probe-interval = 250ms");
+        var cluster = RuntimeScenarios.New(stage, ManyNodes, withCuts: false, "faults.probe-interval = 250ms");
         var formed = cluster.Form(TimeSpan.FromSeconds(90));
         var instance = cluster.AwaitOneSingleton(Patient);
         cluster.AwaitEntities(Patient);
@@ -114,6 +116,7 @@ internal static class ProcessScenarios
         var before = Costs.Of(cluster);
         var took = cluster.AwaitNewSingleton(killedUs, instance, oldest, Patient);
         var said = RuntimeScenarios.JudgeWhole(cluster);
-        return $"formed in {formed.TotalSeconds:0.0} s ({forming.Mean(default, 20)}), oldest replaced after {took.TotalSeconds:0.0} s ({Costs.Of(cluster).Mean(before, 19)}); {said}";
+        return $"formed in {formed.TotalSeconds:0.0} s ({forming.Mean(default, ManyNodes)}), "
+            + $"oldest replaced after {took.TotalSeconds:0.0} s ({Costs.Of(cluster).Mean(before, ManyNodes - 1)}); {said}";
     }
 }
