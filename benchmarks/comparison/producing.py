@@ -1,15 +1,18 @@
 """Produce throughput, and the latency of acknowledgements."""
 import math
+import os
 from argparse import Namespace
 from typing import NamedTuple
 
 import wire
+from beside_kafka import warm_memory
 
 from .clusters import LOAD_TOPIC, ComparedCluster
 from .results import Figures
 
 CONNECTIONS_PER_LEADER = 2
 LIGHT_RATE = 500
+WARM_MEMORY_PER_SECOND = 1 << 30
 
 
 class Shape(NamedTuple):
@@ -32,7 +35,12 @@ def run_slice(cluster: ComparedCluster, bootstrap: str, shape: Shape, seconds: f
     return {f"{name} MB/s": sent["bytes"] / sent["seconds"] / 1e6, f"{name} CPU s/GB": cpu / sent["bytes"] * 1e9}
 
 
+def _free_memory() -> int:
+    return os.sysconf("SC_AVPHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+
+
 def _run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ...], seconds: float) -> Figures:
+    warm_memory(min(int(WARM_MEMORY_PER_SECOND * seconds * 1.6), _free_memory() // 2))
     run_slice(cluster, bootstrap, shapes[0], seconds * 0.6)  # The lead-in restarts retention and writeback after the pause.
     return {key: value for shape in shapes for key, value in run_slice(cluster, bootstrap, shape, seconds).items()}
 

@@ -18,6 +18,8 @@ METHOD = """\
 - **Rounds.** The systems alternate, and one idles while the other is measured. Dirty pages are synced between turns.
   A produce throughput is measured for 2 s per round and a latency for 3 s, each after a lead-in. Rarer stalls can
   fall outside these slices. The disk rests for 6 s between bulk writes and a latency measurement with a goal.
+- **Memory.** Each produce turn of either system starts by touching 3.2 GiB of free memory. A hypervisor may have
+  reclaimed it, and [its first use then doubles the cost of a write](internals/profiles.md#producing).
 - **Settings.** Both systems use their defaults, Kafka with the 1 GiB heap of its start script, and ActorBroker's
   clusters with `hocon/cluster.conf`. To bound disk use, sustained loads write to 64 MiB segments with a retention of
   32 MiB per partition, which is enforced every second. The end-to-end topic deletes nothing during the run.
