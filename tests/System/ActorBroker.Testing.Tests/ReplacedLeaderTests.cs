@@ -64,25 +64,45 @@ public sealed class ReplacedLeaderTests
         Assert.Equal(ErrorCode.NotLeaderOrFollower, fetched.ErrorCode);
     }
 
-    [Fact]
-    public async Task A_leader_that_may_be_replaced_delivers_nothing_before_it_detects_its_isolation()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public async Task A_fenced_leader_whose_heartbeat_is_overdue_delivers_nothing_to_a_share_group(long logStart)
     {
-        await using var kafka = await StartWithJobsAsync();
+        await using var kafka = await StartWithJobsAsync(RareHeartbeats);
         await using var member = await JoinAsync(kafka);
         var (leader, topic) = LeaderOfJobs(kafka);
+        await kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("jobs", 0)] = logStart });
+        await Eventually.Holds(() => kafka.Nodes.Any(node => TryLoadAsSuccessor(node.Port, topic)));
 
-        var cut = kafka.Faults.Partition([leader.Id]);
-        await Eventually.Holds(() => leader.State!.MayBeReplaced);
+        leader.State!.HeartbeatValidUntil = 0;
         var fetched = TryShareFetch(leader.Port, topic);
-        cut.Stop();
 
-        Assert.Empty(fetched?.AcquiredRecords ?? []);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, fetched?.ErrorCode);
+        Assert.Empty(fetched!.AcquiredRecords);
+    }
+
+    [Fact]
+    public async Task A_leader_whose_heartbeat_is_overdue_rejects_share_fetches_while_it_cannot_store_the_groups_state()
+    {
+        await using var kafka = await StartWithJobsAsync(RareHeartbeats);
+        await using var member = await JoinAsync(kafka);
+        var (leader, topic) = LeaderOfJobs(kafka);
+        var pauses = kafka.Nodes.Where(node => node != leader).Select(node => kafka.Faults.Pause(node.Id, isMissed: false)).ToList();
+
+        leader.State!.HeartbeatValidUntil = 0;
+        ShareFetchResponse.PartitionData? fetched = null;
+        await Eventually.Holds(() => (fetched = TryShareFetch(leader.Port, topic)) is not null);
+        pauses.ForEach(static pause => pause.Stop());
+
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, fetched!.ErrorCode);
+        Assert.Empty(fetched.AcquiredRecords);
     }
 
     [Fact]
     public async Task A_leader_whose_heartbeat_is_overdue_delivers_while_it_can_store_the_groups_state()
     {
-        await using var kafka = await StartWithJobsAsync();
+        await using var kafka = await StartWithJobsAsync(RareHeartbeats);
         await using var member = await JoinAsync(kafka);
         var (leader, topic) = LeaderOfJobs(kafka);
 
@@ -96,9 +116,17 @@ public sealed class ReplacedLeaderTests
         }
     }
 
-    private static async Task<TestKafka> StartWithJobsAsync()
+    /// <summary>Keeps the next heartbeat from renewing one that the test has marked as overdue.</summary>
+    private static void RareHeartbeats(TestKafkaOptions options) =>
+        options.Config("broker.heartbeat.interval.ms", "120000").Config("broker.session.timeout.ms", "300000");
+
+    private static async Task<TestKafka> StartWithJobsAsync(Action<TestKafkaOptions>? configure = null)
     {
-        var kafka = await TestKafka.StartAsync(static o => o.Topic("jobs", partitions: 1, replicationFactor: 3).Brokers = 3);
+        var kafka = await TestKafka.StartAsync(options =>
+        {
+            options.Topic("jobs", partitions: 1, replicationFactor: 3).Brokers = 3;
+            configure?.Invoke(options);
+        });
         await kafka.Admin.AlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>>
         {
             [new(ConfigResourceType.Group, "workers")] = [new("share.auto.offset.reset", ConfigOperation.Set, "earliest")],
@@ -126,6 +154,18 @@ public sealed class ReplacedLeaderTests
     {
         var topic = kafka.Nodes[0].Image!.FindTopic("jobs")!;
         return (kafka.Nodes.Single(node => node.Id == topic.Partitions[0].Leader.Value), topic.Id);
+    }
+
+    /// <summary>Reads the group's state in a later leader epoch, which fences the current leader. Only the coordinator accepts it.</summary>
+    private static bool TryLoadAsSuccessor(int port, TopicId topic)
+    {
+        var request = new ReadShareGroupStateRequest
+        {
+            GroupId = "workers",
+            Topics = [new() { TopicId = topic.Value, Partitions = [new() { LeaderEpoch = 100 }] }],
+        };
+        using var connection = new WireConnection(new IPEndPoint(IPAddress.Loopback, port));
+        return connection.Call<ReadShareGroupStateResponse>(request, 0).Results[0].Partitions[0].ErrorCode == ErrorCode.None;
     }
 
     private static ShareFetchResponse.PartitionData? TryShareFetch(int port, TopicId topic)

@@ -21,6 +21,9 @@ internal sealed class ShareFetchOperation(Broker broker, SharePartitions shares,
 {
     private const int ExactMode = 1;
 
+    /// <summary>After this time, a pass that has a result skips the remaining partitions, each of which could stall as long.</summary>
+    private static readonly TimeSpan MaxPassDuration = TimeSpan.FromSeconds(1);
+
     private readonly long startedAt = Stopwatch.GetTimestamp();
     private readonly int maxBytes = Math.Max(1, Math.Min(Math.Min(request.MaxBytes, broker.Options.Limits.FetchMaxBytes), context.MostFetchedAtOnce) / Math.Max(1, targets.Count));
 
@@ -90,13 +93,15 @@ internal sealed class ShareFetchOperation(Broker broker, SharePartitions shares,
     {
         var found = new Dictionary<TopicIdPartition, ShareFetchResponse.PartitionData>();
         var wanted = (long)request.MaxRecords;
+        var passStartedAt = Stopwatch.GetTimestamp();
         foreach (var target in targets)
         {
             if (target.Error != ErrorCode.None)
             {
                 found.Add(target.Id, ShareAnswers.Failed(broker, target.Id, target.Error));
             }
-            else if (wanted > 0 && !context.Connection.IsClosed)
+            else if (wanted > 0 && !context.Connection.IsClosed
+                && (found.Count == 0 || Stopwatch.GetElapsedTime(passStartedAt) < MaxPassDuration))
             {
                 var records = await shares.AcquireAsync(
                     session.KeyOf(target.Id), new AcquireRequest(session.Member.MemberId, (int)wanted, request.BatchSize, request.ShareAcquireMode == ExactMode), maxBytes, signal).ConfigureAwait(false);

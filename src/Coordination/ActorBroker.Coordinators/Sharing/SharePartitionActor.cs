@@ -29,6 +29,8 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
     /// <summary>After this time members need not wait for the state any more: they may read other partitions until it comes.</summary>
     private static readonly TimeSpan LoadPatience = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(1);
+
     private readonly List<ISharePartitionRequest> early = [];
     private readonly List<ShareSignal> waiting = [];
     private readonly ILogger logger = ActorLogger.Of(Context);
@@ -39,6 +41,9 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
     /// <summary>Fetches that wait for the next write, and for the write in flight, to confirm that this node is still the leader.</summary>
     private List<AcquireShare> unconfirmed = [];
     private List<AcquireShare> inConfirmation = [];
+
+    /// <summary>Whether a fetch has timed out behind the write in flight. Further fetches then do not wait for it.</summary>
+    private bool isConfirmationOverdue;
     private SharePartition? core;
     private int stateEpoch;
     private SharePartitionReader reader = new(partition, parts.ConfigOf(key.GroupId), null, parts.Time);
@@ -64,6 +69,8 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
     }
 
     private sealed record CheckTimes(MonotonicTime At);
+
+    private sealed record ConfirmationTimedOut(AcquireShare Request);
 
     private bool IsLeader => partition.IsServing && partition.LeaderEpoch == epoch;
 
@@ -157,6 +164,14 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
                 isLeaving = true;
                 Changed();
                 break;
+            case ConfirmationTimedOut { Request: var held }:
+                if (unconfirmed.Remove(held) || inConfirmation.Remove(held))
+                {
+                    isConfirmationOverdue = true;
+                    held.Refuse(ShareError.NotLeader);
+                }
+
+                break;
             case CheckLeadership when !IsLeader:
                 End();
                 break;
@@ -202,10 +217,8 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
                 // No write fences a delivery, and the group may have completed these records under a new leader.
                 request.Refuse(ShareError.NotLeader);
                 break;
-            case AcquireShare acquire when MayBeReplaced && reader.Measure(core, acquire.MaxBytes) > 0:
-                // A successor fences this leader's writes before it delivers anything.
-                unconfirmed.Add(acquire);
-                core.MarkStart();
+            case AcquireShare acquire when MayBeReplaced:
+                AcquireWhenConfirmed(core, acquire);
                 break;
             case AcquireShare acquire:
                 acquire.Reply(Acquire(core, acquire));
@@ -276,6 +289,28 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
         }
 
         return records;
+    }
+
+    /// <summary>Delivers only after a write has succeeded. A successor fences this leader's writes before it delivers anything.</summary>
+    private void AcquireWhenConfirmed(SharePartition core, AcquireShare acquire)
+    {
+        var now = Now;
+        var next = core.Settings.SchedulesRecords ? Offset.Min(core.FindNext(now), core.FindUnscheduled()) : core.FindNext(now);
+        if (!core.CanAcquire(now) || next >= partition.HighWatermark)
+        {
+            Await(core, acquire.Signal);
+            acquire.Reply(SharedRecords.Nothing());
+        }
+        else if (isConfirmationOverdue)
+        {
+            acquire.Refuse(ShareError.NotLeader);
+        }
+        else
+        {
+            unconfirmed.Add(acquire);
+            core.MarkStart();
+            Context.RemindAfter(ConfirmationTimeout, new ConfirmationTimedOut(acquire));
+        }
     }
 
     private void Await(SharePartition core, ShareSignal signal)
@@ -362,6 +397,7 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
         }
 
         inConfirmation.Clear();
+        isConfirmationOverdue = false;
         if (error is ShareError.None or ShareError.CoordinatorNotAvailable)
         {
             Changed();
