@@ -18,11 +18,12 @@ METHOD = """\
 - **Rounds.** The systems alternate, and one idles while the other is measured. Dirty pages are synced between turns.
   A produce throughput is measured for 2 s per round and a latency for 3 s, each after a lead-in. Rarer stalls can
   fall outside these slices. The disk rests for 6 s between bulk writes and a latency measurement with a goal.
-- **Memory.** Each produce turn of either system starts by touching 3.2 GiB of free memory. A hypervisor may have
-  reclaimed it, and [its first use then doubles the cost of a write](internals/profiles.md#producing).
+- **Memory.** Before either system's produce throughput is measured, up to 3.2 GiB of free memory is touched. A
+  hypervisor may have [reclaimed it](internals/profiles.md#the-virtual-machine), which doubles the cost of a write.
 - **Settings.** Both systems use their defaults, Kafka with the 1 GiB heap of its start script, and ActorBroker's
   clusters with `hocon/cluster.conf`. To bound disk use, sustained loads write to 64 MiB segments with a retention of
-  32 MiB per partition, which is enforced every second. The end-to-end topic deletes nothing during the run.
+  32 MiB per partition. It is enforced every second from the start, and files are deleted after 100 ms. The end-to-end
+  topic deletes nothing during the run.
 - **Load.** A Python generator sends prepared, uncompressed batches without idempotence. Latency loads are open-loop
   with a microsecond schedule, and each latency starts when the request was due.
 - **Tables.** A result is the median of the rounds, followed by their range. The ratio is ActorBroker's median divided
@@ -108,5 +109,6 @@ second to the other two. The catch-up is [paced](concepts/replication.md#pacing)
 phase: the 6 s before the restart, or the time from the follower's first records until it is in sync."""),
     "connections": ("Many connections", """\
 One round on a new ActorBroker node. Each busy producer has one request with one 1 KiB record in flight. Memory is the
-growth of the resident set, without the kernel's socket buffers."""),
+growth of the resident set, without the kernel's socket buffers. It is 0 if the connections fit into memory that the
+node already holds."""),
 }
