@@ -94,14 +94,30 @@ internal static class CopyRules
 
         var start = Offset.Max(log.StartOffset, log.Remote.StartOffset);
         var ownBoundaries = log.Epochs.Entries.ToArray().Select(static entry => entry.StartOffset).Append(log.EndOffset);
-        return log.Remote.From(start).Select(segment =>
+        var matchedEnd = start;
+        foreach (var segment in log.Remote.From(start))
         {
             var first = Offset.Max(start, segment.BaseOffset);
-            return ownBoundaries.Concat(segment.Epochs.Select(static entry => entry.StartOffset)).Append(first)
+            var difference = ownBoundaries.Concat(segment.Epochs.Select(static entry => entry.StartOffset)).Append(first)
                 .Where(offset => offset >= first && offset < segment.EndOffset && Differs(log, segment, offset))
                 .Min(static offset => (Offset?)offset);
-        }).FirstOrDefault(static offset => offset is not null);
+            if (difference is { } end)
+            {
+                return LacksEpoch(log, segment, end - 1) ? Offset.Min(end, Offset.Max(first, matchedEnd)) : end;
+            }
+
+            matchedEnd = segment.EndOffset;
+        }
+
+        return null;
     }
+
+    /// <summary>
+    /// A copy has no epochs for records that were deleted before its upload. An unclean leader that missed the deletion may have
+    /// other records at these offsets, which the copy must not hide.
+    /// </summary>
+    private static bool LacksEpoch(LeaderLog log, RemoteSegment segment, Offset offset) =>
+        segment.EpochAt(offset) == LeaderEpoch.Unknown && log.Epochs.EpochOf(offset) != LeaderEpoch.Unknown;
 
     /// <summary>An unknown epoch proves nothing, and must not cost the only copy of a record.</summary>
     private static bool Differs(LeaderLog log, RemoteSegment segment, Offset offset)

@@ -80,6 +80,26 @@ public sealed class CopyRulesTests
         Assert.Null(CopyRules.NextCopy(unclean, NowMs, Guid.NewGuid()));
     }
 
+    // Simulation seed 3001740. The last copy was uploaded after DeleteRecords had moved the log start to 25.
+    [Theory]
+    [InlineData(20, 22, 45, 20)]
+    [InlineData(15, 22, 45, 20)]
+    [InlineData(20, 25, 45, 20)]
+    [InlineData(20, 22, 24, 20)]
+    [InlineData(20, 27, 45, 27)]
+    public void A_truncated_copy_keeps_its_deleted_records_only_if_a_later_record_matches(
+        long copyStart, long newEpochStart, long logEnd, long truncation)
+    {
+        var unclean = Log with
+        {
+            Remote = Log.Remote.With(Copy(copyStart, 30, overlap: 20 - copyStart) with { Epochs = [new(new(1), new(25))] }),
+            Epochs = Log.Epochs.With(new(2), new(newEpochStart)),
+            EndOffset = new(logEnd),
+        };
+
+        Assert.Equal(new TruncateRemoteLog(unclean.Fence, new(truncation)), CopyRules.NextCleanup(unclean, NowMs));
+    }
+
     [Fact]
     public void A_lost_epoch_history_truncates_nothing() =>
         Assert.Null(CopyRules.NextCleanup(Log with { Epochs = LeaderEpochCache.Empty }, NowMs));
