@@ -54,20 +54,23 @@ internal sealed class PlanExecution(IEnumerable<(TopicIdPartition Id, BalanceMov
             return move.To;
         }
 
-        var minRacks = Math.Min(view.CountRacks(move.From), view.CountRacks(move.To));
-        foreach (var removed in move.Removed.OrderBy(broker => partition.Isr.Contains(new(broker))))
+        var (fromRacks, toRacks) = (view.CountRacks(move.From), view.CountRacks(move.To));
+
+        // A step that spans more racks than the finished move would be followed by one that loses a rack.
+        var steps = from removed in move.Removed
+                    from added in move.Added
+                    where view.HasSpace(added, id)
+                    let target = move.From.Replace(removed, added)
+                    let racks = view.CountRacks(target)
+                    where racks >= Math.Min(fromRacks, toRacks)
+                    orderby partition.Isr.Contains(new(removed)), racks > Math.Max(fromRacks, toRacks)
+                    select (Added: added, Target: target);
+        if (steps.FirstOrDefault() is not { Target.IsDefault: false } step)
         {
-            foreach (var added in move.Added.Where(broker => view.HasSpace(broker, id)))
-            {
-                var target = move.From.Replace(removed, added);
-                if (view.CountRacks(target) >= minRacks)
-                {
-                    view.Reserve(new(added), id);
-                    return move.To.All(target.Contains) ? move.To : target;
-                }
-            }
+            return null;
         }
 
-        return null;
+        view.Reserve(new(step.Added), id);
+        return move.To.All(step.Target.Contains) ? move.To : step.Target;
     }
 }
