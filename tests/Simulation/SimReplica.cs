@@ -22,10 +22,14 @@ public sealed class SimReplica
     private bool isFlushing;
     private long checkedTo;
 
+    /// <summary>The flushed offset that the roles know. Deleting unflushed records raises the log's without a notification.</summary>
+    private long reportedFlushed;
+
     public SimReplica(World world, SimNode node, TopicIdPartition partition, SimLog log, LeaderMemory memory)
     {
         (this.world, this.node, Partition, Log, Memory) = (world, node, partition, log, memory);
         HighWatermark = new(Math.Clamp(log.HighWatermark, log.Start, log.End));
+        reportedFlushed = log.Flushed;
         leader = new SimLeader(world, node, this);
         follower = new SimFollower(world, node, this);
         Repair = new SimRepair(world, node, this);
@@ -217,6 +221,7 @@ public sealed class SimReplica
     public void OnTruncated()
     {
         checkedTo = Math.Min(checkedTo, Log.End);
+        reportedFlushed = Log.Start == Log.End ? Log.End : Math.Min(reportedFlushed, Log.End);
         HighWatermark = Log.Start == Log.End ? new(Log.End) : Offset.Min(HighWatermark, new(Log.End));
         Producers?.OnTruncated();
     }
@@ -231,14 +236,15 @@ public sealed class SimReplica
 
     public void Flush()
     {
-        if (isFlushing || Log.Flushed >= Log.End)
+        // Like the broker's, a flush is reported even if it had nothing left to write.
+        if (isFlushing || Math.Min(Log.Flushed, reportedFlushed) >= Log.End)
         {
             return;
         }
 
         isFlushing = true;
         var end = Log.End;
-        var last = Log[end - 1];
+        var last = end > Log.Start ? Log[end - 1] : default;
         Later(node.Syncs ? node.FlushMs() : world.Between(100, 2_000), () =>
         {
             isFlushing = false;
@@ -247,6 +253,7 @@ public sealed class SimReplica
             if (Log.End >= end && (end <= Log.Start || Log[end - 1] == last))
             {
                 Log.NoteFlushed(end);
+                reportedFlushed = Log.Flushed;
                 leader.OnFlushed(new(Log.Flushed));
                 follower.OnFlushed(new(Log.Flushed));
                 AnswerSafe();
