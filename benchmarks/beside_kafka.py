@@ -12,6 +12,9 @@ sys.path.insert(0, os.path.join(root, "tests", "Harness"))
 import wire
 from launcher import Launcher
 
+# Nodes run in their own sessions, so they outlive a benchmark unless it unwinds and stops them.
+signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
+
 CPU_OF_PROCESS = 2  # which of a process's clocks: the time that the scheduler gave it
 
 
@@ -141,7 +144,6 @@ def main(description, measures, port, nodes="1", add_options=lambda parser: None
     p.add_argument("--json")
     add_options(p)
     a = p.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # and with it the nodes
     systems = {name: os.path.abspath(launcher) for name, launcher in (("Kafka", a.theirs), ("ActorBroker", a.ours)) if launcher != "none"}
     check_launchers(*systems.values())
     results = json.load(open(a.json)) if a.json and os.path.exists(a.json) else {}
