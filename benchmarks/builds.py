@@ -2,7 +2,7 @@
 
 A script gives its measures: functions of a running node and the options, which prepare the work and return a function that does it once and returns figures by their names.
 """
-import argparse, json, os, signal, statistics, sys, time
+import argparse, json, os, statistics, time
 
 import beside_kafka
 
@@ -47,7 +47,6 @@ def main(description, measures, port, add_options=lambda parser: None):
     p.add_argument("--json")
     add_options(p)
     a = p.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # and with it the nodes
     nodes, kept = {}, {}
     try:
         for i, build in enumerate(a.builds):

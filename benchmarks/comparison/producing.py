@@ -12,7 +12,8 @@ from .results import Figures
 
 CONNECTIONS_PER_LEADER = 2
 LIGHT_RATE = 500
-WARM_MEMORY_PER_SECOND = 1 << 30
+WARM_BYTES_PER_SECOND = 1 << 30
+LEAD_IN_SHARE = 0.6
 
 
 class Shape(NamedTuple):
@@ -40,8 +41,8 @@ def _free_memory() -> int:
 
 
 def _run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ...], seconds: float) -> Figures:
-    warm_memory(min(int(WARM_MEMORY_PER_SECOND * seconds * 1.6), _free_memory() // 2))
-    run_slice(cluster, bootstrap, shapes[0], seconds * 0.6)  # The lead-in restarts retention and writeback after the pause.
+    warm_memory(min(int(WARM_BYTES_PER_SECOND * seconds * (1 + LEAD_IN_SHARE)), _free_memory() // 2))
+    run_slice(cluster, bootstrap, shapes[0], seconds * LEAD_IN_SHARE)  # The lead-in restarts retention and writeback after the pause.
     return {key: value for shape in shapes for key, value in run_slice(cluster, bootstrap, shape, seconds).items()}
 
 
