@@ -10,7 +10,7 @@ internal static class ProcessScenarios
     /// <summary>How soon a node that was paused until it had been replaced must have found out.</summary>
     private static readonly TimeSpan FindsOut = TimeSpan.FromSeconds(5);
 
-    /// <summary>Twenty nodes, or as many as the CPUs can carry: overloaded nodes miss heartbeats and extend their timeouts.</summary>
+    /// <summary>Twenty nodes, or fewer on a small machine, where that many would miss the scenario's time limits.</summary>
     private static readonly int ManyNodes = Math.Min(20, 6 * Environment.ProcessorCount);
 
     public static IReadOnlyList<Scenario> All { get; } =
