@@ -71,6 +71,14 @@ internal static class ClusterBinder
                 AnswerTimeoutMs = read.Int("cluster.membership.answer-timeout"),
                 AbsenceTimeoutMs = read.Int("cluster.membership.absence-timeout"),
                 IsolatedConnectionTimeoutMs = read.Int("cluster.membership.isolated-connection-timeout"),
+                MaxMetadataAgeMs = read.Int("cluster.membership.max-metadata-age"),
+            },
+            Health = new HealthOptions
+            {
+                SlowSyncThresholdMs = read.Int("cluster.health.slow-sync-threshold"),
+                HungSyncThresholdMs = read.Int("cluster.health.hung-sync-threshold"),
+                RecoveryTimeMs = read.Int("cluster.health.recovery-time"),
+                MaxClockOffsetMs = read.Int("cluster.health.max-clock-offset"),
             },
             Flapping = new FlappingOptions
             {
@@ -92,6 +100,7 @@ internal static class ClusterBinder
             Replication = new ReplicationOptions
             {
                 LagTimeMaxMs = read.Number("cluster.replication.lag-time-max"),
+                CandidateTimeoutMs = read.Number("cluster.replication.candidate-timeout"),
                 ReplicaSelector = Selector(read),
                 WindowBytes = read.Int("cluster.replication.window-bytes"),
                 PushMaxBytes = read.Int("cluster.replication.push-max-bytes"),

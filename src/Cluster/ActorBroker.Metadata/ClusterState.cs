@@ -30,6 +30,15 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
     /// <summary>Gets or sets the <see cref="Environment.TickCount64"/> at which the last accepted heartbeat becomes too old.</summary>
     internal long HeartbeatValidUntil { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
 
+    /// <summary>Gets or sets the health of the brokers, by ascending id, from the controller's last heartbeat response.</summary>
+    internal IReadOnlyList<NodeHealth> Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <summary>
+    /// Gets or sets the <see cref="Environment.TickCount64"/> at which the last heartbeat was sent whose response confirmed
+    /// that the image had every change committed until then. Zero before the first such response.
+    /// </summary>
+    internal long MetadataConfirmedAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Gets whether a controller may have replaced this node's leaders without its knowledge, as after a pause.</summary>
     internal bool MayBeReplaced =>
         Connectivity is { IsQuorumStopped: false } contact && (contact.IsQuorumLost || Environment.TickCount64 > HeartbeatValidUntil);

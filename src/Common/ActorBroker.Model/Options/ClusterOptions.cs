@@ -60,6 +60,8 @@ public sealed record ClusterOptions
 
     public FlappingOptions Flapping { get; init; } = new();
 
+    internal HealthOptions Health { get; init; } = new();
+
     public QuorumOptions Quorum { get; init; } = new();
 
     public ReplicationOptions Replication { get; init; } = new();
@@ -126,6 +128,9 @@ public sealed record MembershipOptions
 
     /// <summary>Gets how long an isolated broker keeps a client connection that makes no progress; 0 for no limit.</summary>
     public int IsolatedConnectionTimeoutMs { get; init; } = 1_000;
+
+    /// <summary>Gets how long a broker serves clients without a confirmation that its metadata is current; 0 for no limit.</summary>
+    public int MaxMetadataAgeMs { get; init; }
 }
 
 /// <summary>When a broker that comes and goes is not given leaders back.</summary>
@@ -185,6 +190,9 @@ public sealed record ReplicationOptions
 {
     /// <summary>Kafka: replica.lag.time.max.ms. A follower that has not caught up for so long leaves the in-sync replicas.</summary>
     public long LagTimeMaxMs { get; init; } = 30_000;
+
+    /// <summary>Gets how long a restarted replica that is elected waits for a second candidate to compare logs with.</summary>
+    public long CandidateTimeoutMs { get; init; } = 10_000;
 
     /// <summary>Kafka: replica.selector.class. From which replica consumers that state their rack are told to read.</summary>
     public ReplicaSelector ReplicaSelector { get; init; } = ReplicaSelector.Leader;
