@@ -1,5 +1,5 @@
 # Three nodes with the ids 0, 1 and 2, each a controller and a broker. Needs Kubernetes 1.28 or later, and an image:
-#   docker build -f deploy/Dockerfile -t REGISTRY/actorbroker:0.4.0 . && docker push REGISTRY/actorbroker:0.4.0
+#   docker build -f deploy/Dockerfile -t REGISTRY/actorbroker:0.5.0 . && docker push REGISTRY/actorbroker:0.4.0
 # Set `image:` below to that name, or load actorbroker:local with `kind load` or `minikube image load`. Then run:
 #   kubectl create namespace actorbroker
 #   kubectl -n actorbroker create secret generic actorbroker --from-literal=cookie="$(head -c 24 /dev/urandom | base64)"
@@ -71,7 +71,7 @@ spec:
                   matchLabels: { app.kubernetes.io/name: actorbroker }
       containers:
         - name: actorbroker
-          image: actorbroker:local # REGISTRY/actorbroker:0.4.0
+          image: actorbroker:local # REGISTRY/actorbroker:0.5.0
           args: ["start", "--config", "/etc/actorbroker/cluster.conf", "--data-dir", "/var/lib/actorbroker"]
           ports:
             - { name: kafka, containerPort: 9092 }
