@@ -42,6 +42,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     public void ForgetCommits()
     {
         Change(0, static (end, _) => end with { File = null });
+        state.Probe?.Request();
         state.ForgetCommits?.Invoke(directory);
     }
 
@@ -76,6 +77,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     /// <summary>Notes an append that is published: a flush that takes the mark away has seen it.</summary>
     public void OnAppended(long nowMs)
     {
+        state.Probe?.Request();
         if (firstUnflushedMs == long.MaxValue)
         {
             Volatile.Write(ref firstUnflushedMs, nowMs);
@@ -114,6 +116,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
                 throw new DirectoryOfflineException(state.Path, state.Failure);
             }
 
+            state.Probe?.Request();
             var began = Stopwatch.GetTimestamp();
             try
             {

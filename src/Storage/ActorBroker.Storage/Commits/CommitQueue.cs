@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using ActorBroker.Model;
 using ActorBroker.Storage.Files;
@@ -16,6 +17,7 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
     private Dictionary<ICommittable, IFlushListener> waiting = [];
     private Dictionary<ICommittable, IFlushListener> taken = [];
     private Thread? thread;
+    private long commitStartedAt;
     private bool isIdle;
     private bool stopping;
 
@@ -29,6 +31,15 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
                 return waiting.Count;
             }
         }
+    }
+
+    /// <summary>Returns the age of the oldest running commit or flush that an acknowledgement waits for.</summary>
+    /// <param name="directory">The directory of this queue.</param>
+    public TimeSpan LongestWaitIn(DirectoryState directory)
+    {
+        var commit = Volatile.Read(ref commitStartedAt) is not 0 and var start ? Stopwatch.GetElapsedTime(start) : TimeSpan.Zero;
+        var flush = pool.QueueOf(directory).LongestWait;
+        return commit > flush ? commit : flush;
     }
 
     /// <summary>Asks that everything that is in the log now survive a power failure. Any thread.</summary>
@@ -94,8 +105,10 @@ internal sealed class CommitQueue(CommitLog commits, FlushPool pool) : IDisposab
             logs.AddRange(taken.Keys);
             for (var rest = CollectionsMarshal.AsSpan(logs); !rest.IsEmpty;)
             {
+                Volatile.Write(ref commitStartedAt, Stopwatch.GetTimestamp());
                 rest = rest[Commit(rest)..];
                 commits.BeginWriteBack();
+                Volatile.Write(ref commitStartedAt, 0);
             }
 
             logs.Clear();

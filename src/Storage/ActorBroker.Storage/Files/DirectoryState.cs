@@ -35,6 +35,9 @@ public sealed class DirectoryState(string path, FileHandleCache handles, Func<lo
     /// <summary>Gets the space that the directory owns; null if it has no reserve.</summary>
     internal SpaceReserve? Reserve { get; init; }
 
+    /// <summary>Gets or sets the probe that measures the disk; null on a node without a <see cref="DiskMonitor"/>.</summary>
+    internal SyncProbe? Probe { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public bool IsOffline => Volatile.Read(ref failure) is not null;
 
     /// <summary>Whether there is too little room left: appends are refused, everything else goes on.</summary>
