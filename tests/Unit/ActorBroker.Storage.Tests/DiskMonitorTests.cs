@@ -1,8 +1,8 @@
+using ActorBroker.Harness;
 using ActorBroker.Model;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Tests.Fixtures;
-using Harness;
 
 namespace ActorBroker.Storage.Tests;
 
