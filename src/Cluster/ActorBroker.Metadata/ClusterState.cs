@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Metadata;
+using ActorBroker.Model;
 
 namespace ActorBroker.Metadata;
 
