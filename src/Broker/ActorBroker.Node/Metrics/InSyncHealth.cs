@@ -1,6 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
-using ActorBroker.Monitoring;
+using NodeHealth = ActorBroker.Monitoring.NodeHealth;
 
 namespace ActorBroker.Node.Metrics;
 
