@@ -33,7 +33,7 @@ public sealed class BrokerNode : IAsyncDisposable
     private BrokerNode(BrokerOptions options, NodeEnvironment environment)
     {
         this.options = options;
-        this.environment = environment;
+        this.environment = environment with { Clocks = ClocksOf(options, environment.Clocks) };
         logger = environment.Loggers.CreateLogger("ActorBroker");
         Workers = new NodeWorkers(options, environment.WorkTopics);
         Ended = Task.Run(RunAsync);
@@ -161,6 +161,13 @@ public sealed class BrokerNode : IAsyncDisposable
         await Ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.Dispose();
     }
+
+    /// <summary>Checks the system's wall clock against the cluster's. A test's clock is meant to jump.</summary>
+    private static Clocks ClocksOf(BrokerOptions options, Clocks clocks) =>
+        options.Cluster is { IsClustered: true, Health.MaxClockOffsetMs: > 0 and var maxOffsetMs }
+        && options.Node.Roles.HasFlag(NodeRoles.Broker) && clocks.Policy == TimeProvider.System
+            ? clocks with { Policy = new ClusterClock(clocks.Policy, maxOffsetMs) }
+            : clocks;
 
     private async Task RunAsync()
     {

@@ -76,8 +76,13 @@ internal sealed class NodeParts
         var heartbeats = TimeSpan.FromMilliseconds(options.Cluster.BrokerHeartbeatIntervalMs);
         var controllerTimeout = TimeSpan.FromMilliseconds(options.Cluster.ControllerTimeoutMs);
         var retryInterval = TimeSpan.FromMilliseconds(options.Replicas.RetryIntervalMs);
+        var health = options.Cluster.IsClustered ? StartHealthReports(start, cluster) : null;
         var lifecycle = await start.StartPart(ActorProps.Of(() => new BrokerLifecycleActor(
-            identity, cluster, controller, heartbeats, () => StandingOf(logs), () => !cluster.Connectivity.IsQuorumLost && HasControllers(start)) { ControllerTimeout = controllerTimeout }), "lifecycle").ConfigureAwait(false);
+            identity, cluster, controller, heartbeats, () => StandingOf(logs), () => !cluster.Connectivity.IsQuorumLost && HasControllers(start))
+        {
+            ControllerTimeout = controllerTimeout,
+            Health = health,
+        }), "lifecycle").ConfigureAwait(false);
         foreach (var directory in logs.Directories)
         {
             directory.State.RoomChanged += () => lifecycle.Tell(BrokerLifecycleActor.RoomChanged.Instance, ActorRefs.NoSender);
@@ -149,6 +154,8 @@ internal sealed class NodeParts
         MaxMovesOfRound = options.Cluster.LeaderRebalanceMaxMoves,
         MaxPartitionsPerRequest = options.Topics.MaxPartitionsPerRequest,
         ClusterId = clusterId,
+        Health = options.Cluster.Health,
+        AutoLeaderRebalance = options.Cluster.AutoLeaderRebalance,
         HasRemoteStore = options.Tiering.IsEnabled,
         MaxRemoteSegments = options.Tiering.MaxSegments,
         MutationBurstMs = (long)options.Quotas.ControllerWindowNum * options.Quotas.ControllerWindowSizeMs,
@@ -188,6 +195,14 @@ internal sealed class NodeParts
         }
     }
 
+    private static HealthReporter StartHealthReports(NodeStart start, ClusterState cluster)
+    {
+        var disks = new DiskMonitor(start.Logs, start.Time, start.Options.Cluster.Health.SlowSyncThresholdMs);
+        start.System.RegisterOnTermination(disks.Dispose);
+        return new HealthReporter(
+            start.Options.Node.Id, cluster, start.Options.Cluster.Health, () => disks.SyncLatencyMs, start.Clocks.Policy as ClusterClock);
+    }
+
     private static DirectoryStanding StandingOf(LogManager logs) => new(
         [.. logs.Directories.Where(static directory => directory.State.IsOffline).Select(static directory => directory.State.Id.Value)],
         [.. logs.Directories.Where(static directory => directory.State.IsCordoned).Select(static directory => directory.State.Id.Value)],
@@ -221,7 +236,14 @@ internal sealed class NodeParts
     private static ReplicationSettings Replication(NodeStart start, MetadataParts metadata)
     {
         var options = start.Options.Cluster.Replication;
-        var leader = new LeaderSettings { LagTimeMaxMs = options.LagTimeMaxMs, WindowBytes = options.WindowBytes, ReadBytes = options.PushMaxBytes };
+        var leader = new LeaderSettings
+        {
+            LagTimeMaxMs = options.LagTimeMaxMs,
+            WindowBytes = options.WindowBytes,
+            ReadBytes = options.PushMaxBytes,
+            CandidateTimeoutMs = options.CandidateTimeoutMs,
+            IsDemoted = metadata.Cluster.IsDemoted,
+        };
         return new ReplicationSettings(new ReplicationStreams(start.Links!.Network), metadata.Controller, leader)
         {
             PushBytes = options.PushMaxBytes,

@@ -37,6 +37,10 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
     private BrokerEpoch epoch = new(-1);
     private string? lastProblem;
     private long requestSentAt;
+
+    /// <summary>The committed version in the last heartbeat response, and when that heartbeat was sent.</summary>
+    private (long Version, long SentAt)? unconfirmed;
+    private bool wantsFence;
     private bool isAsking;
     private bool hasNews;
     private bool isUnfenced;
@@ -63,6 +67,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         Receive<Beat>(_ => OnBeat());
         Receive<CheckControllers>(look => OnCheckControllers(look.WasWithoutController));
         Receive<RoomChanged>(_ => OnRoomChanged());
+        Receive<CheckHealth>(_ => OnCheckHealth());
         Receive<MetadataChanged>(OnMetadata);
         Receive<BrokerRegistration>(OnRegistration);
         Receive<BrokerHeartbeatReply>(OnHeartbeatReply);
@@ -74,6 +79,9 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
 
     /// <summary>How long the controller may take for an answer; twice as long for a registration.</summary>
     public TimeSpan ControllerTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Gets the source of the heartbeats' health reports; null on a standalone node.</summary>
+    internal HealthReporter? Health { get; init; }
 
     private bool IsRegistered => epoch.Value >= 0;
 
@@ -108,7 +116,16 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
 
     private sealed record CheckControllers(bool WasWithoutController);
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(MetadataChanged));
+    private sealed record CheckHealth;
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(MetadataChanged));
+        if (Health is not null)
+        {
+            Timers.StartPeriodicTimer(nameof(CheckHealth), new CheckHealth(), HealthReporter.CheckInterval);
+        }
+    }
 
     private void OnJoin(Join join)
     {
@@ -156,8 +173,15 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         requestSentAt = Environment.TickCount64;
         hasNews = false;
         var standing = directories();
+        wantsFence = Health is { MustResign: true };
         ControllerCommand command = IsRegistered
-            ? new BrokerHeartbeat(identity.Id, epoch, cluster.Image.Version, WantFence: false, WantShutdown: leaving.Count > 0, standing.Offline) { IsFull = standing.IsFull, CordonedDirs = standing.Cordoned, Features = Feature.Ranges }
+            ? new BrokerHeartbeat(identity.Id, epoch, cluster.Image.Version, wantsFence, WantShutdown: leaving.Count > 0, standing.Offline)
+            {
+                IsFull = standing.IsFull,
+                CordonedDirs = standing.Cordoned,
+                Features = Feature.Ranges,
+                Health = Health?.CreateReport(log),
+            }
             : new RegisterBroker(identity.Id, identity.IncarnationId, endpoints, identity.Rack)
             {
                 ClusterId = identity.ClusterId,
@@ -179,9 +203,26 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         OnBeat();
     }
 
+    private void OnCheckHealth()
+    {
+        if (IsRegistered && Health!.IsUrgent)
+        {
+            OnBeat();
+        }
+    }
+
+    private void ConfirmMetadata()
+    {
+        if (unconfirmed is var (version, sentAt) && cluster.Image.Version >= version)
+        {
+            (cluster.MetadataConfirmedAt, unconfirmed) = (sentAt, null);
+        }
+    }
+
     /// <summary>A broker that has just caught up with its own registration, or was unregistered, need not wait for the next beat.</summary>
     private void OnMetadata(MetadataChanged changed)
     {
+        ConfirmMetadata();
         var wasForgotten = isUnfenced && !changed.Image.Brokers.ContainsKey(identity.Id);
         if (IsRegistered && (wasForgotten || !isUnfenced) && changed.Image.Version >= epoch.Value)
         {
@@ -219,6 +260,13 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
 
         lastProblem = null;
         cluster.HeartbeatValidUntil = reply.IsFenced ? 0 : requestSentAt + (long)(heartbeatInterval + HeartbeatGrace).TotalMilliseconds;
+        // An image that always lags a little must still confirm the oldest pending response.
+        ConfirmMetadata();
+        unconfirmed = unconfirmed is null || cluster.Image.Version >= reply.Version ? (reply.Version, requestSentAt) : unconfirmed;
+        ConfirmMetadata();
+        Health?.MustResign &= !wantsFence;
+        Health?.OnResponse(reply.Health, Environment.TickCount64 - requestSentAt, log);
+        hasNews |= Health is { MustResign: true };
         OnStanding(!reply.IsFenced);
         if (reply.ShouldShutdown)
         {

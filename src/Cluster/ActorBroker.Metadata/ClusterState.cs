@@ -55,6 +55,9 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
         }
     }
 
+    /// <summary>Returns whether the broker was demoted in the controller's last heartbeat response.</summary>
+    internal bool IsDemoted(NodeId id) => Health.FirstOrDefault(broker => broker.Node == id) is { IsDemoted: true };
+
     /// <summary>Has something look at the image now, and at each later one before anybody who waits for it goes on. It must be short and must not throw.</summary>
     public void Follow(Action look)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using ActorBroker.Metadata.Health;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata;
@@ -119,6 +120,11 @@ public sealed record BrokerHeartbeat(
     /// <summary>None of its log directories has room: others are to lead where they can.</summary>
     public bool IsFull { get; init; }
 
+    /// <summary>Gets the state of its disks and clock; null from a standalone node and from earlier releases.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal HealthReport? Health { get; init; }
+
     /// <inheritdoc cref="RegisterBroker.CordonedDirs"/>
     public ImmutableArray<Guid> CordonedDirs { get; init => field = value.IsDefault ? [] : value; } = [];
 
@@ -179,7 +185,24 @@ public sealed record AlterPartition(NodeId BrokerId, BrokerEpoch BrokerEpoch, Im
 /// A broker's replicas that it cannot serve any more, since their log directory failed: they leave the ISR and lead nothing, as if the broker
 /// were gone for them. Answered with <see cref="VerdictReply"/>; partitions that are not there, or not on that broker, are passed over.
 /// </summary>
-public sealed record FailReplicas(NodeId BrokerId, BrokerEpoch BrokerEpoch, ImmutableArray<TopicIdPartition> Partitions) : ControllerCommand;
+public sealed record FailReplicas(NodeId BrokerId, BrokerEpoch BrokerEpoch, ImmutableArray<TopicIdPartition> Partitions) : ControllerCommand
+{
+    /// <summary>
+    /// Gets the conditions under which a working replica withdraws; null if the replicas have failed. A controller of an earlier
+    /// release ignores them, and treats the replica as failed.
+    /// </summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ReplicaWithdrawal? Withdrawal { get; init; }
+}
+
+/// <summary>A working replica's request to be replaced. It is valid only in <paramref name="LeaderEpoch"/>.</summary>
+/// <param name="Successor">
+/// The replica to which the elected sender yields, because it has a better log. Null if the sender wants to leave the ISR to copy
+/// damaged records again, which is granted only if enough other replicas are in sync.
+/// </param>
+/// <param name="LeavesIsr">Whether the sender stops being a candidate.</param>
+internal sealed record ReplicaWithdrawal(LeaderEpoch LeaderEpoch, IsrMember? Successor, bool LeavesIsr);
 
 /// <summary>Kinds of elections, with Kafka's numbers (KIP-183, KIP-460).</summary>
 public enum ElectionType : sbyte

@@ -1,3 +1,5 @@
+using ActorBroker.Model.Options;
+
 namespace ActorBroker.Metadata;
 
 /// <summary>The controller's rules that come from its configuration.</summary>
@@ -49,6 +51,12 @@ public sealed record ControllerOptions(
 
     /// <summary>When a broker that comes and goes is not given leaders back.</summary>
     public FlappingRule Flapping { get; init; } = FlappingRule.Default;
+
+    /// <summary>Gets the limits beyond which a broker's disk or clock is considered faulty.</summary>
+    internal HealthOptions Health { get; init; } = new();
+
+    /// <summary>Gets whether preferred leaders take over automatically (<c>auto.leader.rebalance.enable</c>).</summary>
+    internal bool AutoLeaderRebalance { get; init; } = true;
 
     /// <summary>Gets whether a store for tiered storage is configured, so that the topic settings for it take effect.</summary>
     internal bool HasRemoteStore { get; init; }

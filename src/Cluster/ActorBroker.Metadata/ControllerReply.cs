@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using ActorBroker.Metadata.Health;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata;
@@ -96,7 +97,13 @@ public sealed record BrokerRegistration(BrokerEpoch Epoch, Verdict Verdict = def
 /// <param name="Verdict"><see cref="MetadataError.BrokerNotRegistered"/> or <see cref="MetadataError.StaleBrokerEpoch"/>: the broker has to register again.</param>
 /// <param name="IsCaughtUp">It has applied the metadata up to its own registration.</param>
 /// <param name="ShouldShutdown">It leads nothing any more and may stop.</param>
-public sealed record BrokerHeartbeatReply(Verdict Verdict, bool IsCaughtUp, bool IsFenced, bool ShouldShutdown) : ControllerReply;
+public sealed record BrokerHeartbeatReply(Verdict Verdict, bool IsCaughtUp, bool IsFenced, bool ShouldShutdown) : ControllerReply
+{
+    /// <summary>Gets the response to <see cref="BrokerHeartbeat.Health"/>; null from a controller of an earlier release.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal HealthSummary? Health { get; init; }
+}
 
 /// <summary>The answer to a command that asks for one thing.</summary>
 public sealed record VerdictReply(Verdict Verdict) : ControllerReply;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Metadata.Health;
 
 namespace ActorBroker.Metadata;
 
@@ -14,6 +15,8 @@ public sealed record ControllerState(ClusterImage Image, BrokerSessions Sessions
     public MutationBuckets Mutations { get; init; } = MutationBuckets.Full;
 
     internal BalancerInputs Balancer { get; init; } = BalancerInputs.None;
+
+    internal BrokerHealth Health { get; init; } = BrokerHealth.None;
 }
 
 /// <summary>What a command leads to. Nothing of it is true before the events are committed: who cannot commit them goes on with the state that it had.</summary>

@@ -56,6 +56,9 @@ public sealed class FollowerCore
     /// <summary>Whether pushes of the current session have begun.</summary>
     public bool IsStreaming => phase == Phase.Streaming;
 
+    /// <summary>Gets whether the log has reached the leader's high watermark in the current session.</summary>
+    internal bool HasCaughtUp { get; private set; }
+
     /// <summary>
     /// Gets the offset that this replica may acknowledge under its own flush mode. It is reported as both the log end and
     /// the flushed offset, because the leader may use another mode and count either one.
@@ -266,6 +269,18 @@ public sealed class FollowerCore
         }
     }
 
+    /// <summary>Stops following because the replica is about to discard records, and makes the leader forget what it holds.</summary>
+    internal void Retract(List<FollowerEffect> effects)
+    {
+        if (phase != Phase.Waiting)
+        {
+            AddAck(PushVerdict.Diverged, effects);
+        }
+
+        IsFollowing = false;
+        EndSession();
+    }
+
     /// <summary>A leader that does not know that the stream broke is told to begin again; what is left of older sessions is dropped.</summary>
     private void OnStrayPush(in Push push, List<FollowerEffect> effects)
     {
@@ -312,6 +327,7 @@ public sealed class FollowerCore
 
     private void TakeOffsets(List<FollowerEffect> effects)
     {
+        HasCaughtUp |= pendingHighWatermark != Offset.Unknown && pendingHighWatermark <= logEnd;
         var reached = Offset.Min(pendingHighWatermark, logEnd);
         if (reached > HighWatermark)
         {
@@ -380,7 +396,7 @@ public sealed class FollowerCore
         accepted = logEnd;
         deferredState = null;
         gapToldAt = Offset.Unknown;
-        wantsAck = mustTellGap = false;
+        wantsAck = mustTellGap = HasCaughtUp = false;
         pendingHighWatermark = Offset.Unknown;
         pendingLogStart = Offset.Unknown;
     }

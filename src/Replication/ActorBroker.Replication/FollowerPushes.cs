@@ -126,11 +126,14 @@ internal sealed class FollowerPushes(Leadership led, InSyncReplicas inSync, Lead
 
     private Push Make(FollowerProgress follower, Offset end, int bytes, bool wantsAck)
     {
-        follower.SentHighWatermark = led.HighWatermark;
-        follower.SentLogStart = led.LogStart;
+        // A follower that reaches the high watermark concludes that it has every committed record. A new leader's can be too low for that.
+        var isMisleading = led.HighWatermark < led.EpochStart && follower.LogEnd < led.EpochStart;
+        follower.SentHighWatermark = isMisleading ? Offset.Unknown : led.HighWatermark;
+        follower.SentLogStart = isMisleading ? Offset.Unknown : led.LogStart;
         // What lay below the log start is forgotten, and what the follower has there does not matter.
         var previous = follower.Next <= led.LogStart ? LeaderEpoch.Unknown
             : follower.Next > led.EpochStart ? led.State.LeaderEpoch : led.Epochs.At(follower.Next - 1);
-        return new Push(led.KeyOf(follower), follower.Next, end, previous, previous, led.HighWatermark, led.LogStart, bytes, wantsAck);
+        return new Push(
+            led.KeyOf(follower), follower.Next, end, previous, previous, follower.SentHighWatermark, follower.SentLogStart, bytes, wantsAck);
     }
 }

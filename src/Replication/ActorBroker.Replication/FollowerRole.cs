@@ -28,6 +28,14 @@ public abstract class FollowerRole
 
     public void Resign() => Core.Step(default(Resign), Now, effects);
 
+    /// <inheritdoc cref="FollowerCore.Retract"/>
+    internal void Retract()
+    {
+        Write();
+        Core.Retract(effects);
+        CarryOut();
+    }
+
     public void OnFetchState(in FetchState fetch)
     {
         Write();

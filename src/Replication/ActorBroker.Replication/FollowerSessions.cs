@@ -59,23 +59,18 @@ internal sealed class FollowerSessions(Leadership led, InSyncReplicas inSync, Le
             return false;
         }
 
-        // Where the follower's log may stop being this one.
-        var divergence = Offset.Min(end, led.LogEnd);
-        if (answer.End.Epoch != LeaderEpoch.Unknown)
+        if (LogDivergence.Find(led.Epochs, led.LogStart, led.LogEnd, answer, out var older) is not { } divergence)
         {
-            var own = OwnEndOf(answer.End.Epoch);
-            if (own.Epoch != answer.End.Epoch)
-            {
-                Ask(follower, own.Epoch, now, effects);
-                return false;
-            }
-
-            divergence = Offset.Min(divergence, Offset.Min(own.EndOffset, answer.End.EndOffset));
+            Ask(follower, older, now, effects);
+            return false;
         }
-        else if (answer.LogStartOffset != answer.LogEndOffset)
+
+        // The follower has committed records that this log lacks. Unless this log has committed others in their place, it can go.
+        if (divergence < answer.HighWatermark && divergence >= Offset.Max(led.HighWatermark, led.EpochStart))
         {
-            // Records without epochs (older formats): what is committed is all that both are known to share.
-            divergence = Offset.Min(divergence, answer.HighWatermark);
+            Pause(follower, now);
+            led.Superior = follower.Replica.IsFenced ? null : follower.Replica;
+            return false;
         }
 
         // What the follower has below this log's start cannot be compared, and may be another history.
@@ -103,19 +98,6 @@ internal sealed class FollowerSessions(Leadership led, InSyncReplicas inSync, Le
     /// </summary>
     private bool HasMissedTombstones(FollowerProgress follower, Offset end) =>
         end > led.LocalStart && end < (follower.RemovedDuringCopy ?? led.TombstoneWatermark) && !inSync.IsInMaximalIsr(follower.Node);
-
-    /// <summary>Where the follower's epoch ended in this log; with an older epoch when it is not known here.</summary>
-    private EpochEnd OwnEndOf(LeaderEpoch epoch)
-    {
-        var own = led.Epochs.EndOf(epoch);
-        if (own.Epoch == LeaderEpoch.Unknown)
-        {
-            // Epochs of leaders that this log has never heard of.
-            own = led.Epochs.EndOf(led.Epochs.Latest);
-        }
-
-        return own.Epoch == LeaderEpoch.Unknown ? new EpochEnd(epoch, led.LogStart) : own;
-    }
 
     private void Ask(FollowerProgress follower, LeaderEpoch epoch, MonotonicTime now, List<LeaderEffect> effects)
     {

@@ -160,12 +160,19 @@ internal sealed class InSyncReplicas(Leadership led, LeaderSettings settings)
 
         if (led.State.Isr.Contains(follower.Node))
         {
+            if (follower.Phase == StreamPhase.Streaming && follower.LogEnd < led.HighWatermark)
+            {
+                // It has lost records that it acknowledged.
+                return false;
+            }
+
             var hasAll = follower.Phase == StreamPhase.Streaming && follower.LogEnd >= led.LogEnd;
             return hasAll || now - follower.CaughtUpAt <= settings.LagTimeMaxMs;
         }
 
         return follower.Phase == StreamPhase.Streaming
             && now >= follower.NoProposalBefore
+            && (led.IsUnderMinIsr || !settings.IsDemoted(follower.Node))
             && follower.LogStart >= led.LogStart
             && led.HeldBy(follower) >= led.HighWatermark
             && led.HeldBy(follower) >= led.EpochStart;

@@ -31,6 +31,9 @@ public sealed class LeaderCore
     /// <summary>Whether this replica leads and no follower has told of a newer epoch. Nothing may be appended otherwise.</summary>
     public bool IsLeading { get; private set; }
 
+    /// <summary>Gets the decision with which this leader has resigned in favor of a follower; null if it has not.</summary>
+    internal Withdrawal? Withdrawal => led.Superior is { } successor ? new Withdrawal(LeaderEpoch, successor, LeavesIsr: true) : null;
+
     /// <summary>The node of this replica.</summary>
     public NodeId Self => led.Self;
 
@@ -240,6 +243,10 @@ public sealed class LeaderCore
             pushes.Begin(follower, answer, now);
             inSync.Review(now, effects);
             GoOn(follower, effects);
+        }
+        else if (led.Superior is not null)
+        {
+            Step(default(Resign), now, effects);
         }
     }
 

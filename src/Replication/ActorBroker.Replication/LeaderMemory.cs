@@ -17,13 +17,25 @@ public sealed class LeaderMemory(PartitionState state)
     /// <summary>The proposal that was not decided.</summary>
     public IsrProposal? Undecided { get; private set; }
 
+    /// <summary>
+    /// Gets or sets whether other replicas have shown that the log has every committed record. A log that was opened from disk
+    /// is unconfirmed, because a node cannot tell a crash from a restored snapshot.
+    /// </summary>
+    internal bool IsLogConfirmed { get; set; }
+
+    /// <summary>Gets or sets the replica's latest decision to give up a leader epoch.</summary>
+    internal Withdrawal? Withdrawal { get; set; }
+
+    /// <summary>Returns a session number above all that this replica has used.</summary>
+    internal long NextSession() => ++LastSession;
+
     /// <summary>Takes what an image says, unless more is known.</summary>
     public void Take(PartitionState state) => State = state.Epoch.Value >= State.Epoch.Value ? state : State;
 
     /// <summary>Keeps what the next start must know of this leadership.</summary>
     public void Remember(LeaderCore leader)
     {
-        LastSession = leader.LastSession;
+        LastSession = Math.Max(LastSession, leader.LastSession);
         if (leader.IsLeading)
         {
             State = leader.State;

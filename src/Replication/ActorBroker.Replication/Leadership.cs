@@ -31,6 +31,9 @@ internal sealed class Leadership
     /// <inheritdoc cref="BecomeLeader.TombstoneWatermark"/>
     public Offset TombstoneWatermark { get; set; }
 
+    /// <summary>Gets or sets a follower that holds committed records which the leader lacks, and that must lead instead.</summary>
+    public ReplicaInfo? Superior { get; set; }
+
     /// <summary>None while this replica does not lead.</summary>
     public Dictionary<NodeId, FollowerProgress> Followers { get; } = [];
 
@@ -46,6 +49,7 @@ internal sealed class Leadership
         HighWatermark = Offset.Min(start.Log.HighWatermark, LogEnd);
         EpochStart = LogEnd;
         TombstoneWatermark = Offset.Min(start.TombstoneWatermark, LogEnd);
+        Superior = null;
         Followers.Clear();
     }
 

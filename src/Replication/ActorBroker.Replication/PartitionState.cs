@@ -16,6 +16,12 @@ public readonly record struct ReplicaInfo(NodeId Node, BrokerEpoch BrokerEpoch, 
 public sealed record PartitionState(
     LeaderEpoch LeaderEpoch, PartitionEpoch Epoch, NodeId Leader, ImmutableArray<ReplicaInfo> Replicas, ImmutableArray<NodeId> Isr)
 {
+    /// <summary>Gets the eligible leader replicas (KIP-966), which hold every committed record although they are outside the ISR.</summary>
+    internal ImmutableArray<NodeId> Eligible { get; init; } = [];
+
+    /// <summary>Gets whether the leader was elected although it may lack committed records.</summary>
+    internal bool IsUnclean { get; init; }
+
     /// <summary>The replica on a node, or null.</summary>
     public ReplicaInfo? Find(NodeId node)
     {
@@ -29,6 +35,9 @@ public sealed record PartitionState(
 
         return null;
     }
+
+    /// <summary>Returns whether the controller assumes that the node holds every committed record.</summary>
+    internal bool IsCandidate(NodeId node) => Isr.Contains(node) || Eligible.Contains(node);
 }
 
 /// <summary>The offsets of a replica's own log when it takes a role.</summary>
@@ -77,4 +86,10 @@ public sealed record LeaderSettings
 
     /// <summary>After how long without an answer a proposal is sent to the controller again; also the pause after a refused one.</summary>
     public long ProposalRetryMs { get; init; } = 1_000;
+
+    /// <summary>Gets how long an elected replica with an unconfirmed log waits for a second candidate.</summary>
+    internal long CandidateTimeoutMs { get; init; } = 10_000;
+
+    /// <summary>Gets a check for whether the controller has demoted a broker for its disk. It may lag behind the controller.</summary>
+    internal Func<NodeId, bool> IsDemoted { get; init; } = static _ => false;
 }

@@ -48,7 +48,7 @@ internal sealed class BalancerView
 
         var ids = Image.Brokers.Keys.Union(assigned.Keys).Order().ToList();
         var lost = outages.FindLost(Image, ids, assigned.Keys, options.DeadBrokerTimeoutMs, now);
-        Brokers = [.. ids.Select(id => LoadOf(id, lost.Contains(id), state.Steadiness.IsSteady(id, now)))];
+        Brokers = [.. ids.Select(id => LoadOf(id, lost.Contains(id), state.Steadiness.IsSteady(id, now) && !state.Health.IsDemoted(id)))];
         Full = [.. Brokers.Where(broker => !Fits(broker, ReportedBytes(new(broker.Id)))).Select(static broker => broker.Id)];
     }
 

@@ -47,7 +47,7 @@ internal sealed class BalancerDecisions(PartitionRules partitions, ReassignmentD
 
         var isSafe = step.Target is { } target
             ? target.Except(partition.Replicas).All(id => image.IsActive(id) && image.Modes.Of(id) == BrokerMode.Normal
-                && !image.Brokers[id].IsCordoned && draft.Sessions.HasRoom(id))
+                && !image.Brokers[id].IsCordoned && draft.Sessions.HasRoom(id) && !draft.Health.IsDemoted(id))
             : !partition.Adding.Any(id => partition.Isr.Contains(id) || partition.Elr.Contains(id));
         var wanted = new Reassignment(new TopicPartition(topic.Name, partition.Index), step.Target);
         if (!isSafe || !reassignments.TryReassign(draft, wanted, allowFactorChange: false).IsOk)

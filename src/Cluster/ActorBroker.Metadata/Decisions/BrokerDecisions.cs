@@ -4,7 +4,7 @@ using ActorBroker.Model;
 namespace ActorBroker.Metadata.Decisions;
 
 /// <summary>Registrations of brokers and their sessions: who is alive, and who may lead.</summary>
-internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules partitions)
+internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules partitions, HealthDecisions health)
 {
     public ControllerReply Decide(Draft draft, RegisterBroker command)
     {
@@ -94,6 +94,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         }
 
         NoteFeatures(draft, broker.Id, command.Features);
+        var summary = health.Decide(draft, command);
 
         if (command.WantShutdown)
         {
@@ -114,7 +115,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             partitions.MoveToWhereRoomIs(draft, command.Id);
         }
 
-        return new BrokerHeartbeatReply(Verdict.Ok, isCaughtUp, draft.Image.Brokers[command.Id].Fenced, shouldShutdown);
+        return new BrokerHeartbeatReply(Verdict.Ok, isCaughtUp, draft.Image.Brokers[command.Id].Fenced, shouldShutdown) { Health = summary };
     }
 
     /// <summary>A controller whose image went through a snapshot of version 0.1.0 does not know any more what the registration said.</summary>
@@ -217,6 +218,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         partitions.RemoveFromIsrs(draft, command.Id, RecordLoss.Everything);
         draft.Sessions = draft.Sessions.End(command.Id);
         draft.Steadiness = draft.Steadiness.Forget(command.Id);
+        draft.Health = draft.Health.Forget(command.Id);
         draft.Balancer = draft.Balancer with { Reports = draft.Balancer.Reports.Remove(command.Id) };
         return new VerdictReply(Verdict.Ok);
     }

@@ -12,6 +12,7 @@ public sealed class ControllerCore
     private readonly BrokerDecisions brokers;
     private readonly TopicDecisions topics;
     private readonly InSyncDecisions inSync;
+    private readonly WithdrawalDecisions withdrawals;
     private readonly ElectionDecisions elections;
     private readonly ReassignmentDecisions reassignments;
     private readonly ConfigDecisions configs;
@@ -22,10 +23,11 @@ public sealed class ControllerCore
     {
         this.options = options;
         var partitions = new PartitionRules(options);
-        brokers = new BrokerDecisions(options, partitions);
         topics = new TopicDecisions(options);
         inSync = new InSyncDecisions(partitions);
         elections = new ElectionDecisions(options, partitions);
+        brokers = new BrokerDecisions(options, partitions, new HealthDecisions(options, partitions, elections));
+        withdrawals = new WithdrawalDecisions(partitions);
         reassignments = new ReassignmentDecisions(partitions);
         balancer = new BalancerDecisions(partitions, reassignments);
         configs = new ConfigDecisions(options, partitions);
@@ -59,6 +61,7 @@ public sealed class ControllerCore
         UnregisterBroker unregister => brokers.Decide(draft, unregister),
         SetControllerRegistration set => ControllerRegistrationDecisions.Decide(draft, set),
         AlterPartition alter => inSync.Decide(draft, alter),
+        FailReplicas { Withdrawal: { } withdrawal } withdraw => withdrawals.Decide(draft, withdraw, withdrawal),
         FailReplicas fail => inSync.Decide(draft, fail),
         ElectLeaders elect => elections.Decide(draft, elect),
         AlterPartitionReassignments reassign => reassignments.Decide(draft, reassign),

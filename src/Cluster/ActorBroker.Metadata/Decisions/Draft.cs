@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Metadata.Health;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata.Decisions;
@@ -22,6 +23,8 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
     public MutationBuckets Mutations { get; set; } = before.Mutations;
 
     public BalancerInputs Balancer { get; set; } = before.Balancer;
+
+    public BrokerHealth Health { get; set; } = before.Health;
 
     /// <inheritdoc cref="ControllerReply.ThrottleTimeMs"/>
     public int ThrottleTimeMs { get; set; }
@@ -58,5 +61,5 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
 
     public Decision Answer(ControllerReply reply) => new(
         events.DrainToImmutable(), ThrottleTimeMs > 0 ? reply with { ThrottleTimeMs = ThrottleTimeMs } : reply,
-        new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations, Balancer = Balancer });
+        new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations, Balancer = Balancer, Health = Health });
 }

@@ -62,6 +62,11 @@ internal sealed class InSyncDecisions(PartitionRules partitions)
             return problem;
         }
 
+        if (DemotedMember(draft, topic, partition, wanted) is { } demoted)
+        {
+            return new Verdict(MetadataError.IneligibleReplica, $"Broker {demoted} is demoted because its disk is slow.");
+        }
+
         var change = partitions.Change(draft, topic, partition);
         change.Isr = [.. wanted.NewIsr.Select(member => member.Id)];
         change.RecoveryState = wanted.LeaderRecoveryState;
@@ -72,6 +77,14 @@ internal sealed class InSyncDecisions(PartitionRules partitions)
         return leader == broker
             ? Verdict.Ok
             : new Verdict(MetadataError.NewLeaderElected, $"The in-sync replicas have changed; the leader is now {leader}.");
+    }
+
+    /// <summary>Returns a demoted broker that the proposal adds although the ISR reaches its minimum without it.</summary>
+    private NodeId? DemotedMember(Draft draft, TopicImage topic, PartitionImage partition, IsrChange wanted)
+    {
+        var added = wanted.NewIsr.Where(member => !partition.Isr.Contains(member.Id) && draft.Health.IsDemoted(member.Id)).ToList();
+        var minIsr = Math.Min(partitions.MinIsrOf(draft.Image, topic.Name), partition.Replicas.Length);
+        return added.Count > 0 && partition.Isr.Length >= minIsr && wanted.NewIsr.Length - added.Count >= minIsr ? added[0].Id : null;
     }
 
     private static Verdict? StaleProposal(NodeId broker, PartitionImage partition, IsrChange wanted)

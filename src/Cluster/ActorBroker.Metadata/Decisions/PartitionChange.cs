@@ -39,8 +39,8 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
 {
     public LeaderElection Election { get; set; } = LeaderElection.Clean;
 
-    /// <summary>Whether a broker has room for records: one that has none leads only where nobody else can.</summary>
-    public Func<NodeId, bool> HasRoom { get; init; } = static _ => true;
+    /// <summary>Gets a check for whether a broker's disk is neither full nor sick. Other brokers lead only as a last resort.</summary>
+    public Func<NodeId, bool> CanWrite { get; init; } = static _ => true;
 
     /// <summary>Whether a broker stays: one that comes and goes is elected only where nobody else can lead. A leader stays leader.</summary>
     public Func<NodeId, bool> IsSteady { get; init; } = static _ => true;
@@ -63,6 +63,12 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
     /// <summary>What <see cref="Removed"/> may have lost: it is not eligible for records that it may not have.</summary>
     public RecordLoss Loss { get; set; }
 
+    /// <summary>Gets or sets the member of <see cref="Isr"/> that must lead; <see cref="NodeId.None"/> leaves the choice open.</summary>
+    public NodeId Successor { get; set; } = NodeId.None;
+
+    /// <summary>Gets or sets whether a new leader epoch starts even if the leader stays.</summary>
+    public bool EndsEpoch { get; set; }
+
     private ImmutableArray<NodeId> Elr { get; set; } = before.Elr;
 
     /// <summary>The event, or null when nothing changes.</summary>
@@ -84,13 +90,15 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
         var leader = Elect(out var unclean);
         if (leader != NodeId.None && (unclean || Isr.IsEmpty))
         {
-            Isr = [leader];
-            Elr = EligibleWith(Isr);
+            // The leader compares logs with the other candidates. Where the ELR would forget them, they wait for it in the ISR.
+            var others = unclean ? [] : Elr.Remove(leader);
+            Elr = EligibleWith([leader]);
+            Isr = Elr.IsEmpty ? [leader, .. others] : [leader];
             RecoveryState = unclean ? LeaderRecoveryState.Recovering : RecoveryState;
         }
 
         // Replicas that are removed must not go on in the epoch in which they were replicas.
-        var isNewEpoch = leader != before.Leader || before.Replicas.Except(Replicas).Any();
+        var isNewEpoch = EndsEpoch || leader != before.Leader || before.Replicas.Except(Replicas).Any();
         var change = new PartitionChanged(
             topic,
             before.Index,
@@ -139,6 +147,11 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
     private NodeId Elect(out bool unclean)
     {
         unclean = false;
+        if (IsCleanLeader(Successor))
+        {
+            return Successor;
+        }
+
         if (Election == LeaderElection.Preferred && IsInService(Replicas[0]))
         {
             return Replicas[0];
@@ -201,7 +214,7 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
 
     private bool IsCleanLeader(NodeId id) => (Isr.Contains(id) || (Isr.IsEmpty && Elr.Contains(id))) && mayLead(id);
 
-    private bool IsGoodLeader(NodeId id) => IsCleanLeader(id) && HasRoom(id);
+    private bool IsGoodLeader(NodeId id) => IsCleanLeader(id) && CanWrite(id);
 
     private bool IsInService(NodeId id) => IsGoodLeader(id) && Modes.Of(id) == BrokerMode.Normal;
 

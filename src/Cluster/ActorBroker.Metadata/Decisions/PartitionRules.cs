@@ -41,7 +41,7 @@ internal sealed class PartitionRules(ControllerOptions options)
         ?? image.ConfigOf(ConfigResource.AllBrokers).GetValueOrDefault(name)
         ?? options.TopicConfigDefault(name);
 
-    private int MinIsrOf(ClusterImage image, string topic) =>
+    public int MinIsrOf(ClusterImage image, string topic) =>
         int.TryParse(TopicConfig(image, topic, MinIsrConfig), out var minIsr) ? Math.Max(minIsr, 1) : 1;
 
     private LeaderElection ElectionOf(ClusterImage image, string topic) =>
@@ -55,7 +55,7 @@ internal sealed class PartitionRules(ControllerOptions options)
         new(topic.Id, partition, MinIsrOf(draft.Image, topic.Name), id => id != without && draft.Image.IsActive(id), options.EligibleLeaderReplicas)
         {
             Election = ElectionOf(draft.Image, topic.Name),
-            HasRoom = draft.Sessions.HasRoom,
+            CanWrite = id => draft.Sessions.HasRoom(id) && !draft.Health.IsDemoted(id),
             Modes = draft.Image.Modes,
             IsSteady = id => draft.Steadiness.IsSteady(id, draft.Now),
         };
@@ -117,7 +117,7 @@ internal sealed class PartitionRules(ControllerOptions options)
     public void MoveToWhereRoomIs(Draft draft, NodeId full)
     {
         foreach (var (topic, partition) in Where(draft.Image, partition => partition.Leader == full
-            && partition.Isr.Any(id => id != full && draft.Image.IsActive(id) && draft.Sessions.HasRoom(id))))
+            && partition.Isr.Any(id => id != full && draft.Image.IsActive(id) && draft.Sessions.HasRoom(id) && !draft.Health.IsDemoted(id))))
         {
             var change = Change(draft, topic, partition);
             if (partition.Isr.Length > MinIsrOf(draft.Image, topic.Name))

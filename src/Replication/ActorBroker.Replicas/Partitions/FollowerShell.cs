@@ -131,6 +131,8 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
         {
             replica.Fail(e);
         }
+
+        replica.Known.Leadership.IsLogConfirmed |= Core.HasCaughtUp;
     }
 
     protected override void Send(in PushAck ack)
@@ -151,7 +153,15 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
         _ = LogStartCheckpoint.TryWrite(replica);
     }
 
-    protected override void ReportDivergence(Offset at) => ReplicaTrace.CommittedLost(replica.Logger, replica.Partition.Id, at, replica.Log.View.HighWatermark);
+    protected override void ReportDivergence(Offset at)
+    {
+        var view = replica.Log.View;
+        ReplicaTrace.CommittedLost(replica.Logger, replica.Partition.Id, at, view.HighWatermark);
+        if (!replica.Partition.Config.UncleanLeaderElectionEnable && Offset.Max(at, view.LocalStartOffset) is var from && from < view.HighWatermark)
+        {
+            ElectionTrace.Saved(replica.Logger, replica.Partition.Id, from, view.HighWatermark - 1, ReplacedRecords.Save(replica.Log, from));
+        }
+    }
 
     protected override void TruncateTo(Offset end)
     {

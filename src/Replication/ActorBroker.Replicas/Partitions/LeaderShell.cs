@@ -121,6 +121,9 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
         CompleteDeletions();
     }
 
+    /// <summary>Notes that the replica's ticks were cancelled, so that the next leadership requests them again.</summary>
+    public void StopTicks() => StopTicking();
+
     public void Close()
     {
         tail?.Dispose();

@@ -68,7 +68,7 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
             var config = replica.Log.Config;
             replica.Log.ApplyRetention(
                 replica.Partition.MirrorLink is null && !tiering.HasCopies ? config : config with { RetentionMs = -1, RetentionBytes = -1 },
-                replica.Settings.WallClockMs());
+                replica.Settings.Clocks.ExpiryNowMs);
             tiering.ApplyLocalRetention(mayRoll: true);
         }
         catch (IOException e)
@@ -94,7 +94,7 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
     public CompactionJob? BeginCompaction(CompactionLimits limits, LeaderCore? leader)
     {
         limits = limits with { KeepTombstonesFrom = KeepTombstonesFrom(leader) };
-        var job = replica.Log.TryBeginCompaction(limits, replica.Settings.WallClockMs());
+        var job = replica.Settings.Clocks.MayExpire ? replica.Log.TryBeginCompaction(limits, replica.Settings.WallClockMs()) : null;
         IsCompacting |= job is not null;
         return job;
     }

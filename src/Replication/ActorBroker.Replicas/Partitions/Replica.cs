@@ -21,6 +21,8 @@ internal sealed class Replica
     private readonly ReplicaTiering tiering;
     private LeaderShell? leader;
     private FollowerShell? follower;
+    private CandidateShell? candidate;
+    private LogRecopy? recopy;
     private DamageRepair? repair;
     private bool isReplicated;
 
@@ -66,6 +68,17 @@ internal sealed class Replica
         var image = context.Known.Image;
         var leads = image.Leader == context.Partition.Self;
         isReplicated |= image.Replicas.Length > 1;
+        if (context.Known.CopyFrom is not null)
+        {
+            ContinueRecopy();
+        }
+
+        if (!MayTakeRole(leads))
+        {
+            writer.RequestFlush();
+            return;
+        }
+
         if (!leads)
         {
             leader?.Resign();
@@ -182,8 +195,7 @@ internal sealed class Replica
                 leader?.OnAck(ack.Ack);
                 break;
             case FollowerStateMessage told:
-                leader?.OnState(told.State);
-                leader?.CompleteDeletions();
+                OnState(told.State);
                 break;
             case CatchUpLimitMessage limit:
                 context.Replication.Pacer?.OnLimit(limit.Stream.Follower, limit.BytesPerSecond);
@@ -191,6 +203,18 @@ internal sealed class Replica
             case RefusalMessage refusal:
                 leader?.OnRefusal(refusal.Refusal);
                 break;
+        }
+    }
+
+    public void OnTick()
+    {
+        if (candidate is null)
+        {
+            leader?.OnTick();
+        }
+        else
+        {
+            ContinueCandidacy(candidate);
         }
     }
 
@@ -288,7 +312,7 @@ internal sealed class Replica
         SkipDeletedCopies();
     }
 
-    public void ExpireProducers() => Log.ExpireProducers(context.Settings.WallClockMs());
+    public void ExpireProducers() => Log.ExpireProducers(context.Settings.Clocks.ExpiryNowMs);
 
     /// <summary>Answers everybody who waits and gives buffers back. The log is left as it is.</summary>
     public void Close(in AppendOutcome outcome)
@@ -300,6 +324,7 @@ internal sealed class Replica
             leader.Close();
         }
 
+        EndCandidacy();
         appends.FailAll(outcome);
         follower?.Drop();
     }
@@ -313,6 +338,83 @@ internal sealed class Replica
         !append.FromClient && RecordBatchView.TryRead(append.Batches.Span, out var batch, out _) && batch.IsControl;
 
     private MirrorAssignment? MirrorLedIn(LeaderEpoch epoch) => IsLeading && epoch == context.LeaderEpoch ? context.Known.Mirror : null;
+
+    /// <summary>Returns false while an elected replica is comparing its log with the others, or has withdrawn.</summary>
+    private bool MayTakeRole(bool leads)
+    {
+        var memory = context.Known.Leadership;
+        memory.IsLogConfirmed |= !isReplicated;
+        if (leads && (!memory.IsLogConfirmed || memory.Withdrawal?.Epoch == context.LeaderEpoch))
+        {
+            Resign();
+            if (leader is not null)
+            {
+                memory.Remember(leader.Core);
+            }
+
+            if (!(candidate ??= new CandidateShell(context)).MayLead())
+            {
+                context.Replication.Ticks.Add(context.Self);
+                return false;
+            }
+        }
+
+        EndCandidacy();
+        return true;
+    }
+
+    private void ContinueCandidacy(CandidateShell elected)
+    {
+        if (elected.MayLead())
+        {
+            EndCandidacy();
+            context.Self.Tell(ReplicaActor.RetakeRole.Instance, context.Self);
+        }
+    }
+
+    private void EndCandidacy()
+    {
+        if (candidate is not null)
+        {
+            candidate = null;
+            leader?.StopTicks();
+            context.Replication.Ticks.Remove(context.Self);
+        }
+    }
+
+    private void OnState(in FollowerState state)
+    {
+        if (candidate is not null)
+        {
+            candidate.OnState(state);
+            ContinueCandidacy(candidate);
+        }
+        else if (leader is { Core.IsLeading: true })
+        {
+            leader.OnState(state);
+            leader.CompleteDeletions();
+            if (leader.Core.Withdrawal is { } withdrawal)
+            {
+                (candidate = new CandidateShell(context)).Withdraw(withdrawal);
+                context.Self.Tell(ReplicaActor.RetakeRole.Instance, context.Self);
+            }
+        }
+    }
+
+    private void ContinueRecopy()
+    {
+        recopy ??= new LogRecopy(context);
+        if (recopy.MayDiscard)
+        {
+            follower?.Retract();
+            Resign();
+            recopy.Discard();
+        }
+        else
+        {
+            recopy.RequestRemoval();
+        }
+    }
 
     private void ApplyMirror(MirrorAssignment mirror)
     {

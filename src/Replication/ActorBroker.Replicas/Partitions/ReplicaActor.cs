@@ -63,6 +63,12 @@ public sealed class ReplicaActor : UntypedActor
         public static Reopen Instance { get; } = new();
     }
 
+    /// <summary>The replica's role may have changed although the image has not.</summary>
+    internal sealed record RetakeRole
+    {
+        public static RetakeRole Instance { get; } = new();
+    }
+
     internal sealed record Maintain
     {
         public static Maintain Instance { get; } = new();
@@ -148,6 +154,9 @@ public sealed class ReplicaActor : UntypedActor
             case Configure configure:
                 lifetime.Configure(configure.Config);
                 break;
+            case RetakeRole:
+                lifetime.RetakeRole();
+                break;
             case Reopen:
                 lifetime.Reopen();
                 break;
@@ -210,7 +219,7 @@ public sealed class ReplicaActor : UntypedActor
                 replica.OnMessage(replication);
                 break;
             case ReplicationTick:
-                replica.Leader?.OnTick();
+                replica.OnTick();
                 break;
             case SendOffsets:
                 replica.Leader?.SendOffsets();

@@ -58,6 +58,29 @@ internal sealed class ReplicaContext(PartitionLog log, LogManager logs, ReplicaS
 
     public void Send(NodeId node, LinkMessage message) => Replication.Streams.Tell(node, message);
 
+    /// <summary>Sends a request to replace this replica to the controller. The result arrives with the image.</summary>
+    public void Send(ReplicaWithdrawal withdrawal)
+    {
+        var command = new FailReplicas(Partition.Self, known.State.Find(Partition.Self)!.Value.BrokerEpoch, [WirePartition])
+        {
+            Withdrawal = withdrawal,
+        };
+        Replication.Controller.Ask<ControllerReply>(command, Replication.ControllerTimeout).PipeTo(ActorRefs.Nobody);
+    }
+
+    /// <summary>
+    /// Has the replica copy its log from the leader again, from an offset on, as soon as the partition can spare it. An offset at or
+    /// below the log start replaces the whole log. Has no effect on the only replica of a partition.
+    /// </summary>
+    public void RequestCopyFrom(Offset offset)
+    {
+        if (Partition.HasOtherReplicas && !(known.CopyFrom <= offset))
+        {
+            known.CopyFrom = offset;
+            Self.Tell(ReplicaActor.RetakeRole.Instance, Self);
+        }
+    }
+
     /// <summary>Readers see what lies below from now on. It never goes back.</summary>
     public void AdvanceHighWatermark(Offset highWatermark)
     {

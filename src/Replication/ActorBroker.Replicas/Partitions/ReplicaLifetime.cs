@@ -94,6 +94,14 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         PublishRole(Standing);
     }
 
+    public void RetakeRole()
+    {
+        if (Replica is not null)
+        {
+            Assign(new ReplicaActor.Assign(known.Image, known.State, known.Mirror));
+        }
+    }
+
     public void Configure(TopicConfig config)
     {
         if (Partition is not null)
@@ -192,6 +200,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         if (Partition is { IsOffline: false } && !isDeleted)
         {
             known.IsLogInDoubt |= Replica is not null;
+            known.EndBeforeCrash = Replica?.Log.View.LogEndOffset ?? known.EndBeforeCrash;
             Close(ReplicaPhase.Restarting, $"the replica failed: {reason.Message}");
         }
     }
@@ -271,6 +280,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         {
             var config = ConfigOf(partition.Config);
             var log = (known.IsLogInDoubt ? logs.Reopen(partition.Id, config) : null) ?? logs.GetOrCreate(partition.Id, partition.TopicId, config, partition.IsNew);
+            known.Leadership.IsLogConfirmed &= !known.IsLogInDoubt || log.View.LogEndOffset >= known.EndBeforeCrash;
             known.IsLogInDoubt = false;
             settings.Ledger?.Track(log, config);
             log.UpdateConfig(config);

@@ -33,6 +33,12 @@ internal sealed class RestartState
     /// <summary>Whether what is in memory of the log is not to be believed.</summary>
     public bool IsLogInDoubt { get; set; }
 
+    /// <summary>Gets or sets the log end offset at which the replica last crashed.</summary>
+    public Offset EndBeforeCrash { get; set; }
+
+    /// <summary>Gets or sets the offset from which the log must be copied from the leader again; null if it is intact.</summary>
+    public Offset? CopyFrom { get; set; }
+
     public void Begin(Partition partition, PartitionState state, IActorRef manager)
     {
         (Partition, Image, Leadership, Manager) = (partition, partition.Standing.Image, new LeaderMemory(state), manager);
