@@ -7,6 +7,7 @@ namespace ActorBroker.Engine;
 /// <summary>
 /// Runs actors on the thread that gathers turns (<see cref="NearbyTurns"/>) where there is one, and in .NET's thread pool otherwise. Only a few turns stand in the pool's
 /// queue at a time: when ten thousand replicas have work at once, heartbeats and requests wait behind those few, not behind all.
+/// Every run passes through a <see cref="Bulkhead"/>.
 /// </summary>
 public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
 {
@@ -43,7 +44,7 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
 
             if (turns.TryDequeue(out var turn))
             {
-                turn.Run();
+                Bulkhead.Of(turn).Run(turn);
             }
         }
 

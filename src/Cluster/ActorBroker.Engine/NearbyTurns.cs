@@ -63,5 +63,5 @@ public sealed class NearbyTurns : ILinkRound
         }
     }
 
-    internal static bool TryOwe(IRunnable turn) => current is { } turns && turns.runs.TryAdd(turn);
+    internal static bool TryOwe(IRunnable turn) => current is { } turns && turns.runs.TryAdd(Bulkhead.Guard(turn));
 }

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using Akka.Actor;
 
 namespace ActorBroker.Engine;
@@ -15,7 +16,7 @@ public static class PolicyTimers
     public static ICancelable TellAfter(this TimeProvider time, IActorContext context, TimeSpan delay, object message)
     {
         var (scheduler, self) = (context.System.Scheduler, context.Self);
-        return time == TimeProvider.System
+        return IsSystem(time)
             ? scheduler.ScheduleTellOnceCancelable(delay, self, message, self)
             : Start(time, scheduler, self, message, delay, Timeout.InfiniteTimeSpan);
     }
@@ -24,10 +25,12 @@ public static class PolicyTimers
     public static ICancelable TellEvery(this TimeProvider time, IActorContext context, TimeSpan interval, object message)
     {
         var (scheduler, self) = (context.System.Scheduler, context.Self);
-        return time == TimeProvider.System
+        return IsSystem(time)
             ? scheduler.ScheduleTellRepeatedlyCancelable(interval, interval, self, message, self)
             : Start(time, scheduler, self, message, interval, interval);
     }
+
+    private static bool IsSystem(TimeProvider time) => (time is ClusterClock cluster ? cluster.Local : time) == TimeProvider.System;
 
     private static Cancelable Start(TimeProvider time, IScheduler scheduler, IActorRef self, object message, TimeSpan delay, TimeSpan period)
     {

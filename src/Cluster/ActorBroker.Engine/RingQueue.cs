@@ -44,6 +44,10 @@ public sealed class RingQueue : IMessageQueue, IUnboundedMessageQueueSemantics
         headSlots = headRing.Slots;
     }
 
+    /// <summary>Gets or sets the limit that applies to the runs of this queue's actor.</summary>
+    [field: FieldOffset(96)]
+    internal Bulkhead? Bulkhead { get; set; }
+
     public int Count
     {
         get

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Dispatch;
@@ -46,14 +48,40 @@ internal sealed class ReplicaInbox
         }
     }
 
-    /// <summary>Everything that has arrived, in order. The replica clears the list before it takes the next one.</summary>
+    /// <summary>
+    /// Returns the messages that have arrived, in order, up to the first request that may wait for a sync. Later messages stay within
+    /// reach of <see cref="TakeProduces"/>, and cause another <see cref="Filled"/>. The replica clears the list before the next call.
+    /// </summary>
     public List<object> TakeAll()
     {
+        IActorRef? woken = null;
         lock (gate)
         {
             (arrived, taken) = (taken, arrived);
-            return taken;
+            var count = taken.FindIndex(static message => message is IReplicaQuestion and not AnnounceTransaction) + 1;
+            if (count > 0 && count < taken.Count)
+            {
+                arrived.AddRange(CollectionsMarshal.AsSpan(taken)[count..]);
+                taken.RemoveRange(count, taken.Count - count);
+                woken = replica;
+            }
         }
+
+        woken?.Tell(Filled.Instance, ActorRefs.NoSender);
+        return taken;
+    }
+
+    /// <summary>Removes and returns the messages that produce requests wait for. The caller must complete them.</summary>
+    public List<object> TakeProduces()
+    {
+        lock (gate)
+        {
+            var produces = arrived.FindAll(IsOfProduce);
+            arrived.RemoveAll(IsOfProduce);
+            return produces;
+        }
+
+        static bool IsOfProduce(object message) => message is Append or AnnounceTransaction;
     }
 
     /// <summary>Takes nothing more.</summary>

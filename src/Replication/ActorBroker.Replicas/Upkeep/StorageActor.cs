@@ -25,8 +25,7 @@ public sealed class StorageActor : HandlerActor, IWithTimers
         this.logs = logs;
         this.options = options;
         this.time = time;
-        Receive<Tick>(_ => logs.Tick(time.GetUtcNow().ToUnixTimeMilliseconds()));
-        Receive<Checkpoint>(checkpoint => checkpoint.Write(logs));
+        Receive<Tick>(_ => OnTick());
         Receive<Settled>(OnSettled);
     }
 
@@ -35,16 +34,19 @@ public sealed class StorageActor : HandlerActor, IWithTimers
     protected override void PreStart()
     {
         ticks = time.TellEvery(Context, TickInterval, Tick.Instance);
-        Repeat(new Checkpoint(static logs => logs.WriteRecoveryPoints()), "recovery-points", options.RecoveryPointCheckpointIntervalMs);
-        Repeat(new Checkpoint(static logs => logs.WriteLogStartOffsets()), "log-start-offsets", options.StartOffsetCheckpointIntervalMs);
-        Repeat(new Checkpoint(static logs => logs.WriteHighWatermarks()), "high-watermarks", options.HighWatermarkCheckpointIntervalMs);
+        Context.ActorOf(ActorProps.Of(() => new CheckpointActor(logs, options)), "checkpoints");
         Task.Factory.StartNew(() => new Settled(logs.SettleRecovery()), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(Self);
     }
 
     protected override void PostStop() => ticks?.Cancel();
 
-    private void Repeat(Checkpoint checkpoint, string name, long intervalMs) =>
-        Timers.StartPeriodicTimer(name, checkpoint, DurationLimit.ToTimeSpan(intervalMs));
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
+
+    private void OnTick()
+    {
+        using var blocking = BlockingScope.Begin();
+        logs.Tick(time.GetUtcNow().ToUnixTimeMilliseconds());
+    }
 
     private static void OnSettled(Settled settled)
     {
@@ -58,8 +60,6 @@ public sealed class StorageActor : HandlerActor, IWithTimers
     {
         public static Tick Instance { get; } = new();
     }
-
-    private sealed record Checkpoint(Action<LogManager> Write);
 
     private sealed record Settled(int Logs);
 }

@@ -87,11 +87,16 @@ public sealed partial class RealFileSystem : IFileSystem
     {
         if (SystemLibrary.IsUnix)
         {
+            using var blocking = BlockingScope.Begin();
             Translate(path, Posix.SyncDirectory);
         }
     }
 
-    public bool TrySyncAll(string path) => SystemLibrary.IsLinux && Posix.TrySyncFileSystem(path);
+    public bool TrySyncAll(string path)
+    {
+        using var blocking = BlockingScope.Begin();
+        return SystemLibrary.IsLinux && Posix.TrySyncFileSystem(path);
+    }
 
     public IDisposable? TryLock(string path)
     {
@@ -217,6 +222,7 @@ public sealed partial class RealFileSystem : IFileSystem
 
         public void Sync()
         {
+            using var blocking = BlockingScope.Begin();
             try
             {
                 if (!SystemLibrary.IsLinux || !Posix.TrySyncData(handle))

@@ -1,0 +1,69 @@
+using Akka.Actor;
+
+namespace ActorBroker.Engine.Tests;
+
+[Collection(nameof(BulkheadTests))]
+[CollectionDefinition(nameof(BulkheadTests), DisableParallelization = true)]
+public sealed class BulkheadTests
+{
+    private const string Hocon = RingMailbox.Hocon + """
+
+        nearby { type = Dispatcher, executor = "ActorBroker.Engine.NearbyExecutor, ActorBroker.Engine" }
+        """;
+
+    [Fact]
+    public async Task A_hung_resource_blocks_a_bounded_number_of_threads_and_no_other_actor()
+    {
+        const int Actors = 300;
+        using var system = ActorSystem.Create("test", Hocon);
+        var recovered = new TaskCompletionSource();
+        var (started, finished) = (0, 0);
+        var (hung, healthy) = (new object(), new object());
+        ThreadPool.GetMinThreads(out var usualThreads, out _);
+        try
+        {
+            foreach (var actor in await Task.WhenAll(Enumerable.Range(0, Actors).Select(_ => StartAsync(system, hung))))
+            {
+                actor.Tell(() =>
+                {
+                    Interlocked.Increment(ref started);
+
+                    // Unlike Task.Wait, this does not make the runtime add threads.
+                    SpinWait.SpinUntil(() => recovered.Task.IsCompleted);
+                    Interlocked.Increment(ref finished);
+                });
+            }
+
+            await Eventually.Holds(() => MinThreads() >= usualThreads + Bulkhead.MaxRuns);
+            var served = new TaskCompletionSource();
+            (await StartAsync(system, healthy)).Tell(() => served.SetResult());
+            await served.Task.WaitAsync(Eventually.Deadline);
+            Assert.Equal(Bulkhead.MaxRuns, started);
+        }
+        finally
+        {
+            recovered.SetResult();
+        }
+
+        await Eventually.Holds(() => Volatile.Read(ref finished) == Actors && MinThreads() <= usualThreads);
+    }
+
+    private static int MinThreads()
+    {
+        ThreadPool.GetMinThreads(out var workers, out _);
+        return workers;
+    }
+
+    private static async Task<IActorRef> StartAsync(ActorSystem system, object resource)
+    {
+        var actor = system.ActorOf(Props.Create(static () => new Runner()).WithDispatcher("nearby"));
+        await actor.Ask<ActorIdentity>(new Identify(null), Eventually.Deadline);
+        Bulkhead.Assign(actor, resource);
+        return actor;
+    }
+
+    private sealed class Runner : UntypedActor
+    {
+        protected override void OnReceive(object message) => ((Action)message)();
+    }
+}
