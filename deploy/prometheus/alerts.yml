@@ -70,6 +70,34 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The p99 log flush time exceeds one second" }
 
+      - alert: BrokerDiskHung
+        expr: actorbroker_health_disk_hung > 0
+        labels: { severity: critical }
+        annotations: { summary: "Broker {{ $labels.broker }} has a hung disk: its syncs do not return" }
+
+      - alert: BrokerDiskSlow
+        expr: actorbroker_health_disk_slow > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "Broker {{ $labels.broker }} has a slow disk: its syncs exceed cluster.health.slow-sync-threshold" }
+
+      # Over five minutes, because a demotion can end within seconds.
+      - alert: BrokerDemoted
+        expr: max_over_time(actorbroker_health_demoted[5m]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "Broker {{ $labels.broker }} lost its leaderships because its disk was slow or hung" }
+
+      - alert: BrokerClockWrong
+        expr: actorbroker_health_clock_offset_seconds and actorbroker_health_clock_wrong > 0
+        labels: { severity: warning }
+        annotations: { summary: "The clock of broker {{ $labels.broker }} is off by {{ $value | humanizeDuration }}: retention is suspended" }
+
+      - alert: RetentionSuspended
+        expr: actorbroker_health_retention_suspended > 0 unless actorbroker_health_clock_wrong > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "No majority confirms the clock of broker {{ $labels.broker }}: retention is suspended" }
+
       - alert: RecordsDamaged
         expr: actorbroker_storage_corrupt > 0
         for: 10m

@@ -8,6 +8,9 @@ import re
 import sys
 
 NODE = 'job="kafka",instance="node-1:9404"'
+BROKER = NODE + ',broker="2"'
+# What Prometheus makes of the templates in the summaries.
+TEMPLATES = {"{{ $labels.broker }}": "2", "{{ $value | humanizeDuration }}": "-1m 30s"}
 LINK = NODE + ',link="east"'
 MOVED_LINK = LINK.replace("node-1", "node-2")
 PRODUCE = NODE + ',request="Produce",quantile="0.99"'
@@ -32,6 +35,20 @@ CASES = {
     "DiskSlow": (
         {f'kafka_log_logflushstats_logflushrateandtimems{{{NODE},quantile="0.99"}}': "1500x60"},
         {f'kafka_log_logflushstats_logflushrateandtimems{{{NODE},quantile="0.99"}}': "15x60", f'kafka_log_logflushstats_logflushrateandtimems{{{NODE},quantile="0.999"}}': "1500x60"}, 'quantile="0.99"'),
+    "BrokerDiskHung": (
+        {f"actorbroker_health_disk_hung{{{BROKER}}}": "0x58 1"}, {f"actorbroker_health_disk_hung{{{BROKER}}}": "1x58 0"}, 'broker="2"'),
+    "BrokerDiskSlow": (
+        {f"actorbroker_health_disk_slow{{{BROKER}}}": "0x55 1x4"}, {f"actorbroker_health_disk_slow{{{BROKER}}}": "0x58 1"}, 'broker="2"'),
+    "BrokerDemoted": (
+        {f"actorbroker_health_demoted{{{BROKER}}}": "0x56 1 0x2"}, {f"actorbroker_health_demoted{{{BROKER}}}": "1x50 0x9"}, 'broker="2"'),
+    "BrokerClockWrong": (
+        {f"actorbroker_health_clock_offset_seconds{{{BROKER}}}": "-90x60", f"actorbroker_health_clock_wrong{{{BROKER}}}": "1x60"},
+        {f"actorbroker_health_clock_offset_seconds{{{BROKER}}}": "2x60", f"actorbroker_health_clock_wrong{{{BROKER}}}": "0x60"},
+        'broker="2"'),
+    "RetentionSuspended": (
+        {f"actorbroker_health_retention_suspended{{{BROKER}}}": "1x60", f"actorbroker_health_clock_wrong{{{BROKER}}}": "0x60"},
+        {f"actorbroker_health_retention_suspended{{{BROKER}}}": "1x60", f"actorbroker_health_clock_wrong{{{BROKER}}}": "1x60"},
+        'broker="2"'),
     "RecordsDamaged": ({f"actorbroker_storage_corrupt{{{NODE}}}": "1x60"}, {f"actorbroker_storage_corrupt{{{NODE}}}": "0x20 1x5 0x35"}, "node"),
     "TransactionsHoldReadersBack": ({f"actorbroker_transactions_blocked{{{NODE}}}": "1x60"}, {f"actorbroker_transactions_blocked{{{NODE}}}": "0x60"}, "node"),
     "ProducersRefused": (
@@ -87,6 +104,7 @@ def main():
     tests = []
     for name, severity, summary in known:
         speaks, silent, kind = CASES[name]
+        summary = re.sub(r"\{\{.*?\}\}", lambda template: TEMPLATES[template[0]], summary)
         tests.append(test(name, speaks, [{"exp_labels": {"severity": severity, **labels_of(kind)}, "exp_annotations": {"summary": summary}}]))
         tests.append(test(name, silent, []))
     with open(out, "w", encoding="utf-8") as file:

@@ -16,6 +16,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     /// <summary>Milliseconds without a word of a controller after which it counts as silent.</summary>
     private const int SilentAfterMs = 3_000;
 
+    /// <summary>Gets the health of the brokers' disks and clocks. Empty if the cluster reports none.</summary>
+    internal IReadOnlyList<NodeHealth> Brokers { get; init; } = [];
+
     public async Task<IReadOnlyList<Finding>> ControllersAsync(TimeProvider time, CancellationToken cancellation)
     {
         var quorum = await admin.DescribeQuorumAsync(cancellation);
@@ -93,6 +96,12 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
 
         foreach (var broker in partitions.SelectMany(static one => one.State.Replicas.Except(one.State.Isr).Select(broker => (broker, one.Name))).GroupBy(static one => one.broker, static one => one.Name).OrderBy(static one => one.Key))
         {
+            if (alive.Contains(broker.Key) && Brokers.Any(health => health.Node.Value == broker.Key && health.IsDemoted))
+            {
+                // The finding about its disk explains this.
+                continue;
+            }
+
             yield return alive.Contains(broker.Key) ? Lagging(broker.Key, [.. broker]) : Finding.Problem(
                 $"broker {broker.Key} is down: {broker.Count()} partition(s) are under-replicated, including {broker.First()}",
                 $"Start broker {broker.Key}, or remove it with actorbroker cluster --decommission --id {broker.Key}");

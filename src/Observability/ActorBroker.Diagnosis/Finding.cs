@@ -21,6 +21,10 @@ public sealed record Finding(FindingLevel Level, string What, string Advice)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Topic { get; init; }
 
+    /// <summary>Gets the broker whose disk or clock is the cause; null for other findings.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Broker { get; init; }
+
     public static Finding Problem(string what, string advice) => new(FindingLevel.Problem, what, advice);
 
     public static Finding Warning(string what, string advice) => new(FindingLevel.Warning, what, advice);

@@ -441,6 +441,17 @@ export interface components {
             recovery: null | components["schemas"]["NodeRecovery"];
             actors: null | components["schemas"]["PartFigures"][];
             quotas: null | components["schemas"]["QuotaFigures"][];
+            health?: null | components["schemas"]["NodeCondition"];
+        };
+        NodeCondition: {
+            disk: string;
+            /** Format: int32 */
+            syncLatencyMs: number;
+            demoted: boolean;
+            clock: string;
+            /** Format: int64 */
+            clockOffsetMs: number;
+            problems: components["schemas"]["OverviewProblem"][];
         };
         NodeDirectory: {
             path: string;

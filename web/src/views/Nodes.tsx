@@ -12,8 +12,41 @@ import { Configs } from "./Configs";
 /** All nodes, or one. */
 export const Nodes = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <One key={parts.value[1]} id={parts.value[1]} />);
 
-const stateOf = (node: Node): JSX.Element =>
-    !node.alive ? <Tag level="critical">offline</Tag> : node.recovery ? <Tag level="warning">starting</Tag> : node.fenced ? <Tag level="warning">fenced</Tag> : <Tag level="ok">online</Tag>;
+type Level = "ok" | "warning" | "critical";
+
+/** The most important thing to know about a node. */
+function stateOf({ alive, recovery, fenced, health }: Node): [string, Level] {
+    const states: [boolean, string, Level][] = [
+        [!alive, "offline", "critical"],
+        [recovery !== null, "starting", "warning"],
+        [fenced, "fenced", "warning"],
+        [health?.disk === "hung", "hung disk", "critical"],
+        [health?.clock === "wrong", "wrong clock", "critical"],
+        [health?.disk === "slow", "slow disk", "warning"],
+        [health?.demoted === true, "demoted", "warning"],
+    ];
+    const [, name, level] = states.find(([applies]) => applies) ?? [true, "online", "ok"];
+    return [name, level];
+}
+
+function State({ node }: { node: Node }): JSX.Element {
+    const [name, level] = stateOf(node);
+    return <Tag level={level}>{name}</Tag>;
+}
+
+const milliseconds = (value: number): string => (value < 2000 ? `${value} ms` : duration(value));
+
+function healthFacts({ health }: Node): { name: string; value: string }[] {
+    if (!health) {
+        return [];
+    }
+
+    const offset = (health.clockOffsetMs < 0 ? "−" : "+") + milliseconds(Math.abs(health.clockOffsetMs));
+    return [
+        { name: "Sync latency", value: milliseconds(health.syncLatencyMs) },
+        { name: "Clock offset", value: health.clock === "unconfirmed" ? "unconfirmed" : offset },
+    ];
+}
 
 const percent = (value: number | null): string => (value === null ? none : `${value < 10 ? value.toFixed(1) : Math.round(value)} %`);
 
@@ -33,7 +66,7 @@ const used = (node: Node): [number, number] => [node.directories.reduce((sum, on
 
 const columns: Column<Node>[] = [
     { id: "id", head: "Node", width: 5, value: (node) => node.id, cell: (node) => <a href={route("nodes", node.id)}>{node.id}</a> },
-    { id: "state", head: "State", width: 6.5, value: (node) => Number(node.alive), cell: stateOf },
+    { id: "state", head: "State", width: 8, value: (node) => Number(node.alive), cell: (node) => <State node={node} /> },
     { id: "roles", head: "Roles", value: (node) => node.roles.join(), title: (node) => node.roles.join(", "), cell: (node) => node.roles.join(", ") },
     { id: "rack", head: "Rack", width: 5, from: "wide", value: (node) => node.rack, cell: (node) => node.rack ?? none },
     { id: "version", head: "Version", width: 5.2, from: "wide", value: (node) => node.version, cell: (node) => node.version ?? none },
@@ -62,17 +95,32 @@ function One({ id }: { id: string }): JSX.Element {
 function Details({ node }: { node: Node }): JSX.Element {
     const subject = `node/${node.id}`;
     const history = useApi<History[]>(has("GET", "/history") ? `/history${query({ subject, minutes: 60 })}` : null, 10_000);
+    const [state, level] = stateOf(node);
+    const problems = node.health?.problems ?? [];
     return (
         <>
+            {problems.length > 0 && (
+                <div class={`health ${problems[0]?.level}`} role="status">
+                    <ul>
+                        {problems.map((problem) => (
+                            <li key={problem.what} class={problem.level}>
+                                <strong>{problem.what}</strong>
+                                <div class="muted">{problem.advice}</div>
+                            </li>
+                        ))}
+                    </ul>
+                </div>
+            )}
             {node.recovery && <p class="why">Starting: {node.recovery.phase}, {count(node.recovery.openedLogs)} of {plural(node.recovery.logs, "log")} opened.</p>}
             <Facts facts={[
-                { name: "State", value: node.alive ? (node.fenced ? "fenced" : "online") : "offline", level: node.alive ? (node.fenced ? "warning" : undefined) : "critical" },
+                { name: "State", value: state, level: level === "ok" ? undefined : level },
                 { name: "Uptime", value: node.startedMs === null || !node.alive ? none : duration(Date.now() - node.startedMs) },
                 { name: "CPU", value: percent(node.cpuPercent) },
                 { name: "Memory", value: bytes(node.memoryBytes) },
                 { name: "Connections", value: count(node.connections) },
                 { name: "Leaders", value: count(node.leaders) },
                 { name: "Replicas", value: count(node.replicas) },
+                ...healthFacts(node),
             ]} />
             {has("GET", "/history") && <Chart title="Throughput" history={history.data} unit="bytes/s" lines={[{ subject, metric: "bytesIn", name: "in" }, { subject, metric: "bytesOut", name: "out" }]} />}
             <Section title="Log directories">

@@ -5,6 +5,7 @@ using ActorBroker.Cli.Transactions;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 using ActorBroker.Node.Status;
+using DiskCondition = ActorBroker.Model.DiskCondition;
 
 namespace ActorBroker.Cli.Support;
 
@@ -47,8 +48,11 @@ internal sealed class DoctorCommand(CommandContext context)
         try
         {
             await using var admin = new KafkaAdmin(settings, inTurn: true);
-            await LookAsync(admin, settings.Security?.Tls is not null, TimeSpan.FromMilliseconds(arguments.GetValue(watch) ?? 10_000), found, cancellation);
-            found.AddRange(await CheckConnectorsAsync(admin, settings, arguments, cancellation));
+            var watched = TimeSpan.FromMilliseconds(arguments.GetValue(watch) ?? 10_000);
+            if (await LookAsync(admin, settings.Security?.Tls is not null, watched, found, cancellation))
+            {
+                found.AddRange(await CheckConnectorsAsync(admin, settings, arguments, cancellation));
+            }
         }
         catch (KafkaException problem)
         {
@@ -97,17 +101,30 @@ internal sealed class DoctorCommand(CommandContext context)
         }
     }
 
-    private async Task LookAsync(KafkaAdmin admin, bool isEncrypted, TimeSpan watched, List<Finding> found, CancellationToken cancellation)
+    /// <returns>False if further requests could wait for a hung disk.</returns>
+    private async Task<bool> LookAsync(KafkaAdmin admin, bool isEncrypted, TimeSpan watched, List<Finding> found, CancellationToken cancellation)
     {
         context.Progress("checking brokers");
         var cluster = await admin.DescribeClusterAsync(cancellation);
         var unreachable = await AddressHealth.RunAsync(cluster.Brokers, isEncrypted, TimeProvider.System, cancellation);
         found.AddRange(unreachable);
+        var brokers = await BrokerChecks.ReadSettledAsync(admin, cancellation);
         var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
+        found.AddRange(BrokerChecks.Judge(brokers, topics));
+        if (brokers.Any(static broker => broker.Disk == DiskCondition.Hung))
+        {
+            var reduced = new ClusterHealth(admin, cluster, topics, []) { Brokers = brokers };
+            found.AddRange(reduced.Replicas());
+            found.AddRange(await reduced.SettingsAsync(cancellation));
+            found.Add(Finding.Warning(
+                "the remaining checks were skipped, because they could wait for the hung disk",
+                "Run the command again once the disk has recovered, or its broker is stopped"));
+            return false;
+        }
 
         // The rest asks all brokers, and would fail at the first that cannot be reached.
         var directories = unreachable.Any(static one => one.Level == FindingLevel.Problem) ? [] : await admin.DescribeLogDirsAsync(cancellation: cancellation);
-        var health = new ClusterHealth(admin, cluster, topics, directories);
+        var health = new ClusterHealth(admin, cluster, topics, directories) { Brokers = brokers };
         found.AddRange(await health.ControllersAsync(TimeProvider.System, cancellation));
         found.AddRange(health.Replicas());
         found.AddRange(await health.UpgradeAsync(cancellation));
@@ -115,7 +132,7 @@ internal sealed class DoctorCommand(CommandContext context)
         found.AddRange(await ClusterLinkHealth.RunAsync(admin, cancellation));
         if (directories.Count == 0)
         {
-            return;
+            return true;
         }
 
         found.AddRange(await health.AuthenticationAsync(cancellation));
@@ -139,6 +156,8 @@ internal sealed class DoctorCommand(CommandContext context)
             await Task.Delay(watched, cancellation);
             found.AddRange(GroupHealth.Compare(before, await groups.LookAsync(cancellation), watched));
         }
+
+        return true;
     }
 
     private async Task<List<Finding>> CheckConnectorsAsync(

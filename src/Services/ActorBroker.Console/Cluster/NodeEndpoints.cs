@@ -16,7 +16,19 @@ public sealed record Node(
     int Id, bool Alive, bool Fenced, IReadOnlyList<string> Roles, string? Rack, string? Version, IReadOnlyList<NodeListener> Listeners, long Epoch, int Leaders, int Replicas, double? CpuPercent,
     long? MemoryBytes, int? Connections, long? StartedMs, IReadOnlyList<NodeDirectory> Directories, NodeRecovery? Recovery,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<PartFigures>? Actors,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<QuotaFigures>? Quotas);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<QuotaFigures>? Quotas)
+{
+    /// <summary>Gets the health of the node's disk and clock; null on a standalone node, and for a node that reports none.</summary>
+    public NodeCondition? Health { get; init; }
+}
+
+/// <summary>The health of a broker's disk and clock, as the controller assesses it.</summary>
+/// <param name="Disk"><c>healthy</c>, <c>slow</c> or <c>hung</c>.</param>
+/// <param name="Demoted">Whether the broker is kept from leading because of its disk.</param>
+/// <param name="Clock"><c>confirmed</c>, <c>unconfirmed</c> or <c>wrong</c>.</param>
+/// <param name="ClockOffsetMs">The broker's clock minus the majority's.</param>
+public sealed record NodeCondition(
+    string Disk, int SyncLatencyMs, bool Demoted, string Clock, long ClockOffsetMs, IReadOnlyList<OverviewProblem> Problems);
 
 /// <param name="FullAt">When it is full if all goes on as in the last hour; null for never.</param>
 public sealed record NodeDirectory(string Path, long UsedBytes, long TotalBytes, int Replicas, bool Offline, bool Cordoned, long? FullAt);
@@ -46,11 +58,13 @@ internal static class NodeEndpoints
         var asking = services.Node.AskNodesAsync(new NodeQuestion { Process = true, Actors = only is not null, Quotas = only is not null }, only);
         var topics = await request.User.Admin.ListTopicsAsync(includeInternal: true, request.Cancellation).ConfigureAwait(false);
         var disks = await request.Overview().DisksAsync().ConfigureAwait(false);
+        var conditions = await request.Overview().ConditionsAsync().ConfigureAwait(false);
         var answers = (await asking.ConfigureAwait(false)).ToDictionary(static answer => answer.Node);
         var leaders = topics.SelectMany(static topic => topic.Partitions).CountBy(static partition => partition.Leader).ToDictionary();
         var replicas = topics.SelectMany(static topic => topic.Partitions).SelectMany(static partition => partition.Replicas).CountBy(static node => node).ToDictionary();
         return [.. services.Node.Nodes.Where(node => only is null || node.Id == only)
-            .Select(node => Of(node, answers.GetValueOrDefault(node.Id), leaders.GetValueOrDefault(node.Id), replicas.GetValueOrDefault(node.Id), disks))];
+            .Select(node => Of(node, answers.GetValueOrDefault(node.Id), leaders.GetValueOrDefault(node.Id), replicas.GetValueOrDefault(node.Id), disks))
+            .Select(node => node with { Health = conditions.GetValueOrDefault(node.Id) })];
     }
 
     private static Node Of(KnownNode node, NodeAnswer? answer, int leaders, int replicas, IReadOnlyList<DirectoryForecast> disks)

@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
+using ActorBroker.Model;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.WebConsole.Cluster;
@@ -16,6 +18,10 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
     private readonly Shared<Overview> overview = new(TimeSpan.FromSeconds(1.5), static overview => TimeSpan.FromMilliseconds(0.1 * overview.Partitions));
     private readonly Shared<Slow> slow = new(TimeSpan.FromSeconds(30));
     private Slow lastSlow = new([], [], new Dictionary<string, int>(), "");
+    private IReadOnlyList<NodeHealth> lastHealth = [];
+
+    /// <summary>The timestamp of the first of the consecutive reads that found an unconfirmed clock.</summary>
+    private long? unconfirmedSince;
 
     public Task<Overview> GetAsync() => overview.GetAsync(ReadAsync);
 
@@ -26,17 +32,32 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
         return lastSlow.Disks;
     }
 
+    /// <summary>Returns the health of the brokers that report it, with the overview's findings about each.</summary>
+    public async Task<Dictionary<int, NodeCondition>> ConditionsAsync()
+    {
+        var problems = (await GetAsync().ConfigureAwait(false)).Problems;
+        return lastHealth.ToDictionary(static health => health.Node.Value, health => new NodeCondition(
+            health.Disk.ToString().ToLowerInvariant(), health.SyncLatencyMs, health.IsDemoted, health.Clock.ToString().ToLowerInvariant(),
+            health.ClockOffsetMs, [.. problems.Where(problem => problem.Link == LinkToNode(health.Node.Value))]));
+    }
+
     private async Task<Overview> ReadAsync()
     {
         using var patience = new CancellationTokenSource(Patience);
         var cluster = await admin.DescribeClusterAsync(patience.Token).ConfigureAwait(false);
         var topics = await admin.ListTopicsAsync(includeInternal: true, patience.Token).ConfigureAwait(false);
+        var health = lastHealth = await TryAsync(() => BrokerChecks.ReadAsync(admin, patience.Token)).ConfigureAwait(false) ?? [];
         var quorum = await TryAsync(() => admin.DescribeQuorumAsync(patience.Token)).ConfigureAwait(false);
         var groups = await TryAsync(() => admin.ListGroupsAsync(cancellation: patience.Token)).ConfigureAwait(false);
         lastSlow = await TryAsync(() => slow.GetAsync(() => ReadSlowAsync(cluster, topics))).ConfigureAwait(false) ?? lastSlow;
 
         var partitions = topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Name, State: partition))).ToArray();
-        var findings = new ClusterHealth(admin, cluster, topics, [.. lastSlow.Disks.Select(static disk => disk.Directory)]).Replicas().Concat(lastSlow.Findings).OrderBy(static finding => finding.Level).ToArray();
+        var replicas = new ClusterHealth(admin, cluster, topics, [.. lastSlow.Disks.Select(static disk => disk.Directory)])
+        {
+            Brokers = health,
+        };
+        var findings = BrokerChecks.Judge(WithoutStartingClocks(health), topics).Concat(replicas.Replicas()).Concat(lastSlow.Findings)
+            .OrderBy(static finding => finding.Level).ToArray();
         var offline = partitions.Count(static one => one.State.Leader < 0);
         return new Overview(
             findings.Length == 0 ? "ok" : LevelOf(findings[0]), SentenceOf(findings, cluster.Brokers.Count, topics.Count(static topic => !topic.IsInternal)), [.. findings.Select(Of)],
@@ -44,6 +65,17 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
             quorum is null ? null : Of(quorum), topics.Count(static topic => !topic.IsInternal), partitions.Length, groups?.Count ?? 0,
             partitions.Count(static one => one.State.Isr.Count < one.State.Replicas.Count), offline,
             partitions.Count(one => lastSlow.MinInSync.TryGetValue(one.Name, out var least) && one.State.Isr.Count < least), [.. lastSlow.Disks.Select(Of)]);
+    }
+
+    /// <summary>Treats unconfirmed clocks as confirmed until <see cref="BrokerChecks.ConfirmationTimeout"/> has passed.</summary>
+    private IReadOnlyList<NodeHealth> WithoutStartingClocks(IReadOnlyList<NodeHealth> brokers)
+    {
+        unconfirmedSince = brokers.Any(IsUnconfirmed) ? unconfirmedSince ?? Stopwatch.GetTimestamp() : null;
+        return unconfirmedSince is { } since && Stopwatch.GetElapsedTime(since) < BrokerChecks.ConfirmationTimeout
+            ? [.. brokers.Select(static broker => IsUnconfirmed(broker) ? broker with { Clock = ClockCondition.Confirmed } : broker)]
+            : brokers;
+
+        static bool IsUnconfirmed(NodeHealth broker) => broker.Clock == ClockCondition.Unconfirmed;
     }
 
     private async Task<Slow> ReadSlowAsync(ClusterDescription cluster, IReadOnlyList<TopicDescription> topics)
@@ -94,7 +126,14 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
 
     private static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
-    private static OverviewProblem Of(Finding finding) => new(LevelOf(finding), $"{Capital(finding.What)}.", $"{finding.Advice}.", finding.Topic is { } topic ? $"/topics/{Uri.EscapeDataString(topic)}" : null);
+    private static OverviewProblem Of(Finding finding) => new(LevelOf(finding), $"{Capital(finding.What)}.", $"{finding.Advice}.", finding switch
+    {
+        { Topic: { } topic } => $"/topics/{Uri.EscapeDataString(topic)}",
+        { Broker: { } broker } => LinkToNode(broker),
+        _ => null,
+    });
+
+    private static string LinkToNode(int id) => $"/nodes/{id}";
 
     private static OverviewQuorum Of(QuorumDescription quorum)
     {

@@ -47,6 +47,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         if (error == ErrorCode.None && (ConfigResourceType)resource.ResourceType == ConfigResourceType.Broker)
         {
             AddIfRequested(CutLinksEntry.Name, ConfigType.List, () => CutLinksEntry.Format(broker.Cluster.Connectivity.CutLinks));
+            AddIfRequested(NodeHealthEntry.Name, ConfigType.List, () => NodeHealthEntry.Format(broker.Cluster.Health));
             AddIfRequested(
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
             AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");

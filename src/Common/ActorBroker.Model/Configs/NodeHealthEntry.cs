@@ -1,0 +1,33 @@
+using System.Globalization;
+
+namespace ActorBroker.Model.Configs;
+
+/// <summary>
+/// A read-only broker entry of DescribeConfigs with the health of all brokers. It is returned only when requested by name. Each item
+/// has the form <c>broker:syncLatencyMs:disk:isDemoted:clockOffsetMs:clock</c>, for example <c>2:400:Slow:True:-3:Confirmed</c>.
+/// </summary>
+internal static class NodeHealthEntry
+{
+    public const string Name = "actorbroker.node.health";
+
+    public static string Format(IEnumerable<NodeHealth> brokers) => string.Join(',', brokers.Select(static one => string.Create(
+        CultureInfo.InvariantCulture, $"{one.Node}:{one.SyncLatencyMs}:{one.Disk}:{one.IsDemoted}:{one.ClockOffsetMs}:{one.Clock}")));
+
+    /// <summary>Ignores further fields and unreadable items, which a later release may add.</summary>
+    public static IEnumerable<NodeHealth> Parse(string? value)
+    {
+        foreach (var item in value?.Split(',') ?? [])
+        {
+            if (item.Split(':') is { Length: >= 6 } fields
+                && int.TryParse(fields[0], CultureInfo.InvariantCulture, out var node)
+                && int.TryParse(fields[1], CultureInfo.InvariantCulture, out var latencyMs)
+                && Enum.TryParse<DiskCondition>(fields[2], out var disk)
+                && bool.TryParse(fields[3], out var isDemoted)
+                && long.TryParse(fields[4], CultureInfo.InvariantCulture, out var offsetMs)
+                && Enum.TryParse<ClockCondition>(fields[5], out var clock))
+            {
+                yield return new NodeHealth(new NodeId(node), latencyMs, disk, isDemoted, offsetMs, clock);
+            }
+        }
+    }
+}
