@@ -10,17 +10,26 @@ namespace ActorBroker.Upgrade;
 /// <param name="config">The settings file of all programs; null for that of this checkout.</param>
 internal sealed class Nodes(string directory, int count, int port, string? config = null)
 {
+    public const string HttpSetting = "console.listener=127.0.0.1:{port+300}";
+
     private const string LocalCluster = "deploy/local-cluster";
 
     /// <summary>For a busy machine: nothing here says how fast anything is.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     private Launcher launcher = new(LocalCluster, directory, port, [], count);
 
     public string Bootstrap { get; } = string.Join(',', Enumerable.Range(port, count).Select(static port => $"127.0.0.1:{port}"));
 
+    public string Directory => directory;
+
+    public int Count => count;
+
+    /// <summary>Gets the first node's HTTP address, if the nodes were started with <see cref="HttpSetting"/>.</summary>
+    public Uri HttpAddress => new($"http://127.0.0.1:{port + 300}");
+
     /// <summary>A port of a first node: those of the others, and those at which nodes talk to each other, are free as well.</summary>
-    public static int FreePort() => FreePorts.With(1, 2, 101, 102, 103, 201, 202, 203);
+    public static int FreePort() => FreePorts.With(1, 2, 101, 102, 103, 201, 202, 203, 300, 301, 302);
 
     public string DataOf(int id) => launcher.DataDirectoryOf(id);
 

@@ -1,6 +1,7 @@
 using ActorBroker.Harness;
 using ActorBroker.Upgrade;
 using ActorBroker.Upgrade.Kept;
+using ActorBroker.Upgrade.Services;
 
 // See the scripts run and keep, which build what is needed, start this, and stop the nodes that it leaves.
 var options = new Options(args, "program", "work", "earlier", "config", "from", "keep");
@@ -16,6 +17,10 @@ var suite = new Suite(program, work, report);
 foreach (var release in Release.All)
 {
     await suite.OpenAsync(release);
+    if (release.HasLinks)
+    {
+        await ServiceFixture.CheckAsync(program, work, release, report);
+    }
 }
 
 if (options.Text("earlier", "") is { Length: > 0 } earlier)

@@ -5,7 +5,8 @@ namespace ActorBroker.Upgrade;
 /// <summary>A released version: one line of <c>tests/Upgrade/versions</c>.</summary>
 /// <param name="Level">The <c>metadata.version</c> of its new clusters.</param>
 /// <param name="HasCommitLog">Whether it writes a commit log. Its fixture then has an unreplayed one.</param>
-/// <param name="HasLinks">Whether its new clusters have <c>mirror.version</c> and <c>tiering.version</c> 1.</param>
+/// <param name="HasLinks">Whether its new clusters have <c>mirror.version</c> and <c>tiering.version</c> 1. Its fixture then
+/// also has the state of links, tiering, the registry, Connect, SQL and Streams.</param>
 internal sealed record Release(string Name, short Level, bool HasCommitLog, bool HasLinks)
 {
     public static IReadOnlyList<Release> All { get; } =

@@ -29,7 +29,7 @@ internal sealed class Suite(string program, string work, CheckReport report)
         foreach (var (name, count) in Keeper.Clusters)
         {
             var nodes = new Nodes(Path.Combine(work, $"{release.Name}-{name}"), count, Nodes.FreePort());
-            var view = Keeper.Unpack(release.Fixture, name, nodes.DataOf);
+            var view = Keeper.Unpack(release, name, nodes);
             await nodes.StartAsync(program, KeptData.Settings);
             await AddAsync($"{release.Name} {name}: clients see what they saw", nodes, view);
             await RaiseAsync(nodes, release);
@@ -179,16 +179,5 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private (bool IsDone, string Output) Raise(Nodes nodes, string feature, short level) =>
         Run(nodes, "features", "--upgrade", "--feature", $"{feature}={level}");
 
-    private (bool IsDone, string Output) Run(Nodes nodes, params string[] arguments)
-    {
-        var start = new ProcessStartInfo(program, [.. arguments, "--bootstrap-server", nodes.Bootstrap])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
-        var output = process.StandardOutput.ReadToEnd() + process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode == 0, output.Trim());
-    }
+    private (bool IsDone, string Output) Run(Nodes nodes, params string[] arguments) => CommandLine.Run(program, nodes.Bootstrap, arguments);
 }

@@ -1,14 +1,18 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using ActorBroker.Upgrade.Services;
 
 namespace ActorBroker.Upgrade.Kept;
 
-/// <summary>Makes the data directories of a version that are kept, with what clients saw in them: <c>VERSION.tar.gz</c> has <c>alone/data-1</c> and <c>cluster/data-1</c> to <c>3</c>, each with <c>view.txt</c> beside them.</summary>
+/// <summary>
+/// Creates and unpacks the fixture of a release. <c>VERSION.tar.gz</c> has a folder for each cluster, with its nodes'
+/// directories (<c>data-1</c> and so on) and what clients saw (<c>view.txt</c>).
+/// </summary>
 internal static class Keeper
 {
     private const string View = "view.txt";
 
-    /// <summary>What is kept, with the number of nodes.</summary>
+    /// <summary>Gets the clusters that hold <see cref="KeptData"/>, with their numbers of nodes.</summary>
     public static (string Name, int Count)[] Clusters { get; } = [("alone", 1), ("cluster", 3)];
 
     public static async Task KeepAsync(string program, string work, Release release)
@@ -27,14 +31,12 @@ internal static class Keeper
             var view = release.HasCommitLog
                 ? await PowerCut.ApplyAsync(nodes, count)
                 : await KeptView.TellAsync(nodes.Bootstrap, CancellationToken.None);
-            nodes.Stop();
-            var place = Directory.CreateDirectory(Path.Combine(kept, name)).FullName;
-            File.WriteAllText(Path.Combine(place, View), view);
-            for (var id = 1; id <= count; id++)
-            {
-                File.Delete(Path.Combine(nodes.DataOf(id), ".actorbroker_status")); // An archive cannot hold a socket.
-                Directory.Move(nodes.DataOf(id), Path.Combine(place, $"data-{id}"));
-            }
+            Collect(nodes, Path.Combine(kept, name), view);
+        }
+
+        if (release.HasLinks)
+        {
+            await ServiceFixture.KeepAsync(program, work, release, kept);
         }
 
         await using var file = File.Create(release.Fixture);
@@ -48,33 +50,36 @@ internal static class Keeper
         }
     }
 
-    /// <summary>Unpacks the data of one of the <see cref="Clusters"/>.</summary>
-    /// <param name="placeOf">Where the data of a node go.</param>
-    /// <returns>What clients must see.</returns>
-    public static string Unpack(string archive, string name, Func<int, string> placeOf)
+    /// <summary>Stops the nodes, and moves their data and every other folder next to it to <paramref name="destination"/>.</summary>
+    public static void Collect(Nodes nodes, string destination, string view)
     {
-        var view = "";
-        using var compressed = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress);
+        nodes.Stop();
+        Directory.CreateDirectory(destination);
+        File.WriteAllText(Path.Combine(destination, View), view);
+        foreach (var folder in Directory.GetDirectories(nodes.Directory))
+        {
+            File.Delete(Path.Combine(folder, ".actorbroker_status")); // An archive cannot hold a socket.
+            File.Delete(Path.Combine(folder, ".actorbroker_reserve"));
+            Directory.Move(folder, Path.Combine(destination, Path.GetFileName(folder)));
+        }
+    }
+
+    /// <summary>Unpacks the folder of one cluster into the directory of nodes that have not started yet.</summary>
+    /// <returns>What clients must see.</returns>
+    public static string Unpack(Release release, string name, Nodes nodes)
+    {
+        using var compressed = new GZipStream(File.OpenRead(release.Fixture), CompressionMode.Decompress);
         using var entries = new TarReader(compressed);
         while (entries.GetNextEntry() is { } entry)
         {
-            var parts = entry.Name.Split('/', 3);
-            if (parts[0] != name || entry.EntryType != TarEntryType.RegularFile)
+            if (entry.EntryType == TarEntryType.RegularFile && entry.Name.Split('/', 2) is [var folder, var path] && folder == name)
             {
-                continue;
+                var destination = Path.Combine(nodes.Directory, path);
+                Directory.CreateDirectory(Path.GetDirectoryName(destination)!);
+                entry.ExtractToFile(destination, overwrite: false);
             }
-
-            if (parts[1] == View)
-            {
-                view = new StreamReader(entry.DataStream!).ReadToEnd();
-                continue;
-            }
-
-            var to = Path.Combine(placeOf(int.Parse(parts[1]["data-".Length..])), parts[2]);
-            Directory.CreateDirectory(Path.GetDirectoryName(to)!);
-            entry.ExtractToFile(to, overwrite: false);
         }
 
-        return view;
+        return File.ReadAllText(Path.Combine(nodes.Directory, View));
     }
 }

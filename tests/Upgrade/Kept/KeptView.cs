@@ -75,8 +75,8 @@ internal static class KeptView
             string.Create(CultureInfo.InvariantCulture, $"quota of {string.Join(", ", quota.Subjects.Select(static one => $"{one.Type} {one.Name ?? "(default)"}"))}: {value.Key}={value.Value}"))),
     ];
 
-    /// <summary>Committed records in their order; of a compacted topic the last one of each key, whether the cleaner was there or not.</summary>
-    private static async Task<IEnumerable<string>> RecordsAsync(string bootstrap, string topic, CancellationToken cancellation)
+    /// <summary>Returns all committed records of a topic.</summary>
+    public static async Task<List<ConsumeResult>> ConsumeAllAsync(string bootstrap, string topic, CancellationToken cancellation)
     {
         await using var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = bootstrap, ReadCommitted = true, AutoOffsetReset = AutoOffsetReset.Earliest });
         TopicPartition[] partitions = [.. (await consumer.PartitionsOfAsync(topic, cancellation)).Select(partition => new TopicPartition(topic, partition.Partition))];
@@ -91,6 +91,13 @@ internal static class KeptView
             }
         }
 
+        return records;
+    }
+
+    /// <summary>Committed records in their order; of a compacted topic the last one of each key, whether the cleaner was there or not.</summary>
+    private static async Task<IEnumerable<string>> RecordsAsync(string bootstrap, string topic, CancellationToken cancellation)
+    {
+        var records = await ConsumeAllAsync(bootstrap, topic, cancellation);
         var told = topic == KeptData.Latest ? records.GroupBy(static record => record.KeyText).Select(static same => same.Last()) : records;
         return told.OrderBy(static record => record.Partition.Partition).ThenBy(static record => record.Offset).Select(Line);
     }
