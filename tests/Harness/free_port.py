@@ -8,7 +8,7 @@ import random, socket, sys
 FIRST, END = 10_000, 32_000
 
 
-def is_free(port):
+def is_free(port: int) -> bool:
     with socket.socket() as listener:
         try:
             listener.bind(("127.0.0.1", port))
@@ -17,7 +17,7 @@ def is_free(port):
             return False
 
 
-def free_port(*distances):
+def free_port(*distances: int) -> int:
     while True:
         port = random.randrange(FIRST, END - max(distances, default=0))
         if all(is_free(port + distance) for distance in (0, *distances)):

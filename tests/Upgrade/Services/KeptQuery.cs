@@ -33,5 +33,6 @@ internal sealed class KeptQuery(ServiceClient client) : IKeptService
         .. ServiceClient.InputUpTo(rounds).CountBy(static record => record.Key).Select(static count => $"{count.Key}={count.Value}"),
     ];
 
-    private Task<JsonNode> PostAsync(string route, string statement) => client.SendAsync(HttpMethod.Post, $"/sql/{route}", new { ksql = statement });
+    private Task<JsonNode> PostAsync(string route, string statement) =>
+        client.SendAsync(HttpMethod.Post, $"/sql/{route}", new { ksql = statement });
 }

@@ -113,7 +113,9 @@ internal sealed class ServiceFixture : IDisposable
             try
             {
                 List<string> found = [.. await service.ReadAsync().WaitAsync(Nodes.Limit)];
-                difference = found.SequenceEqual(expected) ? null : $"expected {string.Join(" | ", expected)}; found {string.Join(" | ", found)}";
+                difference = found.SequenceEqual(expected)
+                    ? null
+                    : $"expected {string.Join(" | ", expected)}; found {string.Join(" | ", found)}";
             }
             catch (Exception error) when (error is KafkaException or HttpRequestException or TimeoutException)
             {

@@ -1,0 +1,61 @@
+"""Classifies the files of a log directory (docs/formats/log-directory.md). Add a new kind of file here, and the sweep damages it."""
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from cluster import METADATA_JOURNAL
+from waiting import Failure
+
+# Each pattern is also the name of its kind.
+DIRECTORY_FILES = (
+    "meta.properties", ".lock", ".kafka_cleanshutdown", "broker-epoch", "cluster-image",
+    ".actorbroker_journal", ".actorbroker_probe",
+    "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "log-start-offset-checkpoint", "cleaner-offset-checkpoint",
+    ".actorbroker_durability", ".actorbroker_boot", ".actorbroker_commit_0", ".actorbroker_commit_1", ".actorbroker_guard-0.*-delete",
+    ".actorbroker_reserve", ".actorbroker_status", ".actorbroker_history", ".actorbroker_history_10s", ".actorbroker_history_5m",
+)
+PARTITION_FILES = (
+    "*.log", "*.index", "*.timeindex", "*.txnindex", "*.snapshot",
+    "leader-epoch-checkpoint", "partition.metadata", ".actorbroker_tombstones", ".actorbroker_lost",
+)
+JOURNAL_FILES = (*PARTITION_FILES, "*.checkpoint", "quorum-state")
+
+TRANSIENT_FILES = ("*.deleted", "*.tmp", "*.cleaned", "*.swap", "*.part")
+"""These exist only if the node stopped at a certain moment."""
+
+PARTITION_DIRECTORY = re.compile(r".+-\d+")
+ABANDONED_DIRECTORY = re.compile(r"[^.].*-\d+\.[0-9a-f]{32}-(delete|stray)")
+
+
+@dataclass(frozen=True)
+class StoredFile:
+    path: Path
+    kind: str
+    partition: str | None = None
+    """The name of its partition's directory, or None for a file of the node or its metadata journal."""
+
+
+def list_files(directory: Path) -> list[StoredFile]:
+    """Returns every file that a node may read again. Raises Failure for a file of an unknown kind."""
+    files = []
+    for entry in sorted(directory.iterdir()):
+        if entry.name == METADATA_JOURNAL:
+            files += [StoredFile(path, "journal " + _kind_in_log(path, JOURNAL_FILES)) for path in sorted(entry.iterdir())]
+        elif entry.is_dir() and PARTITION_DIRECTORY.fullmatch(entry.name):
+            files += [StoredFile(path, _kind_in_log(path, PARTITION_FILES), entry.name) for path in sorted(entry.iterdir())]
+        elif not ABANDONED_DIRECTORY.fullmatch(entry.name):
+            files.append(StoredFile(entry, _kind(entry, DIRECTORY_FILES)))
+    return files
+
+
+def _kind_in_log(path: Path, patterns: tuple[str, ...]) -> str:
+    """Recovery treats the active segment differently, so it is a separate kind."""
+    kind = _kind(path, patterns)
+    return "active *.log" if kind == "*.log" and path == max(path.parent.glob(kind)) else kind
+
+
+def _kind(path: Path, patterns: tuple[str, ...]) -> str:
+    for pattern in (*patterns, *TRANSIENT_FILES):
+        if path.match(pattern):
+            return pattern
+    raise Failure(f"the sweep does not know the file {path.parent.name}/{path.name}. Add its kind to tests/Suites/Faults/file_kinds.py")
