@@ -76,7 +76,9 @@ internal sealed class NodeParts
         var heartbeats = TimeSpan.FromMilliseconds(options.Cluster.BrokerHeartbeatIntervalMs);
         var controllerTimeout = TimeSpan.FromMilliseconds(options.Cluster.ControllerTimeoutMs);
         var retryInterval = TimeSpan.FromMilliseconds(options.Replicas.RetryIntervalMs);
-        var health = options.Cluster.IsClustered ? StartHealthReports(start, cluster) : null;
+        var disks = options.Cluster.IsClustered ? new DiskMonitor(logs, start.Time, options.Cluster.Health.SlowSyncThresholdMs) : null;
+        var health = disks is null ? null : StartHealthReports(start, cluster, disks);
+        Metrics.HealthMetrics.Declare(start.Meters, options.Node.Id, cluster, clocks, disks);
         var lifecycle = await start.StartPart(ActorProps.Of(() => new BrokerLifecycleActor(
             identity, cluster, controller, heartbeats, () => StandingOf(logs), () => !cluster.Connectivity.IsQuorumLost && HasControllers(start))
         {
@@ -195,9 +197,8 @@ internal sealed class NodeParts
         }
     }
 
-    private static HealthReporter StartHealthReports(NodeStart start, ClusterState cluster)
+    private static HealthReporter StartHealthReports(NodeStart start, ClusterState cluster, DiskMonitor disks)
     {
-        var disks = new DiskMonitor(start.Logs, start.Time, start.Options.Cluster.Health.SlowSyncThresholdMs);
         start.System.RegisterOnTermination(disks.Dispose);
         return new HealthReporter(
             start.Options.Node.Id, cluster, start.Options.Cluster.Health, () => disks.SyncLatencyMs, start.Clocks.Policy as ClusterClock);

@@ -8,7 +8,7 @@ using ActorBroker.Network;
 namespace ActorBroker.Links;
 
 /// <summary>
-/// A connection with a node that has proved who it is. <see cref="Run"/> receives on the calling thread until the connection ends. What is received lands in pooled buffers, and the payload
+/// A connection with a node that has proved who it is. <see cref="Run"/> receives until the connection ends. What is received lands in pooled buffers, and the payload
 /// of a push stays there until it is released, which gives its credit back.
 /// </summary>
 internal sealed class LinkConnection
@@ -31,6 +31,12 @@ internal sealed class LinkConnection
     private readonly long ownCredit;
     private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long payloadHeld;
+    private string? threadName;
+
+    /// <summary>The receive buffer and its undelivered range. They belong to the current receiving thread.</summary>
+    private PooledBuffer buffer = null!;
+    private int start;
+    private int end;
 
     /// <summary>Since when nothing has come; 0 while what came is handed over, which may take longer than a peer may be silent.</summary>
     private long waitingSince;
@@ -107,38 +113,42 @@ internal sealed class LinkConnection
     /// <summary>Receives until the connection ends; then it is closed and <see cref="Problem"/> says why.</summary>
     public void Run()
     {
-        var round = receiver.NewRound();
-        var buffer = pool.RentSmallest();
-        var (start, end) = (0, 0);
+        threadName = Thread.CurrentThread.Name;
+        buffer = pool.RentSmallest();
+        StartReceiving();
+        AwaitEnd();
+    }
+
+    /// <summary>Waits until <see cref="Run"/> has handed over its last message, after <see cref="Close"/>.</summary>
+    public void AwaitEnd() => ended.Task.GetAwaiter().GetResult();
+
+    /// <summary>Starts the first receiving thread, or the replacement of one that a replica has blocked on its disk.</summary>
+    private void StartReceiving() => new Thread(Receive) { IsBackground = true, Name = threadName }.UnsafeStart();
+
+    private void Receive()
+    {
+        var isReplaced = false;
         try
         {
+            var round = receiver.NewRound();
+            Action replace = StartReceiving;
             while (true)
             {
                 int needed;
                 round?.Begin();
                 try
                 {
-                    needed = HandOver(buffer, ref start, end);
+                    needed = HandOver();
                 }
                 finally
                 {
-                    round?.End();
+                    isReplaced = EndRound(round, replace);
                 }
 
-                buffer = MakeRoom(buffer, ref start, ref end, needed);
-                Volatile.Write(ref waitingSince, Stopwatch.GetTimestamp());
-                // Behind a large frame nothing is received into its buffer: it would have to be copied to the next one.
-                var received = transport.Receive(buffer.Memory[end..(needed > BufferBytes ? start + needed : buffer.Capacity)]);
-                options.Wires?.AwaitNode(Peer);
-                Volatile.Write(ref waitingSince, 0);
-                if (received == 0)
+                if (isReplaced || !ReceiveMore(needed))
                 {
-                    Close("the other end closed the connection");
                     return;
                 }
-
-                LinkMetrics.Received(received);
-                end += received;
             }
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
@@ -152,19 +162,55 @@ internal sealed class LinkConnection
         }
         finally
         {
-            buffer.Release();
-            Close("it was closed");
-            transport.Dispose();
-            ended.SetResult();
+            if (!isReplaced)
+            {
+                buffer.Release();
+                Close("it was closed");
+                transport.Dispose();
+                ended.SetResult();
+            }
         }
     }
 
-    /// <summary>Waits until <see cref="Run"/> has handed over its last message, after <see cref="Close"/>.</summary>
-    public void AwaitEnd() => ended.Task.GetAwaiter().GetResult();
+    /// <returns>Whether another thread has taken over the connection, with its buffer.</returns>
+    private bool EndRound(ILinkRound? round, Action replace)
+    {
+        var blocking = BlockingScope.Begin(replace);
+        try
+        {
+            round?.End();
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            Close($"failed to deliver a received message: {e.GetType().Name}: {e.Message}");
+        }
 
-    /// <summary>Hands over all whole frames between <paramref name="start"/> and <paramref name="end"/>.</summary>
+        return blocking.End();
+    }
+
+    /// <returns>False if the peer has closed the connection.</returns>
+    private bool ReceiveMore(int needed)
+    {
+        buffer = MakeRoom(needed);
+        Volatile.Write(ref waitingSince, Stopwatch.GetTimestamp());
+        // Behind a large frame nothing is received into its buffer: it would have to be copied to the next one.
+        var received = transport.Receive(buffer.Memory[end..(needed > BufferBytes ? start + needed : buffer.Capacity)]);
+        options.Wires?.AwaitNode(Peer);
+        Volatile.Write(ref waitingSince, 0);
+        if (received == 0)
+        {
+            Close("the other end closed the connection");
+            return false;
+        }
+
+        LinkMetrics.Received(received);
+        end += received;
+        return true;
+    }
+
+    /// <summary>Hands over all whole frames between <see cref="start"/> and <see cref="end"/>.</summary>
     /// <returns>Bytes of the frame that is not whole yet, as far as they are known.</returns>
-    private int HandOver(PooledBuffer buffer, ref int start, int end)
+    private int HandOver()
     {
         while (end - start >= OutgoingFrames.HeadBytes && !IsClosed)
         {
@@ -180,14 +226,14 @@ internal sealed class LinkConnection
                 return sizeof(int) + length;
             }
 
-            OnFrame(buffer, bytes[sizeof(int)], start + OutgoingFrames.HeadBytes, length - 1);
+            OnFrame(bytes[sizeof(int)], start + OutgoingFrames.HeadBytes, length - 1);
             start += sizeof(int) + length;
         }
 
         return OutgoingFrames.HeadBytes;
     }
 
-    private void OnFrame(PooledBuffer buffer, byte kind, int at, int length)
+    private void OnFrame(byte kind, int at, int length)
     {
         var bytes = buffer.GetSpan().Slice(at, length);
         switch (kind)
@@ -202,7 +248,7 @@ internal sealed class LinkConnection
             default:
                 var message = LinkCodec.Read(kind, bytes);
                 var payload = length - LinkCodec.FieldBytes(kind);
-                receiver.OnMessage(Peer, payload > 0 ? WithPayload(message, buffer, at + length - payload, payload) : message);
+                receiver.OnMessage(Peer, payload > 0 ? WithPayload(message, at + length - payload, payload) : message);
                 break;
         }
     }
@@ -220,7 +266,7 @@ internal sealed class LinkConnection
         }
     }
 
-    private LinkMessage WithPayload(LinkMessage message, PooledBuffer buffer, int at, int length)
+    private LinkMessage WithPayload(LinkMessage message, int at, int length)
     {
         // One frame may be larger than all credit: it is sent when there is any.
         if (Interlocked.Add(ref payloadHeld, length) - length > ownCredit)
@@ -253,7 +299,7 @@ internal sealed class LinkConnection
     }
 
     /// <summary>A buffer with room for the frame that is arriving, and with what is there of it at its front where it was moved.</summary>
-    private PooledBuffer MakeRoom(PooledBuffer buffer, ref int start, ref int end, int needed)
+    private PooledBuffer MakeRoom(int needed)
     {
         var rest = end - start;
         if (rest == 0 && buffer.IsExclusive && buffer.Capacity == BufferBytes)

@@ -59,6 +59,7 @@ public sealed partial class ReplicaManagerActor
     {
         var mirror = MirrorAssignment.From(image, partition.TopicId, assigned.Index);
         partition.TellEntity(new ReplicaActor.Assign(assigned, PartitionStates.From(image, assigned), mirror), Self);
+        partition.ExpectResignation(assigned);
     }
 
     private void OnAnnounced(Partition partition)
@@ -121,6 +122,7 @@ public sealed partial class ReplicaManagerActor
         stoppingNames.Add(partition.Id);
         partitions.Remove(partition);
         partition.TellEntity(new ReplicaActor.Delete(partition), Self);
+        partition.ExpectResignation(null);
         OnDecided(partition);
     }
 

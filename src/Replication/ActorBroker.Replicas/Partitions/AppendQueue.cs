@@ -11,6 +11,9 @@ namespace ActorBroker.Replicas.Partitions;
 internal sealed class AppendQueue(CatchUpPacer? pacer = null)
 {
     private readonly List<Append> gathered = [];
+
+    /// <summary>Guards <see cref="waits"/> against <see cref="TryFailWritten"/>, the only member that other threads call.</summary>
+    private readonly Lock gate = new();
     private readonly AppendWaits<(Append Append, Offset FirstOffset)> waits = new();
     private AppendRequest[] requests = new AppendRequest[4];
     private AppendResult[] results = new AppendResult[4];
@@ -47,6 +50,7 @@ internal sealed class AppendQueue(CatchUpPacer? pacer = null)
     /// <param name="refuse">The answer to an append that was not written.</param>
     public void Settle(in LogSafety log, Func<AppendStatus, AppendOutcome> refuse)
     {
+        using var held = gate.EnterScope();
         for (var i = 0; i < gathered.Count; i++)
         {
             settled = i + 1;
@@ -71,6 +75,7 @@ internal sealed class AppendQueue(CatchUpPacer? pacer = null)
     /// <summary>Completes an append that the caller has written, once its last offset is committed.</summary>
     public void AwaitCommit(Append append, Offset firstOffset, Offset lastOffset, in LogSafety log)
     {
+        using var held = gate.EnterScope();
         if (!waits.TryKeep((append, firstOffset), lastOffset, wantsAll: true, log))
         {
             Answer(append, firstOffset, log);
@@ -80,6 +85,7 @@ internal sealed class AppendQueue(CatchUpPacer? pacer = null)
     /// <summary>Answers who waited for the high watermark or the flush, as far as they have come.</summary>
     public void AnswerSafe(in LogSafety log)
     {
+        using var held = gate.EnterScope();
         while (waits.TryTakeSafe(log, out var safe))
         {
             Answer(safe.Append, safe.FirstOffset, log);
@@ -89,6 +95,7 @@ internal sealed class AppendQueue(CatchUpPacer? pacer = null)
     /// <summary>Answers all that wait for the high watermark.</summary>
     public void FailUnreplicated(in AppendOutcome outcome)
     {
+        using var held = gate.EnterScope();
         while (waits.TryTakeUnreplicated(out var waiting))
         {
             waiting.Append.Complete(outcome);
@@ -98,12 +105,36 @@ internal sealed class AppendQueue(CatchUpPacer? pacer = null)
     /// <summary>Answers everybody.</summary>
     public void FailAll(in AppendOutcome outcome)
     {
+        using var held = gate.EnterScope();
         while (waits.TryTake(out var waiting))
         {
             waiting.Append.Complete(outcome);
         }
 
         FailGathered(outcome);
+    }
+
+    /// <summary>Fails the written appends on behalf of a blocked replica, unless it is using the queue. Thread-safe.</summary>
+    public bool TryFailWritten(in AppendOutcome outcome)
+    {
+        if (!gate.TryEnter())
+        {
+            return false;
+        }
+
+        try
+        {
+            while (waits.TryTake(out var waiting))
+            {
+                waiting.Append.Complete(outcome);
+            }
+
+            return true;
+        }
+        finally
+        {
+            gate.Exit();
+        }
     }
 
     /// <summary>Answers those that are not written.</summary>

@@ -1,3 +1,4 @@
+using ActorBroker.Engine;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
@@ -41,9 +42,9 @@ public sealed partial class Partition
     /// <summary>The replica's actor; the only writer of the log. Nobody until it runs.</summary>
     public IActorRef Replica => standing.Replica;
 
-    public NodeId Leader => standing.Image.Leader;
+    public NodeId Leader => Image.Leader;
 
-    public LeaderEpoch LeaderEpoch => standing.Image.LeaderEpoch;
+    public LeaderEpoch LeaderEpoch => Image.LeaderEpoch;
 
     public bool HasOtherReplicas => standing.Image.Replicas.Length > 1;
 
@@ -56,10 +57,10 @@ public sealed partial class Partition
     public bool IsZstdTopic => standing.Config.CompressionType == TopicCompression.Zstd;
 
     /// <summary>Whether the replica here is open and leads the partition: it has taken the role already.</summary>
-    public bool IsServing => standing is { Phase: ReplicaPhase.Open, Role: ReplicaRole.Leader };
+    public bool IsServing => standing is { Phase: ReplicaPhase.Open, Role: ReplicaRole.Leader } current && OverdueFor(current) is null;
 
     /// <summary>Whether the controller has this node lead the partition.</summary>
-    public bool IsLeader => standing.Image.Leader == Self;
+    public bool IsLeader => Leader == Self;
 
     /// <summary>Whether it is known if the replica serves: it does, or it failed.</summary>
     public bool IsDecided => standing.Phase != ReplicaPhase.Opening;
@@ -160,9 +161,10 @@ public sealed partial class Partition
     /// <summary>What the replica is from now on. The replica's alone: nobody else may call this.</summary>
     internal void Publish(PartitionStanding next)
     {
-        if (next.Log != standing.Log)
+        if (next.Log is { } log && log != standing.Log)
         {
-            next.Log?.View.ObserveRevisions(Readable.WakeAll);
+            log.View.ObserveRevisions(Readable.WakeAll);
+            Bulkhead.Assign(next.Replica, log.Directory);
         }
 
         standing = next;

@@ -39,6 +39,7 @@ internal sealed class Replica
     {
         this.context = context;
         appends = new AppendQueue(context.Settings.Replication?.Pacer);
+        context.Partition.Appends = appends;
         writer = new AppendWriter(context, appends);
         tiering = new ReplicaTiering(context);
         upkeep = new LogUpkeep(context, tiering);

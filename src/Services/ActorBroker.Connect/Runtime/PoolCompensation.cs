@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Connect.Runtime;
 
 /// <summary>
@@ -10,7 +12,6 @@ internal sealed class PoolCompensation
     private const int MaxThreads = 32;
 
     private static readonly AsyncLocal<PoolCompensation?> Current = new(OnSwitch);
-    private static readonly Lock PoolGate = new();
 
     private readonly Lock gate = new();
     private int occupied;
@@ -39,15 +40,6 @@ internal sealed class PoolCompensation
         }
     }
 
-    private static bool TryResizePool(int change)
-    {
-        lock (PoolGate)
-        {
-            ThreadPool.GetMinThreads(out var workers, out var completions);
-            return ThreadPool.SetMinThreads(workers + change, completions);
-        }
-    }
-
     private void Count(int change)
     {
         lock (gate)
@@ -55,7 +47,7 @@ internal sealed class PoolCompensation
             // A running task keeps its peak, so that the pool is not resized at every await.
             occupied += change;
             var wanted = isClosed ? Math.Min(occupied, added) : Math.Clamp(occupied, added, MaxThreads);
-            if (wanted != added && TryResizePool(wanted - added))
+            if (wanted != added && ThreadPoolSize.TryChange(wanted - added))
             {
                 added = wanted;
             }
