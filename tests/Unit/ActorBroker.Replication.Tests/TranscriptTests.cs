@@ -106,6 +106,7 @@ public class TranscriptTests
             3: write
             3: ack s4 Written: log end 1, flushed 1
             2: truncate 1 at 0 s3
+            2: hw 0 to 3 at 1
             1: truncate to 0
             1: state s3: log [0,0) hw 0, epoch -1 ends at -1
             2: read and push to 1 from 0 after e-1, 1048576 bytes

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorBroker.Metadata;
+using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Partitions;
@@ -176,6 +177,15 @@ internal sealed class ReplicaCluster : IAsyncDisposable
         }
     }
 
+    private void Withdraw(FailReplicas command)
+    {
+        lock (gate)
+        {
+            var core = new ControllerCore(new ControllerOptions(1, 1, static (_, _) => null, static (_, _) => null));
+            Change([.. core.Decide(core.Begin(image), command, MonotonicTime.Zero).Events]);
+        }
+    }
+
     private sealed class FakeController : ReceiveActor
     {
         public FakeController(ReplicaCluster cluster)
@@ -183,7 +193,15 @@ internal sealed class ReplicaCluster : IAsyncDisposable
             Receive<AlterPartition>(command => Sender.Tell(new AlterPartitionReply(Verdict.Ok, [.. command.Partitions.Select(cluster.Decide)]), Self));
             Receive<FailReplicas>(command =>
             {
-                cluster.Fail(command.BrokerId);
+                if (command.Withdrawal is null)
+                {
+                    cluster.Fail(command.BrokerId);
+                }
+                else
+                {
+                    cluster.Withdraw(command);
+                }
+
                 Sender.Tell(new VerdictReply(Verdict.Ok), Self);
             });
         }
