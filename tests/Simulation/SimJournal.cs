@@ -7,9 +7,12 @@ namespace Simulation;
 /// <summary>A controller node's copy of the metadata journal: the acceptor and the disk that it writes to.</summary>
 public sealed class SimJournal(World world, SimNode node)
 {
+    /// <summary>The value of <see cref="ProposerOptions.RestartGraceTicks"/> in the simulation, whose tick is 50 ms.</summary>
+    public const int RestartGraceTicks = 30;
+
     private readonly List<JournalBatch> written = [];
     private readonly Dictionary<ControllerEpoch, NodeId> askers = [];
-    private Guid directory = world.NewGuid();
+    private JournalCheckpoint checkpoint = new(world.NewGuid(), default, default);
     private ControllerEpoch promised;
     private int flushed;
 
@@ -19,11 +22,20 @@ public sealed class SimJournal(World world, SimNode node)
 
     public IReadOnlyList<JournalBatch> Written => written;
 
+    private JournalOutline Outline => written.Aggregate(JournalOutline.Empty, (all, batch) => all.Append(batch));
+
     public void Start()
     {
+        if (checkpoint.HasLostBatches(promised, Outline) || checkpoint.HasLostPromise(promised, Outline))
+        {
+            world.Trace($"node {node.Id} sets its damaged journal aside");
+            Clear(JournalCheckpoint.OfReplacement(world.NewGuid()));
+        }
+
         flushed = written.Count;
-        var outline = written.Aggregate(JournalOutline.Empty, (all, batch) => all.Append(batch));
-        Acceptor = new JournalAcceptor(new JournalReplica(node.Id, directory), promised, outline);
+        var outline = Outline;
+        checkpoint = checkpoint with { Promised = promised, Synced = outline.End };
+        Acceptor = new JournalAcceptor(new JournalReplica(node.Id, checkpoint.ReplicaId), promised, outline);
     }
 
     /// <summary>The process ends. A power failure takes what was not flushed.</summary>
@@ -39,15 +51,45 @@ public sealed class SimJournal(World world, SimNode node)
     }
 
     /// <summary>Whether this is the disk that is in the node now.</summary>
-    public bool IsOnDisk(Guid directoryId) => directoryId == directory;
+    public bool IsOnDisk(Guid directoryId) => directoryId == checkpoint.ReplicaId;
 
     /// <summary>A new disk.</summary>
-    public void Lose()
+    public void Lose() => Clear(new JournalCheckpoint(world.NewGuid(), default, default));
+
+    /// <summary>Damages the journal or the promise of a node that is down. The next start has to notice it.</summary>
+    public void Damage()
     {
-        written.Clear();
-        promised = default;
-        flushed = 0;
-        directory = world.NewGuid();
+        // Mostly near the end, where the other voters may not have the batches yet.
+        var at = world.Between(world.Chance(0.7) ? Math.Max(0, written.Count - 4) : 0, written.Count);
+        switch (world.Random.Next(4))
+        {
+            case 0 or 1 when at < written.Count:
+                // A flipped bit, a zeroed range, or a lost or misdirected write: the valid batches end there.
+                written.RemoveRange(at, written.Count - at);
+                break;
+            case 2 when written.Count > 0:
+                // The last write of the promise is lost.
+                promised = new ControllerEpoch(Math.Max(0, promised.Value - 1));
+                break;
+            default:
+                written.Clear();
+                promised = default;
+                break;
+        }
+
+        flushed = Math.Min(flushed, written.Count);
+    }
+
+    /// <summary>Copies what is on disk. The returned action restores that copy while the node is down, which it cannot notice.</summary>
+    public Action TakeSnapshot()
+    {
+        var (batches, promise, stored) = (written[..flushed], promised, checkpoint);
+        return () =>
+        {
+            Clear(stored);
+            written.AddRange(batches);
+            (promised, flushed) = (promise, batches.Count);
+        };
     }
 
     public void Receive(NodeId from, JournalRequest request)
@@ -59,6 +101,12 @@ public sealed class SimJournal(World world, SimNode node)
     /// <summary>The batches from one offset to another, when this journal holds just them.</summary>
     public ImmutableArray<JournalBatch> Read(Offset from, Offset to) => [.. written.Where(batch => batch.BaseOffset >= from && batch.NextOffset <= to)];
 
+    private void Clear(JournalCheckpoint next)
+    {
+        written.Clear();
+        (promised, flushed, checkpoint) = (default, 0, next);
+    }
+
     private void Apply(ImmutableArray<AcceptorEffect> effects, NodeId? from)
     {
         foreach (var effect in effects)
@@ -67,10 +115,12 @@ public sealed class SimJournal(World world, SimNode node)
             {
                 case StorePromise promise:
                     promised = promise.Epoch;
+                    checkpoint = checkpoint with { Promised = promised };
                     break;
                 case TruncateJournal truncate:
                     written.RemoveAll(batch => batch.BaseOffset >= truncate.EndOffset);
                     flushed = Math.Min(flushed, written.Count);
+                    NoteSynced();
                     break;
                 case WriteBatches write:
                     written.AddRange(write.Batches);
@@ -98,7 +148,13 @@ public sealed class SimJournal(World world, SimNode node)
         {
             var at = written.FindLastIndex(batch => batch == last);
             flushed = Math.Max(flushed, at + 1);
+            NoteSynced();
             Apply(Acceptor!.OnFlushed(token), null);
         });
     }
+
+    private void NoteSynced() => checkpoint = checkpoint with
+    {
+        Synced = flushed == 0 ? default : new JournalPosition(written[flushed - 1].NextOffset, written[flushed - 1].Epoch),
+    };
 }

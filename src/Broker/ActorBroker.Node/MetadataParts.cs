@@ -29,16 +29,15 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Starts them, and waits until the image is as new as the controller's: for the first time that takes a majority of the controllers.</summary>
-    public static async Task<MetadataParts> StartAsync(NodeStart start, Func<ControllerCore> core, CancellationToken stop)
+    /// <param name="journal">Null on a node that is not a controller.</param>
+    public static async Task<MetadataParts> StartAsync(
+        NodeStart start, MetadataJournal? journal, Func<ControllerCore> core, CancellationToken stop)
     {
         var (options, logs) = (start.Options, start.Logs);
-        var isController = options.Node.Roles.HasFlag(NodeRoles.Controller);
         ImageFile? file = null;
-        MetadataJournal? journal = null;
         ClusterState cluster;
-        if (isController)
+        if (journal is not null)
         {
-            journal = MetadataJournal.Open(logs, options.Node.Id, start.Time);
             cluster = new ClusterState(logs.ClusterId, journal.SnapshotImage, journal.Earlier);
         }
         else
@@ -152,6 +151,6 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
 
     /// <summary>Only where there can be tokens.</summary>
     private static ImmutableArray<(Func<ControllerCommand> Command, TimeSpan Interval)> TokenSweeps(NodeStart start) => start.Options.DelegationTokens is { SecretKey: not null } tokens
-        ? [(() => new SweepTokens(start.Clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds()), TimeSpan.FromMilliseconds(Math.Min(tokens.ExpiryCheckIntervalMs, int.MaxValue)))]
+        ? [(() => new SweepTokens(start.Clocks.ExpiryNowMs), TimeSpan.FromMilliseconds(Math.Min(tokens.ExpiryCheckIntervalMs, int.MaxValue)))]
         : [];
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorBroker.Controllers;
 using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
 using ActorBroker.Membership;
@@ -43,6 +44,8 @@ internal sealed class NodeIncarnation : IDisposable
     private readonly LogManager logs;
     private readonly NodeWorkers workers;
     private readonly Func<NodeEnding> ending;
+    private readonly JournalRepair? journalRepair;
+    private MetadataJournal? journal;
     private volatile ActorSystem? actors;
 
     /// <summary>Null until the broker has registered.</summary>
@@ -71,6 +74,10 @@ internal sealed class NodeIncarnation : IDisposable
             monitoring = isMonitored
                 ? NodeMonitoring.Start(options, meters, () => status.Report, () => Parts?.Broker.Cluster, logger)
                 : null;
+            journalRepair = options.Node.Roles.HasFlag(NodeRoles.Controller)
+                ? new JournalRepair(environment.Files, options.Node.Id, hasOtherVoters: options.Cluster.Voters.Count > 1, logger)
+                : null;
+            journalRepair?.CheckFiles(options.Storage.DataDirs);
             logs = NodeStorage.Open(options, environment, metrics);
         }
         catch
@@ -184,7 +191,9 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         var isStopped = stop.IsCancellationRequested;
-        if (!isStopped && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
+        // A controller that could not replay its damaged journal starts again, and then copies it from the other voters.
+        var canRepair = journal?.Damage is not null && options.Cluster.Voters.Count > 1;
+        if (!isStopped && !canRepair && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
         {
             throw new IOException("the node's actors stopped after a failure; see the log for the cause");
         }
@@ -215,7 +224,9 @@ internal sealed class NodeIncarnation : IDisposable
 
     private async Task Serve(NodeStart start, Action ready, CancellationToken stop)
     {
-        var metadata = await MetadataParts.StartAsync(start, () => new ControllerCore(NodeParts.RulesOf(options, logs.ClusterId)), stop).ConfigureAwait(false);
+        journal = journalRepair?.Open(logs, start.Time);
+        var metadata = await MetadataParts.StartAsync(
+            start, journal, () => new ControllerCore(NodeParts.RulesOf(options, logs.ClusterId)), stop).ConfigureAwait(false);
         status.Follow(() => metadata.Cluster.Image);
         if (options.Cluster.IsClustered)
         {

@@ -26,7 +26,7 @@ public sealed partial class ControllerActor
 
     /// <summary>Batches of the journal, from memory where they are there.</summary>
     private JournalSlice Read(Offset from, Offset upTo) =>
-        recent.Read(from, upTo, JournalReplicaActor.MessageBytes) ?? setup.Journal.Read(from, upTo, JournalReplicaActor.MessageBytes);
+        recent.Read(from, upTo, JournalReplicaActor.MessageBytes) ?? setup.Journal.ReadIntact(from, upTo, JournalReplicaActor.MessageBytes);
 
     /// <summary>Nodes that follow another controller, or none, hear of this one at once: what it decides first is often who leads instead of a dead node.</summary>
     private void Announce()

@@ -12,6 +12,9 @@ public sealed class ControllerPersistence : IExtension
     internal const string Journal = "actorbroker.controller.journal";
     internal const string Snapshots = "actorbroker.controller.known-image";
 
+    /// <summary>The dispatcher of the journal's writer. Its thread is dedicated, because a sync can block indefinitely.</summary>
+    internal const string WriterDispatcher = "actorbroker.controller.writer-dispatcher";
+
     /// <summary>
     /// The plug-ins, to be added to the actor system's settings. What a starting controller waits for is a majority, for as long as that takes: no time-out of Akka's ends
     /// it. Where "infinite" is not understood, the time is as long as timers allow; when it is over, the controller begins to wait again.
@@ -33,6 +36,10 @@ public sealed class ControllerPersistence : IExtension
               reset-timeout = 1s
             }
             replay-filter.mode = off
+          }
+          writer-dispatcher {
+            type = PinnedDispatcher
+            throughput = 100
           }
           known-image {
             class = "ActorBroker.Controllers.KnownImageStore, ActorBroker.Controllers"

@@ -22,6 +22,11 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 {
     private const string ChildName = "core";
 
+    /// <summary>A controller needs its own journal to start a term. After this wait for that journal, another node takes over.</summary>
+    private const int MaxBlockedMs = 2_000;
+
+    private static readonly TimeSpan DiskCheckInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly ControllerSetup setup;
     private readonly IActorRef journal;
     private readonly QuorumSpace space;
@@ -50,6 +55,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         Receive<DeadLetter>(OnDeadLetter);
         Receive<JournalFull>(_ => OnJournalFull());
         Receive<StartAgain>(_ => Start());
+        Receive<CheckDisk>(_ => OnCheckDisk());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -60,6 +66,11 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     private sealed record StartAgain
     {
         public static StartAgain Instance { get; } = new();
+    }
+
+    private sealed record CheckDisk
+    {
+        public static CheckDisk Instance { get; } = new();
     }
 
     public static Props Create(ControllerSetup setup) => ActorProps.Of(() => new ControllerSupervisor(setup));
@@ -100,11 +111,22 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     private void Start()
     {
         controller = Context.Watch(Context.ActorOf(ControllerActor.Create(setup), ChildName));
+        Timers.StartPeriodicTimer(nameof(CheckDisk), CheckDisk.Instance, DiskCheckInterval);
+    }
+
+    private void OnCheckDisk()
+    {
+        if (!isServing && setup.Journal.BusySince is > 0 and var since && Environment.TickCount64 - since > MaxBlockedMs
+            && space.CanOthersCommit)
+        {
+            space.HandOver(log, JournalRepairTrace.HandingOver);
+        }
     }
 
     private void OnServes()
     {
         isServing = true;
+        Timers.Cancel(nameof(CheckDisk));
         servingSince = MonotonicTime.Of(setup.Time);
         foreach (var (subscriber, request) in earlySubscribers)
         {
@@ -159,7 +181,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     {
         if (space.CanOthersCommit)
         {
-            space.HandOver(log);
+            space.HandOver(log, JournalSpaceTrace.HandingOver);
         }
         else if (isServing)
         {

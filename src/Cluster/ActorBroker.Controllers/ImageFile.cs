@@ -41,10 +41,14 @@ public sealed class ImageFile
         return file;
     }
 
+    /// <summary>Returns whether <see cref="MaybeStore"/> would write the image.</summary>
+    internal bool IsDue(ClusterImage image) =>
+        image.Version != storedVersion && (storedAt is not { } last || MonotonicTime.Of(time) - last >= interval.TotalMilliseconds);
+
     /// <summary>Stores the image when it is another one and the last time is long enough ago.</summary>
     internal void MaybeStore(ClusterImage image, ILogger log)
     {
-        if (storedAt is not { } last || MonotonicTime.Of(time) - last >= interval.TotalMilliseconds)
+        if (IsDue(image))
         {
             StoreLast(image, log);
         }

@@ -17,6 +17,7 @@ namespace ActorBroker.Controllers;
 /// Messages: <see cref="Prepare"/>, <see cref="Pull"/>, <see cref="JournalAppend"/>, <see cref="SnapshotOffered"/>, <see cref="PullSnapshotPart"/> of a controller.
 /// Supervision: an I/O error stops the node; it must not acknowledge anything any more.
 /// On a full disk the actor retries the failed write every second. Until then it drops requests, which proposers resend.
+/// If a read finds damage, the actor replaces the damaged files with a snapshot of the node's image.
 /// </summary>
 public sealed class JournalReplicaActor : HandlerActor, IWithTimers
 {
@@ -83,7 +84,20 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     private sealed record SnapshotTaken(JournalPosition Position);
 
     public static Props Create(MetadataJournal journal, ClusterState cluster, SnapshotPolicy policy, TimeProvider time) =>
-        ActorProps.Of(() => new JournalReplicaActor(journal, cluster, policy, time));
+        ActorProps.Of(() => new JournalReplicaActor(journal, cluster, policy, time)).WithDispatcher(ControllerPersistence.WriterDispatcher);
+
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        journal.BusySince = Environment.TickCount64;
+        try
+        {
+            return base.AroundReceive(receive, message);
+        }
+        finally
+        {
+            journal.BusySince = 0;
+        }
+    }
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Maintain), Maintain.Instance, MaintenanceInterval);
 
@@ -130,6 +144,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
 
     private void Run(ImmutableArray<AcceptorEffect> effects, IActorRef replyTo, ReadOnlyMemory<byte> bytes)
     {
+        journal.Outline = acceptor.Outline;
         foreach (var effect in effects)
         {
             pending.Enqueue((effect, replyTo, bytes));
@@ -192,7 +207,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
                 replyTo.Tell(reply.Reply, Self);
                 break;
             case ReadForPull pull:
-                var slice = journal.Read(pull.Request.From.Offset, acceptor.Outline.EndOffset, MessageBytes);
+                var slice = journal.ReadIntact(pull.Request.From.Offset, acceptor.Outline.EndOffset, MessageBytes);
                 replyTo.Tell(new JournalPulled(acceptor.Self, pull.Request.Epoch, pull.Request.From, slice.Bytes), Self);
                 break;
         }
@@ -281,6 +296,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
             var (_, voters) = MetadataSnapshot.Decode(download.Bytes.Span, download.Snapshot);
             if (offer.Epoch >= acceptor.Promised && offer.Snapshot.Offset > acceptor.Outline.Start.Offset)
             {
+                journal.RewindCheckpoint(offer.Snapshot);
                 journal.StoreSnapshot(offer.Snapshot, voters, download.Bytes.Span);
             }
 
@@ -300,6 +316,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     {
         journal.Space.Maintain();
         RunPending();
+        journal.SyncCheckpoint();
         snapshotBackoff = Math.Max(0, snapshotBackoff - 1);
         if (pending.Count > 0 || snapshotBackoff > 0)
         {
@@ -308,8 +325,16 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
 
         var image = cluster.Image;
         var applied = new Offset(image.Version);
-        if (isTakingSnapshot || applied > acceptor.Committed || applied <= acceptor.Outline.Start.Offset
-            || !policy.IsDue(acceptor.Outline, journal.BytesSinceSnapshot, applied))
+        if (isTakingSnapshot || applied > acceptor.Committed || applied < acceptor.Outline.Start.Offset || applied == Offset.Zero)
+        {
+            return;
+        }
+
+        if (journal.Damage is { } damage)
+        {
+            JournalRepairTrace.Replacing(log, damage.Path, damage.Reason);
+        }
+        else if (!policy.IsDue(acceptor.Outline, journal.BytesSinceSnapshot, applied))
         {
             return;
         }
@@ -319,12 +344,16 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
             .PipeTo(Self, success: position => new SnapshotTaken(position), failure: error => new Status.Failure(error));
     }
 
-    private Task<JournalPosition> TakeSnapshot(ClusterImage image, JournalPosition position, VoterSet? voters) => Task.Run(() =>
-    {
-        var bytes = MetadataSnapshot.Encode(image, position, voters, time.GetUtcNow().ToUnixTimeMilliseconds());
-        journal.StoreSnapshot(position, voters, bytes);
-        return position;
-    });
+    private Task<JournalPosition> TakeSnapshot(ClusterImage image, JournalPosition position, VoterSet? voters) => Task.Factory.StartNew(
+        () =>
+        {
+            var bytes = MetadataSnapshot.Encode(image, position, voters, time.GetUtcNow().ToUnixTimeMilliseconds());
+            journal.StoreSnapshot(position, voters, bytes);
+            return position;
+        },
+        CancellationToken.None,
+        TaskCreationOptions.LongRunning,
+        TaskScheduler.Default);
 
     private void OnSnapshotFailed(Exception cause)
     {
@@ -340,6 +369,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     private void OnTaken(SnapshotTaken taken)
     {
         isTakingSnapshot = false;
+        journal.Damage = null;
         ControllerTrace.SnapshotStored(log, taken.Position);
         Run(acceptor.OnSnapshotStored(taken.Position), ActorRefs.Nobody, default);
     }

@@ -24,8 +24,10 @@ public sealed class MetadataJournal
 {
     private readonly PartitionLog log;
     private readonly TimeProvider time;
+    private readonly JournalCheckpointFile checkpointFile;
+    private JournalCheckpoint checkpoint;
+    private bool isCheckpointSynced = true;
     private StoredSnapshot? snapshot;
-    private JournalOutline outline = JournalOutline.Empty;
     private bool isFresh;
 
     private MetadataJournal(LogManager logs, PartitionLog log, NodeId node, TimeProvider time, EarlierReplicas earlier)
@@ -34,7 +36,10 @@ public sealed class MetadataJournal
         this.time = time;
         Earlier = earlier;
         Space = new JournalSpace(logs, log);
-        Self = new JournalReplica(node, log.Directory.Id.Value);
+        checkpointFile = new JournalCheckpointFile(Files, log.Directory.Path, log.Directory.Id.Value);
+        QuorumStateFile.TryRead(Files, log.DirectoryPath, out var votedAs);
+        checkpoint = checkpointFile.Read() ?? new(ReplacementId.Matches(votedAs) ? votedAs : log.Directory.Id.Value, default, default);
+        Self = new JournalReplica(node, checkpoint.ReplicaId);
     }
 
     /// <summary>Where the journal lives.</summary>
@@ -46,7 +51,7 @@ public sealed class MetadataJournal
         SegmentBytes = 256 << 20, SegmentMs = long.MaxValue, RetentionMs = -1, UsesReserve = true, FileDeleteDelayMs = 0,
     };
 
-    /// <summary>This replica: the node, and the id of the log directory that the journal is in.</summary>
+    /// <summary>This replica: the node, and the id of the journal's log directory, or a new id after a repair.</summary>
     public JournalReplica Self { get; }
 
     /// <summary>The promise at the opening.</summary>
@@ -66,6 +71,15 @@ public sealed class MetadataJournal
 
     internal JournalSpace Space { get; }
 
+    /// <summary>Gets or sets what the journal holds or is about to hold. The writer sets it; any thread may read it.</summary>
+    internal JournalOutline Outline { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = JournalOutline.Empty;
+
+    /// <summary>Gets or sets the damage that a read has found, until a snapshot replaces it. Any thread.</summary>
+    internal JournalDamage? Damage { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Gets or sets the <see cref="Environment.TickCount64"/> at which the writer took its current message; 0 while idle.</summary>
+    internal long BusySince { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     private IFileSystem Files => log.Directory.FileSystem;
 
     /// <summary>A snapshot on disk.</summary>
@@ -80,7 +94,7 @@ public sealed class MetadataJournal
         }
 
         isFresh = false;
-        return (Promised, outline);
+        return (Promised, Outline);
     }
 
     /// <summary>Opens this node's journal.</summary>
@@ -100,41 +114,69 @@ public sealed class MetadataJournal
         }
     }
 
+    /// <summary>Returns whether a batch shows that the log is not the one that the snapshot was taken from.</summary>
+    internal static bool IsReplacedBy(JournalPosition snapshot, JournalBatch batch) =>
+        batch.BaseOffset < snapshot.Offset && batch.NextOffset >= snapshot.Offset && new JournalPosition(batch.NextOffset, batch.Epoch) != snapshot;
+
     /// <summary>Batches from an offset on, as many whole ones as fit, at least one when there is one. Empty at the end, and for what is not there (any more).
     /// Any thread.</summary>
     /// <exception cref="IOException">They cannot be read.</exception>
     internal JournalSlice Read(Offset from, Offset upTo, int maxBytes)
     {
-        var view = log.View;
-        var read = view.Read(from, maxBytes, Offset.Min(upTo, view.LogEndOffset), atLeastOneBatch: true);
+        var expected = Outline;
+        var slice = ReadLog(from, upTo, maxBytes);
+        var next = slice.Batches.IsEmpty ? from : slice.Batches[0].BaseOffset;
+        foreach (var batch in slice.Batches)
+        {
+            // No checksum covers offsets and epochs. The writer may have changed the journal during the read.
+            if (batch.BaseOffset != next || batch.NextOffset <= from || slice.Batches[0].BaseOffset > from
+                || (batch.NextOffset > expected.Start.Offset && !expected.Contains(batch) && !Outline.Contains(batch)))
+            {
+                throw Damaged(log.DirectoryPath, $"the batch after offset {Offset.Max(from, next)} has a wrong offset or epoch");
+            }
+
+            next = batch.NextOffset;
+        }
+
+        return slice;
+    }
+
+    /// <summary>Like <see cref="Read"/>, but returns nothing if the batches are damaged. A snapshot soon replaces them.</summary>
+    internal JournalSlice ReadIntact(Offset from, Offset upTo, int maxBytes)
+    {
         try
         {
-            if (read.Status == ReadStatus.Corrupt)
-            {
-                throw new IOException($"the metadata journal in {log.DirectoryPath} cannot be read at offset {from}");
-            }
-
-            if (read.Status != ReadStatus.Ok || read.Slice.IsEmpty)
-            {
-                return JournalSlice.Empty;
-            }
-
-            var bytes = read.Slice.ToArray();
-            return new JournalSlice(JournalRecords.Parse(bytes), bytes);
+            return Read(from, upTo, maxBytes);
         }
-        finally
+        catch (JournalDamagedException)
         {
-            if (read.Status == ReadStatus.Ok)
-            {
-                read.Slice.Release();
-            }
+            return JournalSlice.Empty;
         }
     }
 
     /// <summary>The file of the newest snapshot. Any thread.</summary>
-    internal byte[] LoadSnapshot(JournalPosition position) => MetadataSnapshot.Load(Files, log.DirectoryPath, position);
+    /// <exception cref="IOException">The file is missing or damaged, or cannot be read.</exception>
+    internal byte[] LoadSnapshot(JournalPosition position)
+    {
+        try
+        {
+            var bytes = MetadataSnapshot.Load(Files, log.DirectoryPath, position);
+            MetadataSnapshot.Verify(bytes, position);
+            return bytes;
+        }
+        catch (Exception e) when (e is InvalidDataException or FileNotFoundException)
+        {
+            var found = new JournalDamage(Path.Combine(log.DirectoryPath, MetadataSnapshot.FileName(position)), e.Message);
+            // A newer snapshot may have replaced the file.
+            throw Snapshot?.Position == position ? Damaged(found.Path, found.Reason) : new JournalDamagedException(found);
+        }
+    }
 
-    internal void StorePromise(ControllerEpoch epoch, NodeId proposer) => QuorumStateFile.Write(Files, log.DirectoryPath, epoch, proposer, Self);
+    internal void StorePromise(ControllerEpoch epoch, NodeId proposer)
+    {
+        QuorumStateFile.Write(Files, log.DirectoryPath, epoch, proposer, Self);
+        StoreCheckpoint(checkpoint with { Promised = epoch }, sync: false);
+    }
 
     /// <summary>Writes batches at the end, not yet durably.</summary>
     internal void Write(ReadOnlyMemory<byte> batches)
@@ -153,9 +195,39 @@ public sealed class MetadataJournal
         Space.Replenish();
     }
 
-    internal void Flush() => log.Flush();
+    /// <summary>Syncs the log, and records its end in the checkpoint before anything is acknowledged.</summary>
+    internal void Flush()
+    {
+        log.Flush();
+        if (!Space.IsExhausted && log.View.LogEndOffset == Outline.EndOffset)
+        {
+            StoreCheckpoint(checkpoint with { Synced = Outline.End }, sync: false);
+        }
+    }
 
-    internal void Truncate(Offset end) => log.TruncateTo(end);
+    /// <summary>Syncs the checkpoint if it has changed. Acknowledgements do not wait for this.</summary>
+    internal void SyncCheckpoint()
+    {
+        if (!isCheckpointSynced)
+        {
+            StoreCheckpoint(checkpoint, sync: true);
+        }
+    }
+
+    /// <summary>Durably moves the checkpoint back, before uncommitted batches after the position are dropped.</summary>
+    internal void RewindCheckpoint(JournalPosition position)
+    {
+        if (checkpoint.Synced.Offset > position.Offset)
+        {
+            StoreCheckpoint(checkpoint with { Synced = position }, sync: true);
+        }
+    }
+
+    internal void Truncate(Offset end)
+    {
+        RewindCheckpoint(Outline.PositionAt(end));
+        log.TruncateTo(end);
+    }
 
     /// <summary>Moves the high watermark, which tools read, and below which segments may go.</summary>
     internal void SetCommitted(Offset committed) => log.SetHighWatermark(committed);
@@ -212,7 +284,8 @@ public sealed class MetadataJournal
 
     private void Open()
     {
-        Promised = QuorumStateFile.Read(Files, log.DirectoryPath);
+        Promised = QuorumStateFile.TryRead(Files, log.DirectoryPath)
+            ?? throw Damaged(Path.Combine(log.DirectoryPath, QuorumStateFile.Name), "it is not valid JSON with an epoch");
         foreach (var position in MetadataSnapshot.Find(Files, log.DirectoryPath).Take(1))
         {
             (SnapshotImage, var voters) = MetadataSnapshot.Decode(LoadSnapshot(position), position);
@@ -223,8 +296,8 @@ public sealed class MetadataJournal
         var start = snapshot is null ? JournalOutline.Empty : JournalOutline.OfSnapshot(snapshot.Position, snapshot.Voters);
         if (log.View.LogStartOffset > start.Start.Offset)
         {
-            throw new InvalidDataException(
-                $"its records start at offset {log.View.LogStartOffset}, and no snapshot covers the earlier offsets");
+            throw Damaged(
+                log.DirectoryPath, $"its records start at offset {log.View.LogStartOffset}, and no snapshot covers the earlier offsets");
         }
 
         if (log.View.LogEndOffset < start.Start.Offset || !ContinuesFrom(start.Start))
@@ -233,33 +306,97 @@ public sealed class MetadataJournal
             log.TruncateFullyAndStartAt(start.Start.Offset);
         }
 
-        outline = Scan(start);
-        Earlier.EndOwn(outline.EndOffset.Value);
-        Promised = ControllerEpoch.Max(Promised, outline.LastEpoch);
+        Outline = Scan(start);
+        if (checkpoint.HasLostBatches(Promised, Outline))
+        {
+            throw Damaged(log.DirectoryPath, $"it was synced up to {checkpoint.Synced}, but ends at {Outline.End}");
+        }
+
+        // The acceptor acknowledges what it finds, including batches that the last process wrote and did not sync.
+        if (log.RecoveryPoint < log.View.LogEndOffset)
+        {
+            log.Flush();
+        }
+
+        if (checkpoint with { Promised = Promised, Synced = Outline.End } is var current && current != checkpoint)
+        {
+            StoreCheckpoint(current, sync: false);
+        }
+
+        Earlier.EndOwn(Outline.EndOffset.Value);
+        Promised = ControllerEpoch.Max(Promised, Outline.LastEpoch);
         isFresh = true;
     }
 
     /// <summary>Whether the log's records before the snapshot's end are those that the snapshot holds.</summary>
-    private bool ContinuesFrom(JournalPosition position) =>
-        log.View.LogStartOffset >= position.Offset || log.View.LeaderEpochs.EpochOf(position.Offset - 1).Value == position.Epoch.Value;
+    private bool ContinuesFrom(JournalPosition position) => log.View.LogStartOffset >= position.Offset
+        || !ReadLog(position.Offset - 1, log.View.LogEndOffset, maxBytes: 1).Batches.Any(batch => IsReplacedBy(position, batch));
+
+    private JournalSlice ReadLog(Offset from, Offset upTo, int maxBytes)
+    {
+        var view = log.View;
+        var read = view.Read(from, maxBytes, Offset.Min(upTo, view.LogEndOffset), atLeastOneBatch: true);
+        try
+        {
+            if (read.Status == ReadStatus.Corrupt)
+            {
+                throw Damaged(log.DirectoryPath, $"it cannot be read at offset {from}");
+            }
+
+            if (read.Status != ReadStatus.Ok || from >= Offset.Min(upTo, view.LogEndOffset))
+            {
+                return JournalSlice.Empty;
+            }
+
+            // The journal has no gaps, and callers read up to the end of a batch.
+            var bytes = read.Slice.IsEmpty ? throw Damaged(log.DirectoryPath, $"it has no batch at offset {from}") : read.Slice.ToArray();
+            return new JournalSlice(JournalRecords.Parse(bytes), bytes);
+        }
+        catch (InvalidDataException e)
+        {
+            throw Damaged(log.DirectoryPath, $"reading from offset {from} failed: {e.Message}");
+        }
+        finally
+        {
+            if (read.Status == ReadStatus.Ok)
+            {
+                read.Slice.Release();
+            }
+        }
+    }
+
+    private JournalDamagedException Damaged(string path, string reason) => new(Damage = new JournalDamage(path, reason));
+
+    private void StoreCheckpoint(JournalCheckpoint next, bool sync)
+    {
+        try
+        {
+            checkpointFile.Write(next, sync);
+            (checkpoint, isCheckpointSynced) = (next, sync);
+        }
+        catch (DiskFullException) when (next.Synced.Offset >= checkpoint.Synced.Offset)
+        {
+            // The stored checkpoint is still a lower bound.
+        }
+    }
 
     private JournalOutline Scan(JournalOutline scanned)
     {
         const int readBytes = 1 << 20;
-        while (Read(scanned.EndOffset, log.View.LogEndOffset, readBytes) is { Batches.IsEmpty: false } slice)
+        while (ReadLog(scanned.EndOffset, log.View.LogEndOffset, readBytes) is { Batches.IsEmpty: false } slice)
         {
             MaybeNote(slice, scanned.EndOffset);
-            foreach (var batch in slice.Batches.Where(batch => batch.BaseOffset >= scanned.EndOffset))
+            foreach (var batch in slice.Batches)
             {
                 scanned = batch.BaseOffset == scanned.EndOffset && batch.Epoch >= scanned.LastEpoch
                     ? scanned.Append(batch)
-                    : throw new InvalidDataException($"batch {batch} does not follow {scanned.End}");
+                    : throw Damaged(log.DirectoryPath, $"batch {batch} does not follow {scanned.End}");
             }
         }
 
         return scanned.EndOffset == log.View.LogEndOffset
             ? scanned
-            : throw new InvalidDataException($"its records end at {log.View.LogEndOffset}, but can be read only up to {scanned.EndOffset}");
+            : throw Damaged(log.DirectoryPath, $"its records end at {log.View.LogEndOffset}, but can be read only up to {scanned.EndOffset}");
     }
 
     private void MaybeNote(ClusterImage image)

@@ -31,6 +31,7 @@ public sealed class MetadataSubscriberActor : HandlerActor, IWithTimers
     private readonly ImageFile? file;
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly List<IActorRef> waiting = [];
+    private Task storing = Task.CompletedTask;
     private bool isSynced;
     private bool wasHeard;
     private (SnapshotOffered Offer, SnapshotDownload Download)? incoming;
@@ -79,7 +80,11 @@ public sealed class MetadataSubscriberActor : HandlerActor, IWithTimers
         OnTick();
     }
 
-    protected override void PostStop() => file?.StoreLast(cluster.Image, log);
+    protected override void PostStop()
+    {
+        storing.Wait();
+        file?.StoreLast(cluster.Image, log);
+    }
 
     private void OnTick()
     {
@@ -89,8 +94,18 @@ public sealed class MetadataSubscriberActor : HandlerActor, IWithTimers
         }
 
         wasHeard = false;
-        file?.MaybeStore(cluster.Image, log);
+        StoreInBackground(cluster.Image);
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, isSynced ? SubscribeInterval : FirstInterval);
+    }
+
+    /// <summary>Uses a dedicated thread, because a node with a hung disk must still learn that it has lost its leaderships.</summary>
+    private void StoreInBackground(ClusterImage image)
+    {
+        if (file is not null && storing.IsCompleted && file.IsDue(image))
+        {
+            storing = Task.Factory.StartNew(
+                () => file.MaybeStore(image, log), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
     }
 
     /// <param name="to">Whoever sends metadata knows best that it is the controller; the proxy may still look for it.</param>

@@ -21,6 +21,13 @@ public sealed partial class QuorumJournal
 
     private const long MaxSnapshotBytes = 1L << 31;
 
+    /// <summary>A replica that has not responded for this many ticks gets no batches, which would pile up behind a hung disk.</summary>
+    private const int UnresponsiveTicks = 40;
+
+    /// <summary>How long an election waits for the remaining voters if its majority depends on one that has just started.</summary>
+    private static readonly TimeSpan RestartGrace = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<NodeId, long> replyTicks = [];
     private readonly RecentBatches recent = new(RecentBytes);
     private readonly Dictionary<NodeId, long> snapshotsSentTick = [];
     private readonly Dictionary<NodeId, LargeBatchBackoff> backoffs = [];
@@ -39,7 +46,9 @@ public sealed partial class QuorumJournal
     {
         highestSeen = seen;
         backoffs.Clear();
-        return new(new ProposerOptions(setup.Node, [.. setup.Journals.Keys.Order()]), Guid.NewGuid(), seen);
+        replyTicks.Clear();
+        var graceTicks = (int)Math.Ceiling(RestartGrace / setup.Tick);
+        return new(new ProposerOptions(setup.Node, [.. setup.Journals.Keys.Order()]) { RestartGraceTicks = graceTicks }, Guid.NewGuid(), seen);
     }
 
     private void OnTick()
@@ -53,6 +62,10 @@ public sealed partial class QuorumJournal
         if (Tick % AwaitingAgainTicks == AwaitingTicks && proposer.Awaited is { Missing.IsEmpty: false } awaited)
         {
             ControllerTrace.AwaitsControllers(log, Text(awaited));
+        }
+        else if (Tick % AwaitingAgainTicks == AwaitingTicks && proposer.BlockingReplacements.Any())
+        {
+            JournalRepairTrace.NoIntactMajority(log, string.Join(", ", proposer.BlockingReplacements));
         }
 
         foreach (var (node, _) in snapshotsSentTick.Where(sent => Tick - sent.Value > SnapshotSilentTicks).ToList())
@@ -146,6 +159,7 @@ public sealed partial class QuorumJournal
     /// <summary>A replica that rejects a batch no longer has it in flight.</summary>
     private void OnReply(JournalReply reply)
     {
+        replyTicks[reply.From.Node] = Tick;
         if (reply is Mismatch)
         {
             backoffs.Remove(reply.From.Node);
@@ -157,7 +171,7 @@ public sealed partial class QuorumJournal
     private void Send(SendBatches send)
     {
         var bytes = ReadOnlyMemory<byte>.Empty;
-        if (send.UpTo > send.Previous.Offset)
+        if (send.UpTo > send.Previous.Offset && Tick - replyTicks.GetValueOrDefault(send.To, Tick) < UnresponsiveTicks)
         {
             if (!backoffs.TryGetValue(send.To, out var backoff))
             {
@@ -170,7 +184,7 @@ public sealed partial class QuorumJournal
             }
 
             var slice = recent.Read(send.Previous.Offset, send.UpTo, JournalReplicaActor.MessageBytes)
-                ?? setup.Journal.Read(send.Previous.Offset, send.UpTo, JournalReplicaActor.MessageBytes);
+                ?? setup.Journal.ReadIntact(send.Previous.Offset, send.UpTo, JournalReplicaActor.MessageBytes);
             if (slice.Batches.IsEmpty || slice.Batches[0].BaseOffset != send.Previous.Offset)
             {
                 return;

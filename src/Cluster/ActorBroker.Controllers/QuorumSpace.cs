@@ -21,12 +21,13 @@ internal sealed class QuorumSpace(ControllerSetup setup, ActorSystem system)
     /// Moves the controller to another node. The singleton runs on the oldest member, so this node leaves the cluster and
     /// rejoins as the youngest.
     /// </summary>
-    public void HandOver(ILogger log)
+    /// <param name="trace">Logs the reason, given the log directory.</param>
+    public void HandOver(ILogger log, Action<ILogger, string> trace)
     {
         if (!isHandingOver && system.HasExtension<Cluster>())
         {
             isHandingOver = true;
-            JournalSpaceTrace.HandingOver(log, setup.Journal.Space.Directory);
+            trace(log, setup.Journal.Space.Directory);
             var cluster = Cluster.Get(system);
             cluster.Down(cluster.SelfAddress);
         }

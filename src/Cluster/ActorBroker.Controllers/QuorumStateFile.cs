@@ -20,29 +20,32 @@ internal static class QuorumStateFile
     private const string VotedDirectoryId = "votedDirectoryId";
     private const string DataVersion = "data_version";
 
-    /// <summary>The promised epoch; <see cref="ControllerEpoch.None"/> when none was ever given.</summary>
-    /// <exception cref="InvalidDataException">The file is damaged: the promise is unknown, and the replica must not take part.</exception>
-    public static ControllerEpoch Read(IFileSystem files, string directory)
+    /// <summary>Returns the promised epoch, <see cref="ControllerEpoch.None"/> without a file, or null if the file is damaged.</summary>
+    public static ControllerEpoch? TryRead(IFileSystem files, string directory) => TryRead(files, directory, out _);
+
+    /// <inheritdoc cref="TryRead(IFileSystem, string)"/>
+    /// <param name="replicaId">The id of the replica that gave the promise; empty if unknown.</param>
+    public static ControllerEpoch? TryRead(IFileSystem files, string directory, out Guid replicaId)
     {
-        var path = Path.Combine(directory, Name);
-        if (!files.FileExists(path))
+        replicaId = Guid.Empty;
+        if (AtomicFile.TryRead(files, Path.Combine(directory, Name)) is not { } bytes)
         {
             return ControllerEpoch.None;
         }
 
         try
         {
-            using var file = files.Open(path, FileOpenMode.Existing);
-            var bytes = new byte[checked((int)file.Length)];
-            file.Read(bytes, 0);
             using var json = JsonDocument.Parse(bytes);
+            if (json.RootElement.TryGetProperty(VotedDirectoryId, out var text) && TopicId.TryParse(text.GetString() ?? "", out var id))
+            {
+                replicaId = id.Value;
+            }
+
             return new ControllerEpoch(json.RootElement.GetProperty(LeaderEpoch).GetInt32());
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new InvalidDataException(
-                $"{path} is damaged: {e.Message}. Without it, this node cannot recover its quorum votes; remove the node's "
-                + $"metadata directory so that it rejoins with an empty one", e);
+            return null;
         }
     }
 

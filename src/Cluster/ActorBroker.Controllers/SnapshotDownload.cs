@@ -77,17 +77,13 @@ internal sealed class SnapshotServer(MetadataJournal journal)
 
     public SnapshotPart Answer(PullSnapshotPart request)
     {
-        if (journal.Snapshot is not { } newest || (request.Snapshot != JournalPosition.Beginning && request.Snapshot != newest.Position))
+        if (journal.Snapshot is not { } newest || (request.Snapshot != JournalPosition.Beginning && request.Snapshot != newest.Position)
+            || TryLoad(newest.Position) is not { } bytes)
         {
             return new SnapshotPart(request.Snapshot, 0, request.At, default);
         }
 
-        if (loaded?.Position != newest.Position)
-        {
-            loaded = (newest.Position, journal.LoadSnapshot(newest.Position));
-        }
-
-        var part = SnapshotDownload.Cut(newest.Position, loaded.Value.Bytes, request.At);
+        var part = SnapshotDownload.Cut(newest.Position, bytes, request.At);
         if (request.At + part.Bytes.Length >= part.Size)
         {
             loaded = null;
@@ -97,18 +93,24 @@ internal sealed class SnapshotServer(MetadataJournal journal)
     }
 
     /// <summary>The newest snapshot's name and size; null when there is none.</summary>
-    public (JournalPosition Position, long Size)? Newest()
+    public (JournalPosition Position, long Size)? Newest() =>
+        journal.Snapshot is { } newest && TryLoad(newest.Position) is { } bytes ? (newest.Position, bytes.Length) : null;
+
+    /// <summary>Returns null for a damaged file, which the journal's writer then replaces.</summary>
+    private byte[]? TryLoad(JournalPosition position)
     {
-        if (journal.Snapshot is not { } newest)
+        try
+        {
+            if (loaded?.Position != position)
+            {
+                loaded = (position, journal.LoadSnapshot(position));
+            }
+
+            return loaded.Value.Bytes;
+        }
+        catch (JournalDamagedException)
         {
             return null;
         }
-
-        if (loaded?.Position != newest.Position)
-        {
-            loaded = (newest.Position, journal.LoadSnapshot(newest.Position));
-        }
-
-        return (newest.Position, loaded.Value.Bytes.Length);
     }
 }

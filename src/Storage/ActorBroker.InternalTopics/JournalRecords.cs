@@ -80,7 +80,8 @@ public static class JournalRecords
         {
             if (!entry.TryGetBatch(out var batch, out var problem) || !batch.IsCrcValid)
             {
-                throw new InvalidDataException($"a batch of the metadata journal is damaged at byte {read}: {problem}");
+                var reason = problem == BatchProblem.None ? "its checksum is wrong" : problem.ToString();
+                throw new InvalidDataException($"a batch of the metadata journal is damaged at byte {read}: {reason}");
             }
 
             batches.Add(Describe(batch));
@@ -167,7 +168,7 @@ public static class JournalRecords
         }
     }
 
-    private static JournalBatch Describe(RecordBatchView batch)
+    internal static JournalBatch Describe(RecordBatchView batch)
     {
         var kind = JournalBatchKind.Events;
         VoterSet? voters = null;

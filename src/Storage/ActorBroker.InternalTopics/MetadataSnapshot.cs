@@ -80,15 +80,26 @@ public static class MetadataSnapshot
     /// <exception cref="InvalidDataException">The file is damaged or cut, or this version cannot read it.</exception>
     public static (ClusterImage Image, VoterSet? Voters) Decode(ReadOnlySpan<byte> bytes, JournalPosition position)
     {
-        var voters = JournalRecords.Parse(bytes).LastOrDefault(batch => batch.Voters is not null)?.Voters;
+        var voters = Verify(bytes, position);
+        var image = ClusterImage.Empty;
+        JournalRecords.ReadEvents(bytes, Offset.Zero, (offset, change) => image = Apply(image, change, offset));
+        return (image with { Version = position.Offset.Value }, voters);
+    }
+
+    /// <summary>Checks that a snapshot is complete and undamaged, without decoding its events. Returns its voters.</summary>
+    /// <exception cref="InvalidDataException">The file is damaged or truncated.</exception>
+    internal static VoterSet? Verify(ReadOnlySpan<byte> bytes, JournalPosition position)
+    {
+        var batches = JournalRecords.Parse(bytes);
         if (!JournalRecords.IsWholeSnapshot(bytes))
         {
             throw new InvalidDataException($"snapshot {FileName(position)} is missing its header or footer");
         }
 
-        var image = ClusterImage.Empty;
-        JournalRecords.ReadEvents(bytes, Offset.Zero, (offset, change) => image = Apply(image, change, offset));
-        return (image with { Version = position.Offset.Value }, voters);
+        // No checksum covers a base offset, and a negative one would hide the batch's events.
+        return batches.Any(batch => batch.BaseOffset < Offset.Zero || batch.NextOffset < batch.BaseOffset)
+            ? throw new InvalidDataException($"snapshot {FileName(position)} has a batch with an invalid offset")
+            : batches.LastOrDefault(batch => batch.Voters is not null)?.Voters;
     }
 
     /// <summary>Stores a snapshot durably.</summary>

@@ -69,6 +69,9 @@ public sealed class JournalAcceptor(JournalReplica self, ControllerEpoch promise
     /// <summary>Whom the promise was given to. Unknown after a restart: then nobody is promised this epoch again.</summary>
     private ProposerId? proposer;
 
+    /// <summary>Whether a controller has found this journal complete since the start. It may have been restored from an old copy.</summary>
+    private bool isConfirmed;
+
     private long writtenToken;
     private long flushedToken;
 
@@ -143,7 +146,7 @@ public sealed class JournalAcceptor(JournalReplica self, ControllerEpoch promise
         var effects = ImmutableArray.CreateBuilder<AcceptorEffect>(2);
         MaybePromise(prepare.Epoch, prepare.Proposer.Node, effects);
         proposer = prepare.Proposer;
-        effects.Add(new ReplyToProposer(new Promise(self, prepare.Epoch, Outline, Committed)));
+        effects.Add(new ReplyToProposer(new Promise(self, prepare.Epoch, Outline, isConfirmed ? Committed : Offset.Zero)));
         return effects.ToImmutable();
     }
 
@@ -175,6 +178,7 @@ public sealed class JournalAcceptor(JournalReplica self, ControllerEpoch promise
 
         // Only what this proposer has vouched for is known to be what was decided.
         Committed = Offset.Max(Committed, Offset.Min(append.Committed, append.EndOffset));
+        isConfirmed |= append.EndOffset >= append.Committed && Outline.PositionAt(append.EndOffset).Epoch == append.Epoch;
         Acknowledge(append.Epoch, append.EndOffset, effects);
         return effects.ToImmutable();
     }

@@ -10,6 +10,9 @@ public sealed partial class JournalProposer
     private long askedAtTick;
     private long adoptingSinceTick;
 
+    /// <summary>When a majority had promised this epoch; null before that.</summary>
+    private long? electedAtTick;
+
     /// <summary>The promise whose journal is adopted.</summary>
     private Promise? best;
 
@@ -19,12 +22,16 @@ public sealed partial class JournalProposer
     /// <summary>Whom it waits for before it can serve; null when enough have promised.</summary>
     public AwaitedPromises? Awaited => Phase == ProposerPhase.Preparing ? promises.Awaited : null;
 
+    /// <summary>Gets the nodes whose damaged journals keep the proposer from being elected although all members have promised.</summary>
+    internal IEnumerable<NodeId> BlockingReplacements => Awaited is { Missing.IsEmpty: true } ? promises.Replacements() : [];
+
     private void PrepareNext()
     {
         Phase = ProposerPhase.Preparing;
         highestSeen = Epoch = ControllerEpoch.Max(highestSeen, Epoch).Next;
         attempts++;
         retryAtTick = long.MaxValue;
+        electedAtTick = null;
         promises.Clear();
         best = null;
         pulledJournal = null;
@@ -51,7 +58,8 @@ public sealed partial class JournalProposer
         {
             PrepareNext();
         }
-        else if (retryAtTick == long.MaxValue && term.Tick - askedAtTick >= options.ResendTicks)
+        else if (retryAtTick == long.MaxValue && !TryBeginAdopting()
+            && (electedAtTick is not null || term.Tick - askedAtTick >= options.ResendTicks))
         {
             AskForPromises();
         }
@@ -75,10 +83,28 @@ public sealed partial class JournalProposer
         }
 
         promises.Add(promise);
-        if (Phase == ProposerPhase.Preparing && retryAtTick == long.MaxValue && promises.FindAdoptable() is { } newest)
+        if (Phase == ProposerPhase.Preparing && retryAtTick == long.MaxValue)
         {
-            BeginAdopting(newest);
+            TryBeginAdopting();
         }
+    }
+
+    private bool TryBeginAdopting()
+    {
+        if (promises.FindAdoptable() is not { } newest)
+        {
+            return false;
+        }
+
+        // If a voter was restored from an old copy, only a voter outside this majority may still have a committed batch.
+        electedAtTick ??= term.Tick;
+        if (!promises.IsConclusive(newest) && term.Tick - electedAtTick < options.RestartGraceTicks)
+        {
+            return false;
+        }
+
+        BeginAdopting(newest);
+        return true;
     }
 
     private void BeginAdopting(Promise newest)

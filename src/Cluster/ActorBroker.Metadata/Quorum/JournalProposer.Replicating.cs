@@ -115,6 +115,8 @@ public sealed partial class JournalProposer
             return;
         }
 
+        // A journal that was restored from an old copy no longer has what it acknowledged.
+        follower.Match = Offset.Min(follower.Match, common);
         follower.ProbeFrom(common);
         feed.Feed(follower);
     }

@@ -35,12 +35,22 @@ internal sealed class Promises(ProposerTerm term)
             return null;
         }
 
-        var newest = byNode.Values.Aggregate((left, right) => right.Outline.IsNewerThan(left.Outline) ? right : left);
+        var newest = Newest();
         var isElected = newest.Outline.Voters is { } voters
             ? byNode.Values.Count(promise => voters.Contains(promise.From)) >= voters.Majority
-            : term.Options.Members.All(Has);
+            : term.Options.Members.All(Has) && !(newest.Outline.IsEmpty && Replacements().Any());
         return isElected ? newest : null;
     }
+
+    /// <summary>Returns whether all voters have promised, or a majority whose journals cannot have been restored from old copies.</summary>
+    public bool IsConclusive(Promise newest) => newest.Outline.Voters is not { } voters
+        || voters.Voters.All(voter => Has(voter.Node))
+        || byNode.Values.Count(promise => voters.Contains(promise.From) && promise.Committed > Offset.Zero) >= voters.Majority;
+
+    /// <summary>Returns the nodes that have replaced a damaged journal and have not regained their vote.</summary>
+    public IEnumerable<NodeId> Replacements() => byNode.Values
+        .Where(promise => ReplacementId.Matches(promise.From.DirectoryId) && Newest().Outline.Voters?.Contains(promise.From) != true)
+        .Select(promise => promise.From.Node);
 
     /// <summary>Before anybody is fed: the voters that the newest journal heard of names, those configured where none does, and who has promised.</summary>
     public ImmutableArray<ReplicaProgress> Describe()
@@ -52,4 +62,6 @@ internal sealed class Promises(ProposerTerm term)
 
     /// <summary>The end of a node's journal; unknown when it has not promised.</summary>
     public Offset EndOf(NodeId node) => byNode.TryGetValue(node, out var promise) ? promise.Outline.EndOffset : Offset.Unknown;
+
+    private Promise Newest() => byNode.Values.Aggregate((left, right) => right.Outline.IsNewerThan(left.Outline) ? right : left);
 }
