@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using ActorBroker.Controllers;
+using ActorBroker.Coordinators;
 using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
 using ActorBroker.Membership;
@@ -13,6 +14,7 @@ using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
 using ActorBroker.Node.Workers;
+using ActorBroker.Replicas.Streams;
 using ActorBroker.Server;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Handlers;
@@ -75,9 +77,9 @@ internal sealed class NodeIncarnation : IDisposable
                 ? NodeMonitoring.Start(options, meters, () => status.Report, () => Parts?.Broker.Cluster, logger)
                 : null;
             journalRepair = options.Node.Roles.HasFlag(NodeRoles.Controller)
-                ? new JournalRepair(environment.Files, options.Node.Id, hasOtherVoters: options.Cluster.Voters.Count > 1, logger)
+                ? new JournalRepair(environment.Files, options.Storage.DataDirs, options.Node.Id, options.Cluster.Voters.Count > 1, logger)
                 : null;
-            journalRepair?.CheckFiles(options.Storage.DataDirs);
+            journalRepair?.CheckFiles();
             logs = NodeStorage.Open(options, environment, metrics);
         }
         catch
@@ -105,8 +107,11 @@ internal sealed class NodeIncarnation : IDisposable
     /// <summary>What takes clients; null until the node serves.</summary>
     public ListenerHost? Host { get; private set; }
 
-    /// <summary>Gets what services connect to; null until the node serves.</summary>
-    public GatewayTarget? GatewayTarget { get; private set; }
+    /// <summary>Gets what services connect to; null until the node serves, and while <see cref="IsMetadataTooOld"/>.</summary>
+    public GatewayTarget? GatewayTarget { get => IsMetadataTooOld ? null : field; private set; }
+
+    /// <summary>Gets whether the node serves no clients because of <c>cluster.membership.max-metadata-age</c>.</summary>
+    public bool IsMetadataTooOld => Host?.MetadataAge?.IsExceeded() == true;
 
     /// <summary>Gets the same for a worker that is not a broker.</summary>
     public WorkerTarget? WorkerTarget { get; private set; }
@@ -267,6 +272,11 @@ internal sealed class NodeIncarnation : IDisposable
     {
         var node = await NodeParts.StartAsync(start, metadata).ConfigureAwait(false);
         Parts = node;
+        if (options.Cluster.IsClustered)
+        {
+            ConfirmLeadersOf(node, start, metadata.Cluster);
+        }
+
         await using var tiering = new NodeTiering(node, environment);
         CoordinatorMetrics.Declare(meters, node.Broker, node.Groups, node.Transactions.Coordinators);
         status.Explain(new GroupReporter(metadata.Cluster, node.Groups, environment.Clocks.Policy));
@@ -313,10 +323,15 @@ internal sealed class NodeIncarnation : IDisposable
             _ = node.Broker.ProducerIds.WhenAtHandAsync();
         }
 
+        if (options.Cluster is { IsClustered: true, Membership.MaxMetadataAgeMs: > 0 and var maxAgeMs })
+        {
+            host.MetadataAge = new MetadataAgeLimit(metadata.Cluster, maxAgeMs, static () => Environment.TickCount64, logger);
+        }
+
         host.Start();
         var peers = new PeerTunnels(start.Links?.Network, metadata.Cluster, workers.TunnelAddressOf);
-        GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel);
-        start.Links?.AcceptTunnels(GatewayTarget);
+        var target = GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel);
+        start.Links?.AcceptTunnels(target);
         mirroring.FollowLinks();
         tiering.Start();
         await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
@@ -340,6 +355,16 @@ internal sealed class NodeIncarnation : IDisposable
 
         var drainMs = Math.Min(options.Node.ShutdownTimeoutMs, metadata.Cluster.Connectivity.IsQuorumLost ? MaxDrainWithoutQuorumMs : int.MaxValue);
         await host.StopAsync(isGraceful ? TimeSpan.FromMilliseconds(drainMs) : TimeSpan.Zero).ConfigureAwait(false);
+    }
+
+    private static void ConfirmLeadersOf(NodeParts node, NodeStart start, ClusterState cluster)
+    {
+        var peers = new ImagePeers(cluster);
+        var voters = start.Options.Cluster.Voters
+            .Select(voter => NodeAddresses.Create("akka.tcp", ClusterHocon.SystemName, voter.Address.Host, voter.Address.Port))
+            .Select(Func<Task<long?>> (address) => () => ImageVersionQuery.AskAsync(start.System, address));
+        node.Broker.Leaders = node.Groups.Leaders = node.Shares.States.Coordinators.Leaders = new LeaderConfirmation(
+            node.Broker.NodeId, cluster, peer => ImageVersionQuery.AskAsync(start.System, peers.AddressOf(peer)), voters, start.Time);
     }
 
     private IsolationSweeper? IsolationSweeperOf(ClusterState cluster) =>

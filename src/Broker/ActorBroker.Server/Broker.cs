@@ -1,3 +1,4 @@
+using ActorBroker.Coordinators;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
@@ -26,6 +27,7 @@ public sealed partial class Broker
     private readonly IActorRef replicas;
     private readonly TimeProvider time;
     private readonly TimeProvider policyTime;
+    private readonly Clocks clocks;
     private readonly IReadOnlyList<string> protocols;
     private readonly int longestWaitMs;
     private readonly string cookie;
@@ -39,6 +41,7 @@ public sealed partial class Broker
         this.partitions = partitions;
         this.controller = controller;
         this.replicas = replicas;
+        this.clocks = clocks;
         DataDirectories = directories;
         (time, policyTime) = (clocks.Waits, clocks.Policy);
         var options = live.Started;
@@ -84,6 +87,9 @@ public sealed partial class Broker
     /// <summary>Gets the validator for topics with schema validation; null if the node has no schema registry.</summary>
     internal ISchemaValidator? SchemaValidator { get; init; }
 
+    /// <summary>Gets or sets the check that precedes responses with the end of a log; null on a standalone node.</summary>
+    internal LeaderConfirmation? Leaders { get; set; }
+
     /// <summary>Whether this node serves consumer groups (KIP-848).</summary>
     public bool HasConsumerGroups => cluster.Image.LevelOf(Feature.GroupVersion) > 0 && protocols.Contains("consumer");
 
@@ -124,6 +130,11 @@ public sealed partial class Broker
             : partition.IsDecided ? ErrorCode.None
             : ErrorCode.NotLeaderOrFollower;
     }
+
+    /// <summary>Returns whether no other node had taken over the partition at the time of this call.</summary>
+    internal async ValueTask<bool> ConfirmLeaderAsync(Partition partition, LeaderEpoch epoch) =>
+        Leaders is not { } leaders || !partition.HasOtherReplicas
+        || await leaders.ConfirmAsync(partition.Id, epoch).ConfigureAwait(false) == Leadership.Confirmed;
 
     /// <summary>A partition by the latest image; null when there is no such.</summary>
     public PartitionImage? PartitionOf(string topic, int index) =>

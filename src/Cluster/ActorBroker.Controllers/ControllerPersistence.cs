@@ -40,6 +40,7 @@ public sealed class ControllerPersistence : IExtension
           writer-dispatcher {
             type = PinnedDispatcher
             throughput = 100
+            shutdown-timeout = 0s
           }
           known-image {
             class = "ActorBroker.Controllers.KnownImageStore, ActorBroker.Controllers"
@@ -61,6 +62,9 @@ public sealed class ControllerPersistence : IExtension
     /// <summary>What this system's controller works with.</summary>
     /// <exception cref="InvalidOperationException">Nobody has said so yet.</exception>
     internal ControllerSetup Setup => Volatile.Read(ref setup) ?? throw new InvalidOperationException("the controller's plug-ins were started before its setup was known");
+
+    /// <summary>Gets the lease that the journal plug-in renews and the supervisor checks.</summary>
+    internal QuorumLease Lease { get; } = new();
 
     /// <summary>The extension of a system.</summary>
     public static ControllerPersistence Of(ActorSystem system) => system.WithExtension<ControllerPersistence, Provider>();

@@ -30,6 +30,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     private readonly ControllerSetup setup;
     private readonly IActorRef journal;
     private readonly QuorumSpace space;
+    private readonly QuorumLease lease = ControllerPersistence.Of(Context.System).Lease;
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly Queue<(ControllerCommand Command, IActorRef Sender)> early = new();
     private readonly Dictionary<IActorRef, SubscribeMetadata> earlySubscribers = [];
@@ -56,6 +57,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         Receive<JournalFull>(_ => OnJournalFull());
         Receive<StartAgain>(_ => Start());
         Receive<CheckDisk>(_ => OnCheckDisk());
+        Receive<HeldHeartbeat>(held => OnCommand(held.Heartbeat, held.Sender));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -67,6 +69,8 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     {
         public static StartAgain Instance { get; } = new();
     }
+
+    private sealed record HeldHeartbeat(BrokerHeartbeat Heartbeat, IActorRef Sender);
 
     private sealed record CheckDisk
     {
@@ -196,6 +200,10 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         if (space.Check(command) is { } rejection)
         {
             sender.Tell(rejection, Self);
+        }
+        else if (isServing && command is BrokerHeartbeat heartbeat && heartbeat.Id == setup.Node && !lease.IsValid(Environment.TickCount64))
+        {
+            Timers.StartSingleTimer(nameof(HeldHeartbeat), new HeldHeartbeat(heartbeat, sender), setup.Tick);
         }
         else if (isServing)
         {

@@ -89,7 +89,7 @@ internal sealed class JournalFiles(IFileSystem files, string directory)
             var offset = segment + BinaryPrimitives.ReadInt32BigEndian(index.AsSpan(at));
             var position = BinaryPrimitives.ReadInt32BigEndian(index.AsSpan(at + sizeof(int)));
             next = extents.FindIndex(next, extent => extent.Position == position) + 1;
-            if (next == 0 || extents[next - 1].Batch is not { } batch || offset != batch.NextOffset - 1)
+            if (next == 0 || extents[next - 1].Batch is not { } batch || offset < batch.BaseOffset || offset >= batch.NextOffset)
             {
                 files.DeleteFile(PathOf(segment, LogFileNames.OffsetIndexSuffix));
                 files.DeleteFile(PathOf(segment, LogFileNames.TimeIndexSuffix));

@@ -12,13 +12,13 @@ namespace ActorBroker.Controllers;
 /// the active controller fills and then makes a voter again.
 /// </summary>
 /// <param name="hasOtherVoters">Whether another copy exists. Otherwise lost records stop the start.</param>
-internal sealed class JournalRepair(IFileSystem files, NodeId node, bool hasOtherVoters, ILogger logger)
+internal sealed class JournalRepair(IFileSystem files, IReadOnlyList<string> logDirectories, NodeId node, bool hasOtherVoters, ILogger logger)
 {
     private static readonly string JournalName = LogFileNames.Directory(MetadataJournal.Partition);
 
     /// <summary>Checks the journal's files. Call it before the log directories are opened.</summary>
     /// <exception cref="IOException">The only copy of the metadata is damaged.</exception>
-    public void CheckFiles(IReadOnlyList<string> logDirectories)
+    public void CheckFiles()
     {
         var directories = logDirectories.Select(Path.GetFullPath).ToList();
         var holders = directories.FindAll(directory => files.DirectoryExists(Path.Combine(directory, JournalName)));
@@ -26,11 +26,21 @@ internal sealed class JournalRepair(IFileSystem files, NodeId node, bool hasOthe
             ? holders
             : directories.FindAll(directory => files.FileExists(Path.Combine(directory, JournalCheckpointFile.Name))))
         {
-            // Opening the directory reports a missing lock or another owner.
-            using var held = files.TryLock(Path.Combine(directory, LogFileNames.Lock));
-            if (held is not null && TryReadId(directory) is { } id)
+            try
             {
-                Check(directory, id);
+                using var held = files.TryLock(Path.Combine(directory, LogFileNames.Lock));
+                if (held is not null && MetaProperties.TryRead(files, directory) is { } owner && owner.NodeId == node)
+                {
+                    Check(directory, owner.DirectoryId.Value);
+                }
+            }
+            catch (JournalDamagedException e)
+            {
+                throw NoIntactCopy(e.Damage);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or CorruptFileException or InvalidDataException)
+            {
+                // Opening the directory reports this, and also a lock that is held or another owner.
             }
         }
     }
@@ -41,7 +51,10 @@ internal sealed class JournalRepair(IFileSystem files, NodeId node, bool hasOthe
     {
         try
         {
-            return MetadataJournal.Open(logs, node, time);
+            var journal = MetadataJournal.Open(logs, node, time);
+            return hasOtherVoters || !journal.Outline.IsEmpty || !ReplacementId.Matches(journal.Self.DirectoryId)
+                ? journal
+                : throw NoIntactCopy(new JournalDamage(logs.Find(MetadataJournal.Partition)!.DirectoryPath, "its records are gone"));
         }
         catch (JournalDamagedException e)
         {
@@ -62,34 +75,23 @@ internal sealed class JournalRepair(IFileSystem files, NodeId node, bool hasOthe
         return kept;
     }
 
-    private static IOException NoIntactCopy(JournalDamage damage) => new(
+    private IOException NoIntactCopy(JournalDamage damage) => new(
         $"Failed to open the metadata journal: {damage}. No other controller has a copy. To recover the rest of the metadata and "
-        + "all partitions, run \"actorbroker storage recover-metadata\" with this node's data directories");
+        + "the partitions, run: actorbroker storage recover-metadata "
+        + string.Join(' ', logDirectories.Select(directory => $"--data-dir {Path.GetFullPath(directory)}")));
 
-    private Guid? TryReadId(string directory)
-    {
-        try
-        {
-            return MetaProperties.TryRead(files, directory) is { } found && found.NodeId == node ? found.DirectoryId.Value : null;
-        }
-        catch (Exception e) when (e is IOException or CorruptFileException)
-        {
-            return null;
-        }
-    }
-
+    /// <exception cref="JournalDamagedException">The only voter has lost records.</exception>
     private void Check(string directory, Guid directoryId)
     {
         var file = new JournalCheckpointFile(files, directory, directoryId);
         var checkpoint = file.Read();
         var inspection = new JournalInspection(files, directory, checkpoint);
         var lostRecords = inspection.CheckRecords();
-        if ((lostRecords ?? inspection.CheckPromise()) is not { } damage)
+        if (!hasOtherVoters)
         {
-            return;
+            RepairOnlyCopy(inspection, lostRecords, file, checkpoint ?? new JournalCheckpoint(directoryId, default, default));
         }
-
-        if (hasOtherVoters)
+        else if ((lostRecords ?? inspection.CheckPromise()) is { } damage)
         {
             // In this order, so that no crash leaves an empty journal with the old vote.
             file.WriteReplacement();
@@ -101,28 +103,34 @@ internal sealed class JournalRepair(IFileSystem files, NodeId node, bool hasOthe
             {
                 JournalRepairTrace.Missing(logger, inspection.Directory);
             }
-
-            return;
         }
+    }
 
-        if (lostRecords is not null && !inspection.IsLastBatchCut)
-        {
-            throw NoIntactCopy(damage);
-        }
-
-        // The only voter competes with no other controller, so an epoch above its own journal's is enough.
-        var known = checkpoint ?? new JournalCheckpoint(directoryId, default, default);
-        var promised = ControllerEpoch.Max(known.Promised, inspection.Outline.LastEpoch);
-        files.CreateDirectory(inspection.Directory);
-        QuorumStateFile.Write(files, inspection.Directory, promised, node, new JournalReplica(node, known.ReplicaId));
+    /// <summary>The only voter competes with no other controller, so its journal determines both its id and its promise.</summary>
+    private void RepairOnlyCopy(JournalInspection inspection, JournalDamage? lostRecords, JournalCheckpointFile file, JournalCheckpoint known)
+    {
+        var repaired = inspection.Outline.Voters?.Voters is [var only] && only.Node == node
+            ? known with { ReplicaId = only.DirectoryId }
+            : known;
         if (lostRecords is not null)
         {
-            file.Write(known with { Synced = inspection.Outline.End }, sync: true);
-            JournalRepairTrace.LastBatchDropped(logger, damage.Path, damage.Reason);
+            repaired = inspection.IsLastBatchCut
+                ? repaired with { Synced = inspection.Outline.End }
+                : throw new JournalDamagedException(lostRecords);
+            JournalRepairTrace.LastBatchDropped(logger, lostRecords.Path, lostRecords.Reason);
         }
-        else
+
+        if (inspection.CheckPromise() is { } lostPromise)
         {
-            JournalRepairTrace.PromiseRewritten(logger, damage.Path);
+            var promised = ControllerEpoch.Max(known.Promised, inspection.Outline.LastEpoch);
+            files.CreateDirectory(inspection.Directory);
+            QuorumStateFile.Write(files, inspection.Directory, promised, node, new JournalReplica(node, repaired.ReplicaId));
+            JournalRepairTrace.PromiseRewritten(logger, lostPromise.Path);
+        }
+
+        if (repaired != known)
+        {
+            file.Write(repaired, sync: true);
         }
     }
 }

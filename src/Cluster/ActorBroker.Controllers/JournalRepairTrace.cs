@@ -30,6 +30,6 @@ internal static partial class JournalRepairTrace
 
     [LoggerMessage(4406, LogLevel.Error,
         "Metadata cannot be changed: the journals of controllers {Nodes} were damaged, and too few intact ones remain. Stop all "
-        + "controllers, run \"actorbroker storage recover-metadata\" on the one with the most complete journal, and start them again")]
+        + "nodes, and run \"actorbroker storage recover-metadata --force\" on the one with the most complete journal")]
     public static partial void NoIntactMajority(ILogger logger, string nodes);
 }

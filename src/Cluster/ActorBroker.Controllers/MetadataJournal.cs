@@ -37,6 +37,13 @@ public sealed class MetadataJournal
         Earlier = earlier;
         Space = new JournalSpace(logs, log);
         checkpointFile = new JournalCheckpointFile(Files, log.Directory.Path, log.Directory.Id.Value);
+        if (checkpointFile.Read()?.Synced.Offset > Offset.Zero && log.View.SizeInBytes == 0
+            && MetadataSnapshot.Find(Files, log.DirectoryPath).Count == 0)
+        {
+            // The journal is gone, for example because the storage engine could not open it and has set it aside.
+            checkpointFile.WriteReplacement();
+        }
+
         QuorumStateFile.TryRead(Files, log.DirectoryPath, out var votedAs);
         checkpoint = checkpointFile.Read() ?? new(ReplacementId.Matches(votedAs) ? votedAs : log.Directory.Id.Value, default, default);
         Self = new JournalReplica(node, checkpoint.ReplicaId);

@@ -162,7 +162,7 @@ public sealed class MetadataSubscriberActor : HandlerActor, IWithTimers
 
     private void OnOffered(SnapshotOffered offer)
     {
-        wasHeard = true;
+        wasHeard |= offer != ImageVersionQuery.Message;
         if (offer.Snapshot.Offset.Value <= cluster.Image.Version)
         {
             Subscribe(Sender);

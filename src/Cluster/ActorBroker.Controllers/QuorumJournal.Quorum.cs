@@ -27,6 +27,7 @@ public sealed partial class QuorumJournal
     /// <summary>How long an election waits for the remaining voters if its majority depends on one that has just started.</summary>
     private static readonly TimeSpan RestartGrace = TimeSpan.FromSeconds(2);
 
+    private readonly QuorumLease lease = ControllerPersistence.Of(Context.System).Lease;
     private readonly Dictionary<NodeId, long> replyTicks = [];
     private readonly RecentBatches recent = new(RecentBytes);
     private readonly Dictionary<NodeId, long> snapshotsSentTick = [];
@@ -47,6 +48,7 @@ public sealed partial class QuorumJournal
         highestSeen = seen;
         backoffs.Clear();
         replyTicks.Clear();
+        lease.Reset();
         var graceTicks = (int)Math.Ceiling(RestartGrace / setup.Tick);
         return new(new ProposerOptions(setup.Node, [.. setup.Journals.Keys.Order()]) { RestartGraceTicks = graceTicks }, Guid.NewGuid(), seen);
     }
@@ -59,6 +61,15 @@ public sealed partial class QuorumJournal
         }
 
         Run(proposer.Tick());
+        if (proposer is { Phase: ProposerPhase.Serving, Journal.Voters: { Majority: > 1 and var majority } })
+        {
+            lease.OnTick(Tick, Environment.TickCount64, (long)setup.Tick.TotalMilliseconds, replyTicks, majority);
+        }
+        else
+        {
+            lease.Reset();
+        }
+
         if (Tick % AwaitingAgainTicks == AwaitingTicks && proposer.Awaited is { Missing.IsEmpty: false } awaited)
         {
             ControllerTrace.AwaitsControllers(log, Text(awaited));

@@ -16,6 +16,9 @@ public abstract record CoordinatorEvent
 
         /// <summary>A read that must show every write which was acknowledged before it, also by a coordinator that has taken over unnoticed.</summary>
         public virtual bool MustBeCurrent => false;
+
+        /// <summary>Gets whether a client may continue from the response, so that a replaced coordinator must not give it.</summary>
+        internal virtual bool ReturnsPosition => false;
     }
 
     /// <summary>A write ended. Those that succeed do so in the order in which they were asked for.</summary>

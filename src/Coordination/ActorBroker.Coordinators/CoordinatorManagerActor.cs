@@ -25,7 +25,7 @@ internal sealed class CoordinatorManagerActor<TRecord, TReply>(PartitionCoordina
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(MetadataChanged));
-        sweeps = coordinators.PolicyTime.TellEvery(Context, coordinators.SweepInterval, new CoordinatorEvent.Sweep());
+        sweeps = coordinators.Clocks.Policy.TellEvery(Context, coordinators.SweepInterval, new CoordinatorEvent.Sweep());
         Follow(coordinators.Cluster.Image);
     }
 
@@ -46,9 +46,11 @@ internal sealed class CoordinatorManagerActor<TRecord, TReply>(PartitionCoordina
             case MetadataChanged changed:
                 OnChanged(changed);
                 break;
-            case CoordinatorEvent.Sweep sweep:
+            case CoordinatorEvent.Sweep sweep when coordinators.Clocks.MayExpire:
                 TellAll(sweep);
                 break;
+            case CoordinatorEvent.Sweep:
+                break; // A wrong clock would expire offsets and transactional ids that are in use.
             default:
                 Unhandled(message);
                 break;

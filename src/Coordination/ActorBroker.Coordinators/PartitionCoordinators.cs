@@ -36,7 +36,10 @@ public class PartitionCoordinators<TRecord, TReply>(
 
     internal NodeId Self => self;
 
-    internal TimeProvider PolicyTime => clocks.Policy;
+    internal Clocks Clocks => clocks;
+
+    /// <summary>Gets or sets the check that precedes reads of positions; null on a standalone node.</summary>
+    internal LeaderConfirmation? Leaders { get; set; }
 
     /// <summary>The partition of the internal topic that an id belongs to; -1 while there is no such topic.</summary>
     public int PartitionOf(string id) => cluster.Image.FindTopic(setup.Topic) is { Partitions.Count: var count and > 0 }
@@ -102,7 +105,33 @@ public class PartitionCoordinators<TRecord, TReply>(
             // The load may wait for replicas that this node cannot reach.
             call.Complete(setup.Kind.Refuse(call.Request, CoordinatorError.CoordinatorNotAvailable));
         }
-        else if (byPartition.TryGetValue(partition, out var coordinator))
+        else if (call.Request.ReturnsPosition && Leaders is { } leaders)
+        {
+            _ = DeliverWhenConfirmedAsync(leaders, partition, call);
+        }
+        else
+        {
+            Deliver(partition, call);
+        }
+    }
+
+    private async Task DeliverWhenConfirmedAsync(LeaderConfirmation leaders, int partition, CoordinatorCall<TReply> call)
+    {
+        var leadership = await leaders.ConfirmAsync(new TopicPartition(setup.Topic, partition), EpochOf(partition)).ConfigureAwait(false);
+        if (leadership == Leadership.Confirmed)
+        {
+            Deliver(partition, call);
+        }
+        else
+        {
+            var error = leadership == Leadership.Lost ? CoordinatorError.NotCoordinator : CoordinatorError.CoordinatorNotAvailable;
+            call.Complete(setup.Kind.Refuse(call.Request, error));
+        }
+    }
+
+    private void Deliver(int partition, CoordinatorCall<TReply> call)
+    {
+        if (byPartition.TryGetValue(partition, out var coordinator))
         {
             coordinator.Tell(call, ActorRefs.NoSender);
         }

@@ -6,8 +6,10 @@ using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Files;
 using Akka.Actor;
 using Akka.Configuration;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Controllers.Tests;
 
@@ -44,6 +46,11 @@ internal sealed class QuorumClusterNode(NodeId id, DirectoryInfo directory, int 
 
     public LogManager Logs => logs!;
 
+    public MetadataJournal Journal => journal!;
+
+    /// <summary>Gets or sets the file system of the next start.</summary>
+    public IFileSystem Disk { get; set; } = RealFileSystem.Instance;
+
     public void StartSystem()
     {
         System = ActorSystem.Create("quorum", ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.port = {Address?.Port ?? port}")
@@ -54,8 +61,13 @@ internal sealed class QuorumClusterNode(NodeId id, DirectoryInfo directory, int 
 
     public void StartJournal(SnapshotPolicy policy)
     {
-        logs = LogManager.Open(new LogManagerOptions { Directories = [directory.FullName], NodeId = id, ClusterId = "quorum-cluster", ConfigOf = _ => MetadataJournal.Config });
-        journal = MetadataJournal.Open(logs, id, TimeProvider.System);
+        var repair = new JournalRepair(Disk, [directory.FullName], id, hasOtherVoters: true, NullLogger.Instance);
+        repair.CheckFiles();
+        logs = LogManager.Open(new LogManagerOptions
+        {
+            Directories = [directory.FullName], NodeId = id, ClusterId = "quorum-cluster", ConfigOf = _ => MetadataJournal.Config, FileSystem = Disk,
+        });
+        journal = repair.Open(logs, TimeProvider.System);
         Cluster = new ClusterState(logs.ClusterId, journal.SnapshotImage);
         node = System.ActorOf(Props.Create(() => new NodeActor()), "node");
         Part(JournalReplicaActor.Create(journal, Cluster, policy, TimeProvider.System), "journal");

@@ -39,6 +39,7 @@ internal sealed class StorageCommand
         new StorageFormatCommand(context).RandomUuid(),
         new StorageFormatCommand(context).Format(),
         new StorageFormatCommand(context).Info(),
+        new RecoverMetadataCommand(context).Build(),
     };
 
     private Command ExportVerb() => Verb(

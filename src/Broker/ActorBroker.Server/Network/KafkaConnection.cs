@@ -24,7 +24,11 @@ internal sealed record ConnectionServices(
     NodeQuotas Quotas,
     TimeProvider QuotaTime,
     PauseQueue Pauses,
-    Auditor? Auditor);
+    Auditor? Auditor)
+{
+    /// <summary>Gets or sets the limit past which no request is served; null for none. It is set before the first connection.</summary>
+    public MetadataAgeLimit? MetadataAge { get; set; }
+}
 
 /// <summary>One client: a loop that receives requests and starts them in order.</summary>
 internal sealed class KafkaConnection
@@ -370,6 +374,13 @@ internal sealed class KafkaConnection
     /// <summary>Starts a request; false when the connection is to be closed instead. Takes over the frame.</summary>
     private bool Start(Frame frame)
     {
+        if (services.MetadataAge?.IsExceeded() == true)
+        {
+            frame.Release();
+            Close(MetadataAgeLimit.Reason);
+            return false;
+        }
+
         if (Info.Sasl is { TakesRawTokens: true } && Handlers.TryGet(ApiKey.SaslAuthenticate, out var tokens))
         {
             Run(new RequestContext(this, frame, new RequestPrelude(ApiKey.SaslAuthenticate, -1, 0, null), 0, tokens));

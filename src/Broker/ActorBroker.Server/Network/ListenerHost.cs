@@ -55,6 +55,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     private ITimer? sweepTimer;
     private ITimer? lookTimer;
     private ITimer? isolationTimer;
+    private ITimer? metadataAgeTimer;
     private long looks;
     private Task accepting = Task.CompletedTask;
     private Task? stopped;
@@ -120,6 +121,9 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
     /// <summary>Gets what disconnects clients while the node is isolated; null to keep them connected.</summary>
     internal IsolationSweeper? Isolation { get; init; }
+
+    /// <summary>Gets or sets the limit past which all connections are closed; null for none. Set it before <see cref="Start"/>.</summary>
+    internal MetadataAgeLimit? MetadataAge { get => services.MetadataAge; set => services.MetadataAge = value; }
 
     /// <summary>Open connections.</summary>
     public int ConnectionCount => connections.Count;
@@ -197,6 +201,11 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         if (Isolation is { } isolation)
         {
             isolationTimer = time.CreateTimer(_ => isolation.Sweep(connections), null, IsolationSweeper.Interval, IsolationSweeper.Interval);
+        }
+
+        if (MetadataAge is { } limit)
+        {
+            metadataAgeTimer = time.CreateTimer(_ => CloseAllIfExceeded(limit), null, ShortestSweepInterval, ShortestSweepInterval);
         }
     }
 
@@ -320,7 +329,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         DrainConnections();
         await accepting.ConfigureAwait(false);
         DrainConnections();
-        foreach (var timer in new[] { sweepTimer, lookTimer, isolationTimer }.OfType<ITimer>())
+        foreach (var timer in new[] { sweepTimer, lookTimer, isolationTimer, metadataAgeTimer }.OfType<ITimer>())
         {
             await timer.DisposeAsync().ConfigureAwait(false);
         }
@@ -364,6 +373,18 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         }
 
         return left.Count;
+    }
+
+    /// <summary>Ends the requests that wait, such as fetches. A new request closes its connection itself.</summary>
+    private void CloseAllIfExceeded(MetadataAgeLimit limit)
+    {
+        if (limit.IsExceeded())
+        {
+            foreach (var connection in connections.Snapshot())
+            {
+                connection.Close(MetadataAgeLimit.Reason);
+            }
+        }
     }
 
     private void CloseListeners()

@@ -90,6 +90,11 @@ public abstract record GroupRequest : CoordinatorEvent.Request
 
         /// <summary>Who asks for stable offsets goes on from them: an old one has records processed twice.</summary>
         public override bool MustBeCurrent => RequireStable;
+
+        /// <summary>Gets whether a client sent the request. The node's own lag metrics may be stale.</summary>
+        internal bool IsFromClient { get; init; }
+
+        internal override bool ReturnsPosition => IsFromClient;
     }
 
     public sealed record DeleteOffsets(RequestToken Token, IReadOnlyList<TopicPartition> Partitions) : GroupRequest(Token)

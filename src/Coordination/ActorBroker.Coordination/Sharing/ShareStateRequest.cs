@@ -31,7 +31,10 @@ public abstract record ShareStateRequest(RequestToken Token) : CoordinatorEvent.
     }
 
     /// <summary>For who looks from outside: changes nothing.</summary>
-    public sealed record Summarize(RequestToken Token) : ShareStateRequest(Token);
+    public sealed record Summarize(RequestToken Token) : ShareStateRequest(Token)
+    {
+        internal override bool ReturnsPosition => true;
+    }
 }
 
 /// <summary>The answer to a <see cref="ShareStateRequest"/>.</summary>

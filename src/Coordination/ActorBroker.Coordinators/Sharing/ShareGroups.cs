@@ -28,14 +28,19 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
     }
 
     /// <summary>Where a group is in partitions; null for those that it has not begun.</summary>
-    public async Task<IReadOnlyDictionary<TopicIdPartition, ShareState?>> SummarizeAsync(string groupId, IEnumerable<TopicIdPartition> partitions)
+    public async Task<IReadOnlyDictionary<TopicIdPartition, ShareState?>> SummarizeAsync(string groupId, IEnumerable<TopicIdPartition> partitions) =>
+        (await ReadSummariesAsync(groupId, partitions).ConfigureAwait(false)).ToDictionary(found => found.Key, found => found.Value.State);
+
+    /// <summary>Returns each partition's state, or the error that kept its coordinator from reading it.</summary>
+    internal async Task<Dictionary<TopicIdPartition, ShareStateReply>> ReadSummariesAsync(
+        string groupId, IEnumerable<TopicIdPartition> partitions)
     {
-        var found = await Task.WhenAll(partitions.Select(async partition =>
+        var found = await Task.WhenAll(partitions.Distinct().Select(async partition =>
         {
             var reply = await states.AskAsync(new SharePartitionKey(groupId, partition), new ShareStateRequest.Summarize(default)).ConfigureAwait(false);
-            return KeyValuePair.Create(partition, reply.State);
+            return KeyValuePair.Create(partition, reply);
         })).ConfigureAwait(false);
-        return new Dictionary<TopicIdPartition, ShareState?>(found);
+        return new Dictionary<TopicIdPartition, ShareStateReply>(found);
     }
 
     /// <summary>Has a group without members go on elsewhere; what was delivered and not acknowledged is forgotten. A group that is not there is made.</summary>

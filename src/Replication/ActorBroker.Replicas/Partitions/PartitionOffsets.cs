@@ -18,6 +18,9 @@ public sealed class PartitionOffsets
         this.leaderEpoch = leaderEpoch;
     }
 
+    /// <summary>Gets the leader epoch in which these offsets were taken.</summary>
+    internal LeaderEpoch LeaderEpoch => leaderEpoch;
+
     internal int MaxRecordBytes { get; init; } = int.MaxValue;
 
     /// <summary>Whether the high watermark has not yet reached the first offset of the leader's own epoch: until then it may lie behind what was committed.</summary>

@@ -152,7 +152,7 @@ public sealed class OffsetFetchHandler(Broker broker, GroupCoordinators groups)
             return (refusal, []);
         }
 
-        var reply = await groups.AskAsync<GroupReply.FetchOffsets>(groupId, fetch).ConfigureAwait(false);
+        var reply = await groups.AskAsync<GroupReply.FetchOffsets>(groupId, fetch with { IsFromClient = true }).ConfigureAwait(false);
         if (!context.IsRestricted)
         {
             return (reply.Error.ToErrorCode(), reply.Offsets);

@@ -14,6 +14,7 @@ namespace ActorBroker.Server.Handlers;
 /// Version 0 lists offsets of segments. Errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
 /// UNKNOWN_LEADER_EPOCH, OFFSET_NOT_AVAILABLE (before 5 LEADER_NOT_AVAILABLE) on a new leader that is not sure of the end yet (KIP-207), KAFKA_STORAGE_ERROR, UNSUPPORTED_VERSION for a special timestamp newer than the request's version.
 /// INVALID_RECORD if a search by timestamp meets a record above max.decompressed.message.bytes.
+/// A result that depends on the end of the log needs a confirmed leader; otherwise the error is NOT_LEADER_OR_FOLLOWER.
 /// </summary>
 public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffsetsRequest>(ListOffsetsRequest.MinVersion, ListOffsetsRequest.MaxVersion)
 {
@@ -93,7 +94,9 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
             if (version == 0)
             {
                 var starts = await OldStyleAsync(offsets, asked, isolation, timeout).ConfigureAwait(false);
-                return new() { PartitionIndex = asked.PartitionIndex, OldStyleOffsets = starts };
+                return asked.Timestamp == Earliest || await IsCurrentAsync().ConfigureAwait(false)
+                    ? new() { PartitionIndex = asked.PartitionIndex, OldStyleOffsets = starts }
+                    : Failed(asked, ErrorCode.NotLeaderOrFollower);
             }
 
             var found = await FindAsync(offsets, asked.Timestamp, isolation, timeout).ConfigureAwait(false);
@@ -101,6 +104,13 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
             {
                 // A new leader does not know yet how much of what it holds is committed: an end that lies before what consumers have seen would set them back (KIP-207).
                 return Failed(asked, version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable);
+            }
+
+            // A replaced leader still has the right first record for a timestamp, and its log start is only lower than the true one.
+            var dependsOnEnd = asked.Timestamp is Latest or MaxTimestamp || (asked.Timestamp >= 0 && found.Offset == Offset.Unknown);
+            if (dependsOnEnd && !await IsCurrentAsync().ConfigureAwait(false))
+            {
+                return Failed(asked, ErrorCode.NotLeaderOrFollower);
             }
 
             return new()
@@ -123,6 +133,10 @@ public sealed class ListOffsetsHandler(Broker broker) : AsyncApiHandler<ListOffs
         {
             return Failed(asked, ErrorCode.KafkaStorageError);
         }
+
+        // A debugging request is about this replica's own log.
+        async ValueTask<bool> IsCurrentAsync() => request.ReplicaId == DebuggingReplicaId
+            || await broker.ConfirmLeaderAsync(partition, offsets.LeaderEpoch).ConfigureAwait(false);
     }
 
     private static short FirstVersionOf(long timestamp) => timestamp switch

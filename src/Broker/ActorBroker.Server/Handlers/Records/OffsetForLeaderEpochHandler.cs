@@ -18,17 +18,22 @@ public sealed class OffsetForLeaderEpochHandler(Broker broker) : AsyncApiHandler
         Checks(AclOperation.Describe, ResourceType.Topic),
     ];
 
-    protected override ValueTask<IApiResponse?> HandleAsync(RequestContext context, OffsetForLeaderEpochRequest request) =>
-        new(new OffsetForLeaderEpochResponse
+    protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, OffsetForLeaderEpochRequest request)
+    {
+        // All lookups start before the first is awaited.
+        var lookups = request.Topics.ConvertAll(
+            topic => Task.WhenAll(topic.Partitions.Select(partition => FindEndAsync(context, topic.Topic, partition))));
+        var response = new OffsetForLeaderEpochResponse();
+        foreach (var (topic, lookup) in request.Topics.Zip(lookups))
         {
-            Topics = [.. request.Topics.Select(topic => new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult
-            {
-                Topic = topic.Topic,
-                Partitions = [.. topic.Partitions.Select(partition => Answer(context, topic.Topic, partition))],
-            })],
-        });
+            response.Topics.Add(new() { Topic = topic.Topic, Partitions = [.. await lookup.ConfigureAwait(false)] });
+        }
 
-    private OffsetForLeaderEpochResponse.EpochEndOffset Answer(RequestContext context, string topic, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
+        return response;
+    }
+
+    private async Task<OffsetForLeaderEpochResponse.EpochEndOffset> FindEndAsync(
+        RequestContext context, string topic, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
     {
         var answer = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = asked.Partition };
         var refusal = context.Allows(AclOperation.ClusterAction, Resource.Cluster) ? ErrorCode.None : context.Check(AclOperation.Describe, Resource.Topic(topic));
@@ -39,14 +44,18 @@ public sealed class OffsetForLeaderEpochHandler(Broker broker) : AsyncApiHandler
         }
 
         var error = broker.FindLeader(topic, asked.Partition, new LeaderEpoch(asked.CurrentLeaderEpoch), out var partition);
-        if (error == ErrorCode.None && partition!.Offsets is { } offsets)
+
+        // The end of an earlier epoch is final. For a later one, a replaced leader would make the client reset its position.
+        if (error == ErrorCode.None && partition!.Offsets is { } offsets
+            && (asked.LeaderEpoch < offsets.LeaderEpoch.Value
+                || await broker.ConfirmLeaderAsync(partition, offsets.LeaderEpoch).ConfigureAwait(false)))
         {
             var (epoch, endOffset) = offsets.EndOfEpoch(new LeaderEpoch(asked.LeaderEpoch));
             (answer.LeaderEpoch, answer.EndOffset) = (epoch.Value, endOffset.Value);
         }
         else
         {
-            // The log may close between the two looks at the partition.
+            // The log has closed meanwhile, or the leader is not confirmed.
             answer.ErrorCode = error == ErrorCode.None ? ErrorCode.NotLeaderOrFollower : error;
         }
 

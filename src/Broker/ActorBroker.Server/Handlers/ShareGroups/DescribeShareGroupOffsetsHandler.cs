@@ -14,7 +14,7 @@ namespace ActorBroker.Server.Handlers;
 /// <summary>
 /// DescribeShareGroupOffsets, versions 0 and 1 (KIP-932): where share groups are in partitions, or in all that they have begun; from 1 with the records that they have not done yet (KIP-1226), which is -1 where nobody can tell.
 /// What a group has not begun is no error: its start is -1. Errors, by group: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR; UNSUPPORTED_VERSION where the cluster has no share groups; by partition
-/// TOPIC_AUTHORIZATION_FAILED.
+/// TOPIC_AUTHORIZATION_FAILED, and COORDINATOR_NOT_AVAILABLE if no confirmed share coordinator responds.
 /// </summary>
 public sealed class DescribeShareGroupOffsetsHandler(Broker broker, GroupCoordinators groups, NodeShares shares)
     : AsyncApiHandler<DescribeShareGroupOffsetsRequest>(DescribeShareGroupOffsetsRequest.MinVersion, DescribeShareGroupOffsetsRequest.MaxVersion)
@@ -61,7 +61,7 @@ public sealed class DescribeShareGroupOffsetsHandler(Broker broker, GroupCoordin
         var refusal = context.Check(AclOperation.Describe, Resource.Topic(topic));
         var id = refusal == ErrorCode.None ? broker.Cluster.Image.FindTopic(topic)?.Id ?? TopicId.Zero : TopicId.Zero;
         var begun = indexes.Select(index => new TopicIdPartition(id, index)).Where(partition => group?.States.Begun.Contains(partition) == true);
-        var found = await shares.Groups.SummarizeAsync(groupId, begun).ConfigureAwait(false);
+        var found = await shares.Groups.ReadSummariesAsync(groupId, begun).ConfigureAwait(false);
         return new()
         {
             TopicName = topic,
@@ -70,15 +70,21 @@ public sealed class DescribeShareGroupOffsetsHandler(Broker broker, GroupCoordin
         };
     }
 
-    private async Task<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> ToPartitionAsync(string topic, TopicIdPartition partition, ShareState? state, ErrorCode refusal) => new()
+    private async Task<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> ToPartitionAsync(string topic, TopicIdPartition partition, ShareStateReply? summary, ErrorCode refusal)
     {
-        PartitionIndex = partition.Partition,
-        StartOffset = state?.StartOffset.Value ?? Offset.Unknown.Value,
-        LeaderEpoch = state?.LeaderEpoch.Value ?? 0,
-        Lag = state is null ? -1 : await FindLagAsync(topic, partition, state).ConfigureAwait(false),
-        ErrorCode = refusal,
-        ErrorMessage = refusal == ErrorCode.None ? null : refusal.Message(),
-    };
+        // Without an error, an unknown start offset would mean that the group has not consumed the partition.
+        var state = summary?.State;
+        var error = summary?.Error == CoordinatorError.CoordinatorNotAvailable ? ErrorCode.CoordinatorNotAvailable : refusal;
+        return new()
+        {
+            PartitionIndex = partition.Partition,
+            StartOffset = state?.StartOffset.Value ?? Offset.Unknown.Value,
+            LeaderEpoch = state?.LeaderEpoch.Value ?? 0,
+            Lag = state is null ? -1 : await FindLagAsync(topic, partition, state).ConfigureAwait(false),
+            ErrorCode = error,
+            ErrorMessage = error == ErrorCode.None ? null : error.Message(),
+        };
+    }
 
     private async Task<long> FindLagAsync(string topic, TopicIdPartition partition, ShareState state)
     {
