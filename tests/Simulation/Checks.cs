@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
+using ActorBroker.Replication;
 
 namespace Simulation;
 
@@ -82,7 +83,8 @@ public sealed class Checks(World world)
         Demand(leaders.TryAdd(key, node.Id) || leaders[key] == node.Id, () => $"nodes {leaders[key]} and {node.Id} both lead partition {replica.Partition.Partition} in epoch {epoch}");
         var reign = (replica.Partition, node.Id, epoch);
         Demand(reigns.TryAdd(reign, node.Life) || reigns[reign] == node.Life, () => $"node {node.Id} leads partition {replica.Partition.Partition} in epoch {epoch} again, after a restart");
-        if (IsNewest(replica.Partition, epoch))
+        // A leader that has heard from no other replica in time cannot know what it lacks.
+        if (IsNewest(replica.Partition, epoch) && !world.Network.DropsFollowerStates)
         {
             CheckHolds(replica.Partition, node.Id, replica.Log);
         }
@@ -148,6 +150,37 @@ public sealed class Checks(World world)
         }
     }
 
+    /// <summary>An older directory has older log start offsets, so deleted records can reappear until the next deletion.</summary>
+    public void OnLogStartsForgotten() => confirmedStarts.Clear();
+
+    /// <summary>A replica that is known to have lost records is no candidate, so it cannot vouch for another log either.</summary>
+    public void OnRegistered(SimNode node, ClusterImage after)
+    {
+        foreach (var partition in node.Logs.Keys.Select(id => after.FindTopic(id.TopicId)?.Partitions[id.Partition]).OfType<PartitionImage>()
+            .Concat(node.Logs.Count == 0 ? after.Topics.Values.SelectMany(static topic => topic.Partitions) : []))
+        {
+            Demand(
+                !node.HasEvidentLoss || !(partition.Isr.Contains(node.Id) || partition.Elr.Contains(node.Id)),
+                () => $"node {node.Id} has lost records and is still a candidate: {Describe(partition)}");
+        }
+    }
+
+    /// <summary>Writes do not wait while an in-sync replica copies records that it has lost.</summary>
+    public void OnAligned(TopicIdPartition partition, LeaderCore leader, NodeId follower) => Demand(
+        world.Faults.HasBegun || leader.Proposal is not null || !leader.Isr.Contains(follower) || !(leader.LogEndOf(follower) < leader.HighWatermark),
+        () => $"{partition.Partition}@{follower} ends below the high watermark {leader.HighWatermark}, and stays in sync");
+
+    /// <summary>A demotion never takes an ISR below its minimum.</summary>
+    public void OnDemotion(NodeId node, ClusterImage before, ClusterImage after)
+    {
+        foreach (var (now, then) in after.Topics.SelectMany(topic => topic.Value.Partitions.Zip(before.Topics[topic.Key].Partitions)))
+        {
+            Demand(
+                now.Isr.Length >= Math.Min(then.Isr.Length, world.Shape.MinIsr),
+                () => $"the demotion of broker {node} leaves {Describe(now)}");
+        }
+    }
+
     /// <summary>Returns whether a consumer can read every acknowledged record from the replica.</summary>
     public bool ShowsAcknowledged(SimReplica replica) => replica.HighWatermark.Value >= acknowledgedEnds.GetValueOrDefault(replica.Partition);
 
@@ -199,7 +232,11 @@ public sealed class Checks(World world)
                 var key = new TopicIdPartition(topic.Id, partition.Index);
                 foreach (var node in partition.Isr.Where(node => known?.Isr.Contains(node) == false && world[node].IsIn(image)))
                 {
-                    CheckHolds(key, node, world[node].Logs.GetValueOrDefault(key) ?? new SimLog());
+                    // An eligible replica of the sick node is only a candidate until it has compared its log with another.
+                    if (node != world.Sickness.Node.Id || !known!.Elr.Contains(node) || world[node].HasConfirmed(key))
+                    {
+                        CheckHolds(key, node, world[node].Logs.GetValueOrDefault(key) ?? new SimLog());
+                    }
                 }
             }
         }

@@ -22,6 +22,9 @@ public sealed class Client(World world)
 
     public int TopicCount => topics.Length;
 
+    /// <summary>Gets or sets whether no records are produced or deleted for now.</summary>
+    public bool IsPaused { get; set; }
+
     public void Begin()
     {
         world.At(300, CreateTopic);
@@ -74,7 +77,7 @@ public sealed class Client(World world)
         }
 
         var node = AnyNode();
-        if (node.IsUp && node.Image.FindTopic(TopicName) is { } topic)
+        if (!IsPaused && node.IsUp && node.Image.FindTopic(TopicName) is { } topic)
         {
             var partition = topic.Partitions[world.Random.Next(topic.Partitions.Count)];
             // Also to nodes that lead no more, or not yet.
@@ -96,7 +99,7 @@ public sealed class Client(World world)
         }
 
         var partition = new TopicIdPartition(TopicId, world.Random.Next(world.Shape.Partitions));
-        if (AnyNode() is { IsUp: true } node && node.ReplicaOf(partition) is { IsLeading: true } leader && leader.HighWatermark.Value > 0)
+        if (!IsPaused && AnyNode() is { IsUp: true } node && node.ReplicaOf(partition) is { IsLeading: true } leader && leader.HighWatermark.Value > 0)
         {
             world.Network.Send(AnyNode().Id, node.Id, new DeleteRecords(partition, new Offset(world.Random.NextInt64(leader.HighWatermark.Value + 1))));
         }

@@ -23,6 +23,20 @@ public enum DrillFault
 
     /// <summary>Two of the three controller nodes crash, and later one returns.</summary>
     MajorityCrash,
+    HungDisk,
+    SlowDisk,
+
+    /// <summary>A disk hangs again and again, with short recoveries.</summary>
+    FlakyDisk,
+
+    /// <summary>All disks become equally slow.</summary>
+    SlowStorage,
+
+    /// <summary>All nodes crash, and one returns with an earlier snapshot of its directory.</summary>
+    OlderDirectory,
+
+    /// <summary>All nodes crash, one has lost writes, and the elected replicas hear from the others only after the timeout.</summary>
+    LateCandidates,
 }
 
 /// <summary>Applies one fault to a healthy cluster and bounds the pause of every API family while the fault lasts.</summary>
@@ -109,11 +123,102 @@ public sealed class Drill(World world)
             case DrillFault.MajorityCrash:
                 CrashMajority();
                 break;
+            case DrillFault.HungDisk:
+                node.Health.Hang(DurationMs);
+                break;
+            case DrillFault.SlowDisk or DrillFault.FlakyDisk:
+                Sicken(node);
+                break;
+            case DrillFault.SlowStorage:
+                SlowDownAll();
+                break;
+            case DrillFault.OlderDirectory:
+                world.Sickness.TakeSnapshot();
+                AdvanceBy(world.Between(200, 2_000));
+                CutPower(staysDown: null);
+                world.Sickness.Restore();
+                break;
+            case DrillFault.LateCandidates:
+                DelayCandidates();
+                break;
         }
     }
 
+    /// <summary>The node must be demoted within seconds, and stay out for as long as its disk is sick.</summary>
+    private void Sicken(SimNode node)
+    {
+        node.IsDiskSlow = Fault == DrillFault.SlowDisk;
+        var since = world.Now;
+        while (world.Now < since + DurationMs)
+        {
+            if (Fault == DrillFault.FlakyDisk && (world.Now - since) % 2_000 < ProbeIntervalMs)
+            {
+                node.Health.Hang(1_500);
+            }
+
+            AdvanceBy(ProbeIntervalMs - ((world.Now - since) % ProbeIntervalMs));
+            var image = world[world.ControllerHint].Image;
+            if (world.Now > since + 5_000 && image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.Isr.Contains(node.Id))))
+            {
+                throw new LawBrokenException($"{Fault}: node {node.Id} is in sync {world.Now - since} ms after its disk became sick");
+            }
+        }
+
+        node.IsDiskSlow = false;
+    }
+
+    /// <summary>The producer pauses, so that no leader commits other records in the place of the lost ones.</summary>
+    private void DelayCandidates()
+    {
+        var sick = world.Sickness.Node;
+        world.Client.IsPaused = true;
+        AdvanceBy(1_000);
+        CutPower(staysDown: null);
+        foreach (var (node, (id, log)) in world.Nodes.SelectMany(static node => node.Logs, static (node, log) => (node, log)))
+        {
+            if (id.TopicId == Client.TopicId)
+            {
+                log.HighWatermark = log.End;
+                log.TruncateTo(new Offset(node == sick ? Math.Max(log.Start, log.End - 3) : log.End));
+            }
+        }
+
+        world.Network.DropsFollowerStates = true;
+        AdvanceBy(world.CandidateTimeoutMs + 3_000);
+        world.Network.DropsFollowerStates = false;
+        AdvanceBy(2_000);
+        world.Client.IsPaused = false;
+    }
+
+    private void SlowDownAll()
+    {
+        foreach (var node in world.Nodes)
+        {
+            node.IsDiskSlow = true;
+        }
+
+        for (var until = world.Now + (DurationMs / 2); world.Now < until; AdvanceBy(ProbeIntervalMs))
+        {
+            if (world.Nodes.FirstOrDefault(node => world[world.ControllerHint].Controller?.HasDemoted(node.Id) == true) is { } demoted)
+            {
+                throw new LawBrokenException($"node {demoted.Id} is demoted although all disks are equally slow");
+            }
+        }
+
+        foreach (var node in world.Nodes)
+        {
+            node.IsDiskSlow = false;
+        }
+    }
+
+    private void AdvanceBy(long durationMs)
+    {
+        var until = world.Now + durationMs;
+        world.Advance(() => world.Now < until);
+    }
+
     /// <summary>A returning node that does not sync keeps its page cache, as after <c>kill -9</c>.</summary>
-    private void CutPower(SimNode staysDown)
+    private void CutPower(SimNode? staysDown)
     {
         foreach (var node in world.Nodes)
         {
@@ -145,8 +250,7 @@ public sealed class Drill(World world)
         var since = world.Now;
         while (world.Now < since + DurationMs)
         {
-            var next = world.Now + ProbeIntervalMs;
-            world.Advance(() => world.Now < next);
+            AdvanceBy(ProbeIntervalMs);
             world.Progress.Check(Fault, since, boundMs, isRequired);
         }
     }
@@ -180,7 +284,7 @@ public sealed class Drill(World world)
             var id = new TopicIdPartition(topic.Id, partition.Index);
             if (reachable.Find(other => other.Id == partition.Leader)?.ReplicaOf(id) is { IsLeading: true } leader)
             {
-                leader.OnDelete(new Offset(leader.Log.Start + 1));
+                leader.OnDelete(new Offset(leader.Log.Start + (world.Client.IsPaused ? 0 : 1)));
                 if (world.Checks.ShowsAcknowledged(leader))
                 {
                     world.Progress.Note(ApiFamily.Fetch, partition.Index);

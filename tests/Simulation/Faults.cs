@@ -13,6 +13,9 @@ public sealed class Faults(World world)
 
     public bool IsActive { get; private set; }
 
+    /// <summary>Gets whether the run has random faults, as opposed to a drill.</summary>
+    public bool HasBegun { get; private set; }
+
     /// <summary>
     /// A graceful stop or a full disk shrinks the ISR without the leader. With <c>min.insync.replicas=1</c> that can
     /// leave only the replica whose loss the controller has not noticed yet.
@@ -21,7 +24,8 @@ public sealed class Faults(World world)
 
     public void Begin()
     {
-        IsActive = true;
+        IsActive = HasBegun = true;
+        world.Sickness.TakeSnapshot();
         Next();
     }
 
@@ -35,6 +39,7 @@ public sealed class Faults(World world)
         {
             node.Resume();
             node.IsDiskFull = node.IsDiskSlow = false;
+            node.Health.SkewMs = 0;
             node.Stay();
             node.Start();
         }
@@ -49,7 +54,7 @@ public sealed class Faults(World world)
 
         lacksDisk &= !world.Checks.IsWhole();
         var node = world.Nodes[world.Random.Next(world.Nodes.Length)];
-        switch (world.Random.Next(17))
+        switch (world.Random.Next(23))
         {
             case 0 or 1 or 2:
                 Kill(node);
@@ -94,6 +99,18 @@ public sealed class Faults(World world)
             case 16:
                 CrashReplica(node);
                 break;
+            case 17:
+                world.Sickness.TakeSnapshot();
+                break;
+            case 18 or 19 or 20:
+                Injure(world.Sickness.Node);
+                break;
+            case 21:
+                world.Sickness.HangSyncs(world.Between(200, 5_000));
+                break;
+            case 22:
+                world.Sickness.ShiftClock();
+                break;
         }
 
         world.At(world.Between(100, 2_500), Next);
@@ -101,7 +118,7 @@ public sealed class Faults(World world)
 
     private void Kill(SimNode node)
     {
-        if (MayEnd(node))
+        if (IsActive && MayEnd(node))
         {
             node.Kill(node.Syncs && world.Chance(0.7));
             world.At(world.Between(20, 3_000), node.Start);
@@ -276,6 +293,39 @@ public sealed class Faults(World world)
             var offset = world.Random.NextInt64(start, end);
             world.Trace($"offset {offset} of partition {partition.Partition} is damaged on node {node.Id}");
             log.Damage(offset);
+        }
+    }
+
+    /// <summary>The sick node stops, and returns with older or damaged files. Often the others crash too, then or when it is back.</summary>
+    private void Injure(SimNode node)
+    {
+        if (lacksDisk || !MayLoseRecords(node) || world.Nodes.Any(other => other.IsPaused)
+            || !world.Nodes.Any(other => other.Controller is { HasAllVoters: true }))
+        {
+            return;
+        }
+
+        lacksDisk = true;
+        node.Kill(losesPower: node.Syncs);
+        if (world.Chance(0.5))
+        {
+            world.Sickness.Restore();
+        }
+        else
+        {
+            world.Sickness.DamageFiles();
+        }
+
+        var startMs = world.Between(20, 1_000);
+        world.At(startMs, node.Start);
+        if (world.Chance(0.5))
+        {
+            CrashAll(except: node);
+        }
+        else
+        {
+            var other = world.Nodes[world.Random.Next(world.Nodes.Length)];
+            world.At(startMs + world.Between(0, 1_000), () => Kill(other));
         }
     }
 

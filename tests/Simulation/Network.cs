@@ -1,5 +1,6 @@
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
+using ActorBroker.Replication;
 
 namespace Simulation;
 
@@ -14,6 +15,9 @@ public sealed class Network(World world)
 
     /// <summary>Gets whether the controllers cannot reach each other, while the brokers can.</summary>
     public bool DropsJournalRequests { get; set; }
+
+    /// <summary>Gets or sets whether no leader hears the state of a follower's log.</summary>
+    public bool DropsFollowerStates { get; set; }
 
     public void Cut(NodeId from, NodeId to) => cut.Add((from, to));
 
@@ -33,7 +37,8 @@ public sealed class Network(World world)
             return;
         }
 
-        if (cut.Contains((from, to)) || (DropsJournalRequests && message is JournalRequest) || world.Chance(Loss))
+        var isDropped = (DropsJournalRequests && message is JournalRequest) || (DropsFollowerStates && message is ToReplica<FollowerState>);
+        if (cut.Contains((from, to)) || isDropped || world.Chance(Loss))
         {
             return;
         }

@@ -47,7 +47,7 @@ if (options["seed"] >= 0)
 var clock = Stopwatch.StartNew();
 long passed = 0, failed = 0, steps = 0, acknowledged = 0, offsets = 0, committed = 0, overtaken = 0, shared = 0;
 long schemaChanges = 0, fencedChanges = 0, mirrored = 0, mirrorStops = 0, tiered = 0, remoteTruncations = 0;
-long balancerMoves = 0, balancerCancellations = 0;
+long balancerMoves = 0, balancerCancellations = 0, injuries = 0, withdrawals = 0;
 var pauses = new SortedDictionary<DrillFault, long[]>();
 var gate = new Lock();
 // The pool takes work that lasts for work that waits, and would add one thread after the other.
@@ -104,6 +104,7 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
         (mirrored, mirrorStops) = (mirrored + mirror.Copied, mirrorStops + mirror.Stops);
         (tiered, remoteTruncations) = (tiered + tiering.Copied, remoteTruncations + tiering.Truncations);
         (balancerMoves, balancerCancellations) = (balancerMoves + balancing.Moves, balancerCancellations + balancing.Cancellations);
+        (injuries, withdrawals) = (injuries + world.Sickness.Injuries, withdrawals + world.Sickness.Withdrawals);
         acknowledged += world.Checks.Acknowledged;
         offsets += world.GroupLaws.Acknowledged;
         committed += world.TransactionLaws.Committed;
@@ -140,6 +141,7 @@ foreach (var (fault, longest) in pauses)
 
 Console.WriteLine($"{steps:N0} steps in {clock.Elapsed.TotalSeconds:F0} s, {acknowledged:N0} records and {offsets:N0} offsets acknowledged, {committed:N0} transactions committed, {shared:N0} records of share groups done");
 Console.WriteLine($"{overtaken:N0} transactions were ended by what was meant for another one, as only transaction.version 0 and 1 allow");
+Console.WriteLine($"{injuries:N0} starts with damaged or older files, {withdrawals:N0} elected replicas yielded to a better log");
 Console.WriteLine($"{schemaChanges:N0} changes of the schema registry committed, {fencedChanges:N0} stale ones rejected");
 Console.WriteLine($"{mirrored:N0} batches mirrored, {mirrorStops:N0} truncations and gaps detected");
 Console.WriteLine($"{tiered:N0} segments tiered, {remoteTruncations:N0} remote logs truncated after unclean elections");

@@ -37,6 +37,7 @@ public sealed class SimController
         core = new ControllerCore(new ControllerOptions(1, 3, (_, _) => null, (_, _) => null)
         {
             BrokerSessionTimeoutMs = 1_500,
+            Health = SimHealth.Options,
             Flapping = new FlappingRule(2, 5_000, 1_000, 8_000),
             TopicConfigDefault = name => name switch
             {
@@ -57,6 +58,8 @@ public sealed class SimController
     /// <summary>Whether every voter, each with the disk that it has now, holds all that is committed.</summary>
     public bool HasAllVoters => IsServing
         && proposer.Describe().Replicas.Count(replica => replica.IsVoter && replica.EndOffset >= proposer.Committed && world[replica.Replica.Node].Journal.IsOnDisk(replica.Replica.DirectoryId)) == world.Voters.Length;
+
+    public bool HasDemoted(NodeId id) => decided.Health.IsDemoted(id);
 
     public void Start()
     {
@@ -122,6 +125,16 @@ public sealed class SimController
         }
 
         var decision = core.Decide(decided, command, node.Now);
+        if (command is BrokerHeartbeat { WantShutdown: false, Id: var id } && decided.Image.IsActive(id) && decision.After.Health.IsDemoted(id))
+        {
+            world.Checks.OnDemotion(id, decided.Image, decision.After.Image);
+        }
+
+        if (command is RegisterBroker register && !decision.Events.IsEmpty && world[register.Id].IsIncarnation(register.IncarnationId))
+        {
+            world.Checks.OnRegistered(world[register.Id], decision.After.Image);
+        }
+
         if (decision.Events.IsEmpty)
         {
             decided = decision.After;

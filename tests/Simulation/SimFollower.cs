@@ -52,6 +52,12 @@ public sealed class SimFollower(World world, SimNode node, SimReplica replica) :
         replica.Flush();
     }
 
+    protected override void CarryOut()
+    {
+        base.CarryOut();
+        replica.Memory.IsLogConfirmed |= Core.HasCaughtUp;
+    }
+
     protected override void Send(in PushAck ack) => replica.Send(ack.Stream.Leader, ack, ack.Stream);
 
     protected override void Send(in FollowerState state) => replica.Send(state.Stream.Leader, state, state.Stream);

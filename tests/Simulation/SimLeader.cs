@@ -6,9 +6,9 @@ using ActorBroker.Replication;
 namespace Simulation;
 
 /// <summary>The leader's role over a simulated log and network.</summary>
-public sealed class SimLeader(World world, SimNode node, SimReplica replica) : LeaderRole(Settings)
+public sealed class SimLeader(World world, SimNode node, SimReplica replica, LeaderSettings settings) : LeaderRole(settings)
 {
-    private static readonly LeaderSettings Settings = new()
+    public static readonly LeaderSettings Settings = new()
     {
         LagTimeMaxMs = 1_500, WindowBytes = 8, ReadBytes = 5, ProbeRetryMs = 100, ProbeRetryMaxMs = 800, NudgeMs = 150, StallMs = 1_200, ProposalRetryMs = 300,
     };

@@ -30,6 +30,15 @@ public sealed class SimLog : IEpochHistory
 
     public SimRecord this[long offset] => records[(int)(offset - Start)];
 
+    public SimLog Copy()
+    {
+        var copy = new SimLog { Start = Start, Flushed = Flushed, HighWatermark = HighWatermark };
+        copy.records.AddRange(records);
+        copy.epochs.AddRange(epochs);
+        copy.damaged.UnionWith(damaged);
+        return copy;
+    }
+
     public void Damage(long offset) => damaged.Add(offset);
 
     /// <summary>The record is as it was.</summary>

@@ -36,12 +36,17 @@ public sealed class SimNode(World world, NodeId id)
 
     public SimJournal Journal { get; private set; } = null!;
 
+    internal SimHealth Health => field ??= new SimHealth(world, this);
+
     public SimController? Controller { get; private set; }
 
     public ClusterImage Image { get; private set; } = World.NoImage;
 
     /// <summary>Gets whether the node syncs its logs before it acknowledges.</summary>
     public bool Syncs => world.Shape.GroupCommit != (Id.Value == world.Shape.OtherModeNode);
+
+    /// <summary>Gets whether the node has lost records in a way that its next registration must reveal.</summary>
+    public bool HasEvidentLoss { get; private set; }
 
     public bool IsLeaving => leaves;
 
@@ -97,6 +102,7 @@ public sealed class SimNode(World world, NodeId id)
         trackedIncarnations.Add(incarnation);
         epoch = new BrokerEpoch(-1);
         leaves = false;
+        Health.OnStart();
         Image = World.NoImage;
         Groups = new(world, this, world.GroupLaws, task => SimShareQuestion.Begin(world, this, task));
         ShareStates = new(world, this, world.ShareStateLaws, static _ => { });
@@ -118,6 +124,7 @@ public sealed class SimNode(World world, NodeId id)
         world.Trace($"node {Id} {(losesPower ? "loses power" : "is killed")}");
         // The same system is still up: nothing that was written is lost.
         stoppedFrom = losesPower ? new BrokerEpoch(-1) : epoch.Value >= 0 ? epoch : stoppedFrom;
+        HasEvidentLoss |= losesPower && !Syncs;
         End();
         Journal?.Stop(losesPower);
         foreach (var log in logs.Values)
@@ -137,6 +144,7 @@ public sealed class SimNode(World world, NodeId id)
     public void LoseDisk()
     {
         world.Trace($"node {Id} has lost its disk");
+        HasEvidentLoss = true;
         logs.Clear();
         trackedIncarnations.Clear();
         disk = world.NewGuid();
@@ -148,6 +156,7 @@ public sealed class SimNode(World world, NodeId id)
     public void LoseTails()
     {
         world.Trace($"node {Id} has lost synced records");
+        HasEvidentLoss = true;
         foreach (var (partition, log) in logs)
         {
             log.TruncateTo(new Offset(world.Random.NextInt64(log.Start, log.End + 1)));
@@ -155,16 +164,50 @@ public sealed class SimNode(World world, NodeId id)
         }
     }
 
+    /// <summary>Copies the directory as it is now. The returned action puts the copy in its place, while the node is down.</summary>
+    public Action TakeSnapshot()
+    {
+        var copies = logs.ToDictionary(static log => log.Key, static log => log.Value.Copy());
+        var (tracked, lost, diskThen) = (trackedIncarnations.ToList(), truncated.ToList(), disk);
+        var registration = IsRegistered ? epoch : stoppedFrom;
+        var restoreJournal = Journal?.TakeSnapshot();
+        return () =>
+        {
+            logs.Clear();
+            foreach (var (partition, copy) in copies)
+            {
+                logs[partition] = copy.Copy();
+            }
+
+            trackedIncarnations.Clear();
+            trackedIncarnations.AddRange(tracked);
+            truncated.Clear();
+            truncated.AddRange(lost);
+            (disk, stoppedFrom, HasEvidentLoss) = (diskThen, registration, false);
+            restoreJournal?.Invoke();
+        };
+    }
+
+    /// <summary>The durability ledger and the file with the broker epoch cannot be read.</summary>
+    public void ForgetIncarnations()
+    {
+        trackedIncarnations.Clear();
+        stoppedFrom = new BrokerEpoch(-1);
+    }
+
     public void Leave() => leaves = IsUp;
 
     /// <summary>How long the next flush takes.</summary>
-    public int FlushMs() => IsDiskSlow || (world.Faults.IsActive && world.Chance(0.02)) ? world.Between(20, 800) : world.Between(1, 10);
+    public int FlushMs() => Health.RemainingHangMs
+        + (IsDiskSlow || (world.Faults.IsActive && world.Chance(0.02)) ? world.Between(20, 800) : world.Between(1, 10));
 
     /// <summary>The clock goes forward.</summary>
     public void Jump(long byMs) => ahead += byMs;
 
     /// <summary>Whether the image has the registration of this very process.</summary>
     public bool IsIn(ClusterImage image) => IsUp && image.Brokers.GetValueOrDefault(Id) is { IsActive: true } broker && broker.IncarnationId == incarnation;
+
+    public bool IsIncarnation(Guid id) => IsUp && id == incarnation;
 
     /// <summary>Takes back <see cref="Leave"/>, by another start where the node has gone too far.</summary>
     public void Stay()
@@ -328,6 +371,9 @@ public sealed class SimNode(World world, NodeId id)
         }
     }
 
+    /// <summary>Returns whether the process knows that its log has every committed record.</summary>
+    public bool HasConfirmed(TopicIdPartition partition) => memories.GetValueOrDefault(partition) is { IsLogConfirmed: true };
+
     public SimReplica? ReplicaOf(TopicIdPartition partition) => replicas.GetValueOrDefault(partition);
 
     private void End()
@@ -379,12 +425,19 @@ public sealed class SimNode(World world, NodeId id)
         }
 
         truncated.Clear();
-        var heartbeat = new BrokerHeartbeat(Id, epoch, Image.Version, WantFence: false, WantShutdown: leaves, OfflineDirs: []) { IsFull = IsDiskFull };
-        AskController(heartbeat, reply => OnHeartbeat((BrokerHeartbeatReply)reply));
+        HasEvidentLoss = false;
+        var heartbeat = new BrokerHeartbeat(Id, epoch, Image.Version, WantFence: false, WantShutdown: leaves, OfflineDirs: [])
+        {
+            IsFull = IsDiskFull,
+            Health = Health.CreateReport(),
+        };
+        var sentAt = world.Now;
+        AskController(heartbeat, reply => OnHeartbeat((BrokerHeartbeatReply)reply, world.Now - sentAt));
     }
 
-    private void OnHeartbeat(BrokerHeartbeatReply reply)
+    private void OnHeartbeat(BrokerHeartbeatReply reply, long roundTripMs)
     {
+        Health.OnResponse(reply.Health, roundTripMs);
         if (!reply.Verdict.IsOk)
         {
             epoch = new BrokerEpoch(-1);
@@ -464,7 +517,11 @@ public sealed class SimNode(World world, NodeId id)
         partition.Epoch,
         partition.Leader,
         [.. partition.Replicas.Select(node => new ReplicaInfo(node, image.Brokers[node].Epoch, image.Brokers[node].Fenced))],
-        partition.Isr);
+        partition.Isr)
+    {
+        Eligible = partition.Elr,
+        IsUnclean = partition.LeaderRecoveryState == LeaderRecoveryState.Recovering,
+    };
 
     private void OnReplicaMessage(NodeId from, IReplicaMessage message)
     {

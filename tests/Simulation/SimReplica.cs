@@ -18,6 +18,7 @@ public sealed class SimReplica
     private readonly SimNode node;
     private readonly SimLeader leader;
     private readonly SimFollower follower;
+    private readonly SimCandidate candidate;
     private readonly AppendWaits<SimAppend> waits = new();
     private bool isFlushing;
     private long checkedTo;
@@ -30,7 +31,9 @@ public sealed class SimReplica
         (this.world, this.node, Partition, Log, Memory) = (world, node, partition, log, memory);
         HighWatermark = new(Math.Clamp(log.HighWatermark, log.Start, log.End));
         reportedFlushed = log.Flushed;
-        leader = new SimLeader(world, node, this);
+        var settings = SimLeader.Settings with { CandidateTimeoutMs = world.CandidateTimeoutMs, IsDemoted = node.Health.IsDemoted };
+        leader = new SimLeader(world, node, this, settings);
+        candidate = new SimCandidate(world, node, this, settings);
         follower = new SimFollower(world, node, this);
         Repair = new SimRepair(world, node, this);
         Producers = partition.TopicId == SimProducers.Topic ? new SimProducerState(world, node, this) : null;
@@ -67,7 +70,16 @@ public sealed class SimReplica
         if (Memory.State.Leader == node.Id)
         {
             follower.Resign();
-            leader.Lead(Memory.State);
+            if (candidate.IsPending)
+            {
+                leader.Resign();
+                Memory.Remember(leader.Core);
+            }
+
+            if (candidate.MayLead())
+            {
+                leader.Lead(Memory.State);
+            }
         }
         else
         {
@@ -83,6 +95,16 @@ public sealed class SimReplica
     {
         follower.Write();
         Log.HighWatermark = world.Chance(0.1) ? Math.Min(HighWatermark.Value, Log.End) : Log.HighWatermark;
+        if (candidate.IsPending)
+        {
+            TakeRole();
+        }
+
+        if (Partition.TopicId == Client.TopicId && world.Faults.IsActive && world.Chance(0.05))
+        {
+            world.Sickness.ApplyRetention(node, this);
+        }
+
         if (leader.IsTicking)
         {
             leader.OnTick();
@@ -120,8 +142,18 @@ public sealed class SimReplica
             case ToReplica<Truncate> truncate:
                 follower.OnTruncate(truncate.Content);
                 break;
-            case ToReplica<FollowerState> answer:
+            case ToReplica<FollowerState> answer when candidate.IsPending:
+                candidate.OnState(answer.Content);
+                TakeRole();
+                break;
+            case ToReplica<FollowerState> answer when leader.Core.IsLeading:
                 leader.OnState(answer.Content);
+                world.Checks.OnAligned(Partition, leader.Core, from);
+                if (leader.Core.Withdrawal is { } withdrawal)
+                {
+                    candidate.Withdraw(withdrawal);
+                }
+
                 break;
             case ToReplica<PushAck> ack:
                 leader.OnAck(ack.Content);
@@ -156,6 +188,7 @@ public sealed class SimReplica
         }
 
         var append = new SimAppend(Log.End, new SimRecord(LeaderEpoch.Value, id), complete);
+        world.Sickness.OnAppended(node, id);
         Log.Append([append.Record]);
         Producers?.OnAppended();
         leader.Replicate(append);
@@ -177,6 +210,20 @@ public sealed class SimReplica
             world.Checks.OnDeleted(Partition, before);
             Log.DeleteBefore(before);
             leader.OnLogStartMoved(before);
+        }
+    }
+
+    /// <summary>Deletes expired records. As in the broker, each replica does so by itself.</summary>
+    public void Expire(Offset before)
+    {
+        if (IsLeading)
+        {
+            OnDelete(before);
+        }
+        else if (before.Value > Log.Start)
+        {
+            world.Checks.OnDeleted(Partition, before);
+            Log.DeleteBefore(before);
         }
     }
 

@@ -83,6 +83,7 @@ public sealed class World
         SharingLaws = new SharingLaws(this);
         Client = new Client(this);
         Faults = new Faults(this);
+        Sickness = new Sickness(this);
         Progress = new Progress(this);
         Drill = new Drill(this);
     }
@@ -119,6 +120,14 @@ public sealed class World
     public Faults Faults { get; }
 
     public Progress Progress { get; }
+
+    /// <summary>
+    /// Gets how long an elected replica waits for a second candidate. Random faults can keep that candidate away for any time, and
+    /// only a drill bounds the pauses.
+    /// </summary>
+    public long CandidateTimeoutMs { get; private set; } = long.MaxValue;
+
+    internal Sickness Sickness { get; }
 
     public Drill Drill { get; }
 
@@ -188,6 +197,7 @@ public sealed class World
     /// <exception cref="LawBrokenException">A law was broken, or a pause was too long.</exception>
     public void RunDrill()
     {
+        CandidateTimeoutMs = 2_000;
         Start();
         Drill.Run();
         Finish();

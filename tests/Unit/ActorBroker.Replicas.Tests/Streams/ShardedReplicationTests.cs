@@ -92,6 +92,7 @@ public sealed class ShardedReplicationTests
 
         cluster.Assign(1, 2);
         cluster.Assign(1, 2, 3);
+        await Eventually.Holds(() => cluster[3].Partition is { IsDecided: true } current && current != old);
         await cluster.HasIsr(1, 2, 3);
         await TestAppend.Send(cluster[1].Partition, "b").WaitAsync(Patience);
         await cluster.HasOnAll("a", "b");
