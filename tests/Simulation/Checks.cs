@@ -217,9 +217,9 @@ public sealed class Checks(World world)
         }
     }
 
-    /// <summary>Whether every partition of the node's has at least two other replicas in sync that run: its disk is not needed then.</summary>
-    public bool CanSpare(NodeId node) => image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node))
-        .All(partition => partition.Isr.Count(other => other != node && world[other].IsIn(image)) >= 2);
+    /// <summary>Whether every partition of the node's has that many other replicas in sync that run: its disk is not needed then.</summary>
+    public bool CanSpare(NodeId node, int others = 2) => image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node))
+        .All(partition => partition.Isr.Count(other => other != node && world[other].IsIn(image)) >= others);
 
     /// <summary>Who comes into the ISR holds what was acknowledged, if the process that is registered still runs.</summary>
     private void CheckJoined(ClusterImage before)

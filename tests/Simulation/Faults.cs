@@ -10,6 +10,7 @@ namespace Simulation;
 public sealed class Faults(World world)
 {
     private bool lacksDisk;
+    private long calmUntil;
 
     public bool IsActive { get; private set; }
 
@@ -52,9 +53,15 @@ public sealed class Faults(World world)
             return;
         }
 
+        if (world.Now < calmUntil)
+        {
+            world.At(calmUntil - world.Now, Next);
+            return;
+        }
+
         lacksDisk &= !world.Checks.IsWhole();
         var node = world.Nodes[world.Random.Next(world.Nodes.Length)];
-        switch (world.Random.Next(23))
+        switch (world.Random.Next(24))
         {
             case 0 or 1 or 2:
                 Kill(node);
@@ -102,7 +109,7 @@ public sealed class Faults(World world)
             case 17:
                 world.Sickness.TakeSnapshot();
                 break;
-            case 18 or 19 or 20:
+            case 18 or 19 or 20 when MayInjure(world.Sickness.Node):
                 Injure(world.Sickness.Node);
                 break;
             case 21:
@@ -110,6 +117,9 @@ public sealed class Faults(World world)
                 break;
             case 22:
                 world.Sickness.ShiftClock();
+                break;
+            case 23 when MayInjure(world.Sickness.Node) && world.Sickness.Node.Journal is not null:
+                RollBackVoter(world.Sickness.Node);
                 break;
         }
 
@@ -296,15 +306,42 @@ public sealed class Faults(World world)
         }
     }
 
+    private bool MayInjure(SimNode node) => !lacksDisk && MayLoseRecords(node) && !world.Nodes.Any(other => other.IsPaused)
+        && world.Nodes.Any(other => other.Controller is { HasAllVoters: true });
+
+    /// <summary>
+    /// Records and metadata are committed while one voter is cut off. Then all nodes crash, and the sick one loses all of that. They
+    /// return within the quorum's grace period, because only one node has that metadata.
+    /// </summary>
+    private void RollBackVoter(SimNode node)
+    {
+        var (restoreJournal, crashMs) = (node.Journal.TakeSnapshot(), world.Between(2_000, 4_000));
+        (lacksDisk, calmUntil) = (true, world.Now + crashMs + 5_000);
+        world.Sickness.TakeSnapshot();
+        Isolate(world[world.Voters.Where(id => id != node.Id).MinBy(id => id == world.ControllerHint)]);
+        world.At(crashMs, () =>
+        {
+            if (!IsActive || !world.Nodes.All(other => other.IsRegistered && !other.IsLeaving && !other.IsDiskSlow && other.Health.RemainingHangMs == 0)
+                || !world.Checks.CanSpare(node.Id, others: 1) || node.Replicas.Values.Any(replica => replica.IsProposing))
+            {
+                return;
+            }
+
+            world.Network.Heal();
+            foreach (var other in world.Nodes)
+            {
+                other.Kill(other.Syncs);
+                world.At(world.Between(1_000, 1_900), other.Start);
+            }
+
+            world.Sickness.Restore();
+            restoreJournal();
+        });
+    }
+
     /// <summary>The sick node stops, and returns with older or damaged files. Often the others crash too, then or when it is back.</summary>
     private void Injure(SimNode node)
     {
-        if (lacksDisk || !MayLoseRecords(node) || world.Nodes.Any(other => other.IsPaused)
-            || !world.Nodes.Any(other => other.Controller is { HasAllVoters: true }))
-        {
-            return;
-        }
-
         lacksDisk = true;
         node.Kill(losesPower: node.Syncs);
         if (world.Chance(0.5))

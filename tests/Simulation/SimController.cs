@@ -47,7 +47,10 @@ public sealed class SimController
             },
         });
         decided = core.Begin(World.NoImage);
-        var options = new ProposerOptions(node.Id, world.Voters) { MaxInFlight = 4, MajorityTimeoutTicks = 30 };
+        var options = new ProposerOptions(node.Id, world.Voters)
+        {
+            MaxInFlight = 4, MajorityTimeoutTicks = 30, RestartGraceTicks = SimJournal.RestartGraceTicks,
+        };
         proposer = new JournalProposer(options, world.NewGuid(), node.Journal.Promised);
     }
 

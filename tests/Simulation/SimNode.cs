@@ -164,13 +164,12 @@ public sealed class SimNode(World world, NodeId id)
         }
     }
 
-    /// <summary>Copies the directory as it is now. The returned action puts the copy in its place, while the node is down.</summary>
+    /// <summary>Copies the directory, except the journal. The returned action puts the copy in its place while the node is down.</summary>
     public Action TakeSnapshot()
     {
         var copies = logs.ToDictionary(static log => log.Key, static log => log.Value.Copy());
         var (tracked, lost, diskThen) = (trackedIncarnations.ToList(), truncated.ToList(), disk);
         var registration = IsRegistered ? epoch : stoppedFrom;
-        var restoreJournal = Journal?.TakeSnapshot();
         return () =>
         {
             logs.Clear();
@@ -184,7 +183,6 @@ public sealed class SimNode(World world, NodeId id)
             truncated.Clear();
             truncated.AddRange(lost);
             (disk, stoppedFrom, HasEvidentLoss) = (diskThen, registration, false);
-            restoreJournal?.Invoke();
         };
     }
 

@@ -197,6 +197,14 @@ internal static class ClusterBinder
             read.Add("cluster.broker-heartbeat-interval", $"must be at most half of cluster.broker-session-timeout ({cluster.BrokerSessionTimeoutMs} ms), or one late heartbeat fences the broker.");
         }
 
+        if (cluster.Membership.MaxMetadataAgeMs is > 0 and var ageMs && ageMs < cluster.BrokerHeartbeatIntervalMs * 3L)
+        {
+            read.Add(
+                "cluster.membership.max-metadata-age",
+                $"must be 0 or at least three times cluster.broker-heartbeat-interval ({cluster.BrokerHeartbeatIntervalMs} ms), or one "
+                + "late heartbeat disconnects all clients.");
+        }
+
         if (cluster.Replication.PushMaxBytes > cluster.Replication.WindowBytes)
         {
             read.Add("cluster.replication.push-max-bytes",

@@ -67,6 +67,9 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>Gets whether services can use <see cref="Gateway"/>.</summary>
     internal bool IsServing => current is { Listeners.Count: > 0 } or { WorkerTarget: not null };
 
+    /// <summary>Gets whether the node serves no clients because its metadata is too old.</summary>
+    internal bool IsMetadataTooOld => current?.IsMetadataTooOld == true;
+
     /// <summary>Serves a client of this process, which needs no socket. Only after <see cref="Ready"/>.</summary>
     internal void Serve(IByteTransport client)
     {

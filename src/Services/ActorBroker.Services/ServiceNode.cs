@@ -34,6 +34,7 @@ internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find)
         null => (false, "the node is starting: opening logs"),
         { Ended.IsCompleted: true } => (false, "the node has stopped"),
         { IsServing: false } => (false, "the node is starting: joining the cluster"),
+        { IsMetadataTooOld: true } => (false, "the node's metadata is older than cluster.membership.max-metadata-age"),
         _ => (true, "the node is ready"),
     };
 }

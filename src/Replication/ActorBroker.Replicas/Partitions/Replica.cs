@@ -113,6 +113,7 @@ internal sealed class Replica
         }
 
         SkipDeletedCopies();
+        RepairKnownDamage();
     }
 
     /// <summary>It leads in the place of another one.</summary>
@@ -301,10 +302,7 @@ internal sealed class Replica
         upkeep.ApplyRetention();
         SkipDeletedCopies();
         TellLogStart();
-        if (Role != ReplicaRole.None && Log.CorruptRanges is [var range, ..])
-        {
-            Repair.OnDamage(range.Offset);
-        }
+        RepairKnownDamage();
     }
 
     public void OnRemoteLogChanged()
@@ -414,6 +412,14 @@ internal sealed class Replica
         else
         {
             recopy.RequestRemoval();
+        }
+    }
+
+    private void RepairKnownDamage()
+    {
+        if (Role != ReplicaRole.None && Log.CorruptRanges is [var range, ..])
+        {
+            Repair.OnDamage(range.Offset);
         }
     }
 
