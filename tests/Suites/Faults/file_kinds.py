@@ -7,24 +7,27 @@ from cluster import METADATA_JOURNAL
 from waiting import Failure
 
 # Each pattern is also the name of its kind.
+GUARD = ".actorbroker_guard-0.*-delete"
 DIRECTORY_FILES = (
     "meta.properties", ".lock", ".kafka_cleanshutdown", "broker-epoch", "cluster-image",
-    ".actorbroker_journal", ".actorbroker_probe",
     "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "log-start-offset-checkpoint", "cleaner-offset-checkpoint",
-    ".actorbroker_durability", ".actorbroker_boot", ".actorbroker_commit_0", ".actorbroker_commit_1", ".actorbroker_guard-0.*-delete",
-    ".actorbroker_reserve", ".actorbroker_status", ".actorbroker_history", ".actorbroker_history_10s", ".actorbroker_history_5m",
+    ".actorbroker_durability", ".actorbroker_boot", ".actorbroker_lost", ".actorbroker_journal",
+    ".actorbroker_commit_0", ".actorbroker_commit_1", GUARD,
+    ".actorbroker_reserve", ".actorbroker_probe", ".actorbroker_status",
+    ".actorbroker_history", ".actorbroker_history_10s", ".actorbroker_history_5m",
 )
+GUARD_FILES = ("keep", "[01].[0-9]*")
 PARTITION_FILES = (
     "*.log", "*.index", "*.timeindex", "*.txnindex", "*.snapshot",
-    "leader-epoch-checkpoint", "partition.metadata", ".actorbroker_tombstones", ".actorbroker_lost",
+    "leader-epoch-checkpoint", "partition.metadata", ".actorbroker_tombstones", ".actorbroker_manifest",
 )
 JOURNAL_FILES = (*PARTITION_FILES, "*.checkpoint", "quorum-state")
 
-TRANSIENT_FILES = ("*.deleted", "*.tmp", "*.cleaned", "*.swap", "*.part")
-"""These exist only if the node stopped at a certain moment."""
+SUFFIXES = ("", ".tmp", ".part", ".deleted", ".cleaned", ".swap")
+"""A known name with one of these suffixes is a separate kind: a checksummed copy, or a file that is being replaced."""
 
 PARTITION_DIRECTORY = re.compile(r".+-\d+")
-ABANDONED_DIRECTORY = re.compile(r"[^.].*-\d+\.[0-9a-f]{32}-(delete|stray)")
+ABANDONED_DIRECTORY = re.compile(r".+-\d+\.[0-9a-f]{32}-(delete|stray)")
 
 
 @dataclass(frozen=True)
@@ -43,6 +46,9 @@ def list_files(directory: Path) -> list[StoredFile]:
             files += [StoredFile(path, "journal " + _kind_in_log(path, JOURNAL_FILES)) for path in sorted(entry.iterdir())]
         elif entry.is_dir() and PARTITION_DIRECTORY.fullmatch(entry.name):
             files += [StoredFile(path, _kind_in_log(path, PARTITION_FILES), entry.name) for path in sorted(entry.iterdir())]
+        elif entry.match(GUARD):
+            files += [StoredFile(path, "guard " + _kind(path, GUARD_FILES)) for path in sorted(entry.iterdir())]
+            files.append(StoredFile(entry, GUARD))
         elif not ABANDONED_DIRECTORY.fullmatch(entry.name):
             files.append(StoredFile(entry, _kind(entry, DIRECTORY_FILES)))
     return files
@@ -55,7 +61,7 @@ def _kind_in_log(path: Path, patterns: tuple[str, ...]) -> str:
 
 
 def _kind(path: Path, patterns: tuple[str, ...]) -> str:
-    for pattern in (*patterns, *TRANSIENT_FILES):
-        if path.match(pattern):
-            return pattern
+    for kind in (pattern + suffix for suffix in SUFFIXES for pattern in patterns):
+        if path.match(kind):
+            return kind
     raise Failure(f"the sweep does not know the file {path.parent.name}/{path.name}. Add its kind to tests/Suites/Faults/file_kinds.py")
