@@ -134,7 +134,7 @@ public sealed partial class Broker
     /// <summary>Returns whether no other node had taken over the partition at the time of this call.</summary>
     internal async ValueTask<bool> ConfirmLeaderAsync(Partition partition, LeaderEpoch epoch) =>
         Leaders is not { } leaders || !partition.HasOtherReplicas
-        || await leaders.ConfirmAsync(partition.Id, epoch).ConfigureAwait(false) == Leadership.Confirmed;
+        || await leaders.ConfirmAsync(partition.Id, epoch).ConfigureAwait(false) == LeaderVerdict.Confirmed;
 
     /// <summary>A partition by the latest image; null when there is no such.</summary>
     public PartitionImage? PartitionOf(string topic, int index) =>

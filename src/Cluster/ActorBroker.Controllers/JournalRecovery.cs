@@ -34,7 +34,8 @@ internal sealed class JournalRecovery : IDisposable
                 ?? logDirectories.FirstOrDefault(directory => files.FileExists(Path.Combine(directory, JournalCheckpointFile.Name)))
                 ?? throw new IOException($"{string.Join(", ", logDirectories)} has no {JournalName}. Specify a controller's directories");
             var owner = owners[home];
-            checkpoint = new JournalCheckpointFile(files, home, owner.DirectoryId.Value).Read() ?? new(owner.DirectoryId.Value, default, default);
+            checkpoint = new JournalCheckpointFile(files, home, owner.DirectoryId.Value).Read()
+                ?? new(owner.DirectoryId.Value, default, default);
             self = new JournalReplica(owner.NodeId, checkpoint.ReplicaId);
             source = FindSource();
             Salvage = new MetadataSalvage(files, owner.NodeId);

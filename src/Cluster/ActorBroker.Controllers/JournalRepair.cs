@@ -12,7 +12,8 @@ namespace ActorBroker.Controllers;
 /// the active controller fills and then makes a voter again.
 /// </summary>
 /// <param name="hasOtherVoters">Whether another copy exists. Otherwise lost records stop the start.</param>
-internal sealed class JournalRepair(IFileSystem files, IReadOnlyList<string> logDirectories, NodeId node, bool hasOtherVoters, ILogger logger)
+internal sealed class JournalRepair(
+    IFileSystem files, IReadOnlyList<string> logDirectories, NodeId node, bool hasOtherVoters, ILogger logger)
 {
     private static readonly string JournalName = LogFileNames.Directory(MetadataJournal.Partition);
 
@@ -107,7 +108,8 @@ internal sealed class JournalRepair(IFileSystem files, IReadOnlyList<string> log
     }
 
     /// <summary>The only voter competes with no other controller, so its journal determines both its id and its promise.</summary>
-    private void RepairOnlyCopy(JournalInspection inspection, JournalDamage? lostRecords, JournalCheckpointFile file, JournalCheckpoint known)
+    private void RepairOnlyCopy(
+        JournalInspection inspection, JournalDamage? lostRecords, JournalCheckpointFile file, JournalCheckpoint known)
     {
         var repaired = inspection.Outline.Voters?.Voters is [var only] && only.Node == node
             ? known with { ReplicaId = only.DirectoryId }

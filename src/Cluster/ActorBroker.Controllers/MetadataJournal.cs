@@ -84,7 +84,7 @@ public sealed class MetadataJournal
     /// <summary>Gets or sets the damage that a read has found, until a snapshot replaces it. Any thread.</summary>
     internal JournalDamage? Damage { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Gets or sets the <see cref="Environment.TickCount64"/> at which the writer took its current message; 0 while idle.</summary>
+    /// <summary>Gets or sets the <see cref="Environment.TickCount64"/> since which the writer is busy; 0 while idle.</summary>
     internal long BusySince { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     private IFileSystem Files => log.Directory.FileSystem;
@@ -123,7 +123,8 @@ public sealed class MetadataJournal
 
     /// <summary>Returns whether a batch shows that the log is not the one that the snapshot was taken from.</summary>
     internal static bool IsReplacedBy(JournalPosition snapshot, JournalBatch batch) =>
-        batch.BaseOffset < snapshot.Offset && batch.NextOffset >= snapshot.Offset && new JournalPosition(batch.NextOffset, batch.Epoch) != snapshot;
+        batch.BaseOffset < snapshot.Offset && batch.NextOffset >= snapshot.Offset
+        && new JournalPosition(batch.NextOffset, batch.Epoch) != snapshot;
 
     /// <summary>Batches from an offset on, as many whole ones as fit, at least one when there is one. Empty at the end, and for what is not there (any more).
     /// Any thread.</summary>
@@ -403,7 +404,7 @@ public sealed class MetadataJournal
 
         return scanned.EndOffset == log.View.LogEndOffset
             ? scanned
-            : throw Damaged(log.DirectoryPath, $"its records end at {log.View.LogEndOffset}, but can be read only up to {scanned.EndOffset}");
+            : throw Damaged(log.DirectoryPath, $"its records end at {log.View.LogEndOffset}, but are readable only to {scanned.EndOffset}");
     }
 
     private void MaybeNote(ClusterImage image)

@@ -166,7 +166,8 @@ internal sealed class MetadataSalvage(IFileSystem files, NodeId node)
 
     private IEnumerable<(TopicPartition Partition, TopicId TopicId, string Path)> FindLogs(string logDirectory)
     {
-        foreach (var entry in files.List(logDirectory).Where(entry => entry.IsDirectory).OrderBy(entry => entry.Name, StringComparer.Ordinal))
+        var directories = files.List(logDirectory).Where(entry => entry.IsDirectory);
+        foreach (var entry in directories.OrderBy(entry => entry.Name, StringComparer.Ordinal))
         {
             if (LogFileNames.TryParseDirectory(entry.Name, out var partition) && partition != MetadataJournal.Partition)
             {

@@ -49,8 +49,11 @@ public sealed partial class QuorumJournal
         backoffs.Clear();
         replyTicks.Clear();
         lease.Reset();
-        var graceTicks = (int)Math.Ceiling(RestartGrace / setup.Tick);
-        return new(new ProposerOptions(setup.Node, [.. setup.Journals.Keys.Order()]) { RestartGraceTicks = graceTicks }, Guid.NewGuid(), seen);
+        var options = new ProposerOptions(setup.Node, [.. setup.Journals.Keys.Order()])
+        {
+            RestartGraceTicks = (int)Math.Ceiling(RestartGrace / setup.Tick),
+        };
+        return new(options, Guid.NewGuid(), seen);
     }
 
     private void OnTick()

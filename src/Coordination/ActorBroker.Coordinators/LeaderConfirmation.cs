@@ -5,7 +5,7 @@ using ActorBroker.Model;
 namespace ActorBroker.Coordinators;
 
 /// <summary>The result of a <see cref="LeaderConfirmation"/>.</summary>
-internal enum Leadership
+internal enum LeaderVerdict
 {
     /// <summary>No other node had taken over when the confirmation was requested.</summary>
     Confirmed,
@@ -40,7 +40,7 @@ internal sealed class LeaderConfirmation(
     private readonly ConcurrentDictionary<NodeId, SharedQuery> brokers = new();
     private readonly List<SharedQuery> voters = [.. queryVoters.Select(query => new SharedQuery(query))];
 
-    public async Task<Leadership> ConfirmAsync(TopicPartition id, LeaderEpoch epoch)
+    public async Task<LeaderVerdict> ConfirmAsync(TopicPartition id, LeaderEpoch epoch)
     {
         var startedAt = time.GetTimestamp();
         var responses = new Dictionary<SharedQuery, Task<long?>>();
@@ -50,7 +50,7 @@ internal sealed class LeaderConfirmation(
             if (image.FindTopic(id.Topic) is not { } topic || id.Partition >= topic.Partitions.Count
                 || topic.Partitions[id.Partition] is var partition && (partition.Leader != self || partition.LeaderEpoch != epoch))
             {
-                return Leadership.Lost;
+                return LeaderVerdict.Lost;
             }
 
             bool IsMissing(SharedQuery node) => !(responses.GetValueOrDefault(node) is { IsCompleted: true } response
@@ -62,13 +62,13 @@ internal sealed class LeaderConfirmation(
             if (cluster.Connectivity.IsQuorumStopped || (replicas.Count == 0 && (partition.Elr.IsEmpty || !cluster.MayBeReplaced))
                 || (2 * missingVoters.Count < voters.Count && !responses.Values.Any(one => one.IsCompleted && one.Result > image.Version)))
             {
-                return Leadership.Confirmed;
+                return LeaderVerdict.Confirmed;
             }
 
             var waited = time.GetElapsedTime(startedAt);
             if (waited >= (cluster.Connectivity.IsIsolated ? MaxWaitWhileIsolated : MaxWait))
             {
-                return Leadership.Unknown;
+                return LeaderVerdict.Unknown;
             }
 
             await WhenProgressAsync(waited < RecheckInterval ? replicas : [.. replicas, .. missingVoters], responses, image)

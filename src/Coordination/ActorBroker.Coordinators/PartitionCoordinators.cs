@@ -118,13 +118,13 @@ public class PartitionCoordinators<TRecord, TReply>(
     private async Task DeliverWhenConfirmedAsync(LeaderConfirmation leaders, int partition, CoordinatorCall<TReply> call)
     {
         var leadership = await leaders.ConfirmAsync(new TopicPartition(setup.Topic, partition), EpochOf(partition)).ConfigureAwait(false);
-        if (leadership == Leadership.Confirmed)
+        if (leadership == LeaderVerdict.Confirmed)
         {
             Deliver(partition, call);
         }
         else
         {
-            var error = leadership == Leadership.Lost ? CoordinatorError.NotCoordinator : CoordinatorError.CoordinatorNotAvailable;
+            var error = leadership == LeaderVerdict.Lost ? CoordinatorError.NotCoordinator : CoordinatorError.CoordinatorNotAvailable;
             call.Complete(setup.Kind.Refuse(call.Request, error));
         }
     }

@@ -95,7 +95,8 @@ public sealed class StaleReadTests
         configure?.Invoke(options);
     });
 
-    private static TestNode LeaderOf(TestKafka kafka) => kafka.Nodes[kafka.Nodes[0].Image!.FindTopic(Topic)!.Partitions[0].Leader.Value - 1];
+    private static TestNode LeaderOf(TestKafka kafka) =>
+        kafka.Nodes[kafka.Nodes[0].Image!.FindTopic(Topic)!.Partitions[0].Leader.Value - 1];
 
     private static async Task<ErrorCode> ListOffsetAsync(TestNode node, long timestamp)
     {

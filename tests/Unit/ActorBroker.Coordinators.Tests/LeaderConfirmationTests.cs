@@ -29,7 +29,7 @@ public sealed class LeaderConfirmationTests
 
         await RespondAsync(cluster.Image.Version);
 
-        Assert.Equal(Leadership.Confirmed, await result);
+        Assert.Equal(LeaderVerdict.Confirmed, await result);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class LeaderConfirmationTests
 
         await RespondAsync(cluster.Image.Version);
 
-        Assert.Equal([Leadership.Confirmed, Leadership.Unknown], [await first, await Elapse(second)]);
+        Assert.Equal([LeaderVerdict.Confirmed, LeaderVerdict.Unknown], [await first, await Elapse(second)]);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class LeaderConfirmationTests
 
         await RespondAsync(cluster.Image.Version + 1);
 
-        Assert.Equal(Leadership.Unknown, await Elapse(result));
+        Assert.Equal(LeaderVerdict.Unknown, await Elapse(result));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class LeaderConfirmationTests
 
         cluster.Image = cluster.Image.Apply(new PartitionChanged(Topic, 0, Leader: Peer));
 
-        Assert.Equal(Leadership.Lost, await Elapse(result));
+        Assert.Equal(LeaderVerdict.Lost, await Elapse(result));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class LeaderConfirmationTests
 
         cluster.Image = cluster.Image.Apply(new PartitionChanged(Topic, 0, Isr: [Self]));
 
-        Assert.Equal(Leadership.Confirmed, await Elapse(result));
+        Assert.Equal(LeaderVerdict.Confirmed, await Elapse(result));
     }
 
     [Theory]
@@ -83,7 +83,7 @@ public sealed class LeaderConfirmationTests
         var result = new LeaderConfirmation(Self, cluster, _ => Query(), voters, TimeProvider.System)
             .ConfirmAsync(new TopicPartition("orders", 0), new LeaderEpoch(3));
 
-        Assert.Equal(confirms ? Leadership.Confirmed : Leadership.Unknown, await result);
+        Assert.Equal(confirms ? LeaderVerdict.Confirmed : LeaderVerdict.Unknown, await result);
     }
 
     [Fact]
@@ -91,21 +91,21 @@ public sealed class LeaderConfirmationTests
     {
         cluster.Connectivity = new NodeConnectivity { IsQuorumLost = true, IsQuorumStopped = true };
 
-        Assert.Equal(Leadership.Confirmed, await Confirm());
+        Assert.Equal(LeaderVerdict.Confirmed, await Confirm());
     }
 
     [Fact]
     public async Task An_eligible_replica_may_have_succeeded_a_leader_that_reaches_no_controller()
     {
         cluster.Image = cluster.Image.Apply(new PartitionChanged(Topic, 0, Isr: [Self], Elr: [Peer]));
-        Assert.Equal(Leadership.Confirmed, await Confirm());
+        Assert.Equal(LeaderVerdict.Confirmed, await Confirm());
 
         cluster.Connectivity = new NodeConnectivity { IsQuorumLost = true };
 
-        Assert.Equal(Leadership.Unknown, await Elapse(Confirm()));
+        Assert.Equal(LeaderVerdict.Unknown, await Elapse(Confirm()));
     }
 
-    private Task<Leadership> Confirm() => leaders.ConfirmAsync(new TopicPartition("orders", 0), new LeaderEpoch(3));
+    private Task<LeaderVerdict> Confirm() => leaders.ConfirmAsync(new TopicPartition("orders", 0), new LeaderEpoch(3));
 
     private Task<long?> Query()
     {
@@ -116,7 +116,7 @@ public sealed class LeaderConfirmationTests
 
     private async Task RespondAsync(long version) => (await queries.Reader.ReadAsync()).SetResult(version);
 
-    private async Task<Leadership> Elapse(Task<Leadership> result)
+    private async Task<LeaderVerdict> Elapse(Task<LeaderVerdict> result)
     {
         await Eventually.Holds(() =>
         {
