@@ -42,6 +42,22 @@ it("asks a node that is starting until it serves", async () => {
     expect(screen.queryByRole("alert")).toBeNull();
 });
 
+it("shows why a node is sick", async () => {
+    const healthy = fetch;
+    const problems = [{ level: "critical", what: "Broker 2 has a hung disk.", advice: "Check the device.", link: "/nodes/2" }];
+    const health = { disk: "hung", syncLatencyMs: 1500, demoted: true, clock: "confirmed", clockOffsetMs: -12, problems };
+    vi.stubGlobal("fetch", async (url: string, given: RequestInit) => {
+        const response = await healthy(url, given);
+        return url.endsWith("/nodes/2") ? Response.json({ ...await response.json(), health }) : response;
+    });
+    await open("/nodes/2");
+
+    await screen.findByText("Broker 2 has a hung disk.");
+    for (const text of ["hung disk", "1500 ms", "−12 ms"]) {
+        expect(screen.queryByText(text)).not.toBeNull();
+    }
+});
+
 it("draws only the rows near the window, of ten thousand", async () => {
     await open("/topics");
     await screen.findByText("clicks.eu-west");

@@ -38,6 +38,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         }
 
         found.AddRange(quorum.Voters.Where(voter => voter.LastFetchTimestamp < last - SilentAfterMs)
+            .Where(voter => !Brokers.Any(health => health.Node.Value == voter.NodeId && health.Disk == DiskCondition.Hung))
             .Select(static voter => Finding.Problem(
                 $"controller {voter.NodeId} is not responding to the other controllers",
                 "Start it, or check the network between the controllers")));

@@ -36,16 +36,8 @@ function State({ node }: { node: Node }): JSX.Element {
 
 const milliseconds = (value: number): string => (value < 2000 ? `${value} ms` : duration(value));
 
-function healthFacts({ health }: Node): { name: string; value: string }[] {
-    if (!health) {
-        return [];
-    }
-
-    const offset = (health.clockOffsetMs < 0 ? "−" : "+") + milliseconds(Math.abs(health.clockOffsetMs));
-    return [
-        { name: "Sync latency", value: milliseconds(health.syncLatencyMs) },
-        { name: "Clock offset", value: health.clock === "unconfirmed" ? "unconfirmed" : offset },
-    ];
+function clockOffset({ clock, clockOffsetMs }: NonNullable<Node["health"]>): string {
+    return clock === "unconfirmed" ? clock : (clockOffsetMs < 0 ? "−" : "+") + milliseconds(Math.abs(clockOffsetMs));
 }
 
 const percent = (value: number | null): string => (value === null ? none : `${value < 10 ? value.toFixed(1) : Math.round(value)} %`);
@@ -120,7 +112,7 @@ function Details({ node }: { node: Node }): JSX.Element {
                 { name: "Connections", value: count(node.connections) },
                 { name: "Leaders", value: count(node.leaders) },
                 { name: "Replicas", value: count(node.replicas) },
-                ...healthFacts(node),
+                ...(node.health ? [{ name: "Sync latency", value: milliseconds(node.health.syncLatencyMs) }] : []),
             ]} />
             {has("GET", "/history") && <Chart title="Throughput" history={history.data} unit="bytes/s" lines={[{ subject, metric: "bytesIn", name: "in" }, { subject, metric: "bytesOut", name: "out" }]} />}
             <Section title="Log directories">
@@ -131,6 +123,7 @@ function Details({ node }: { node: Node }): JSX.Element {
                 <dt>Rack</dt><dd>{node.rack ?? none}</dd>
                 <dt>Version</dt><dd>{node.version ?? none}</dd>
                 <dt>Epoch</dt><dd>{node.epoch}</dd>
+                {node.health && <><dt>Clock offset</dt><dd>{clockOffset(node.health)}</dd></>}
                 {node.listeners.map((listener) => [<dt key={listener.name}>Listener {listener.name}</dt>, <dd key={listener.address}>{listener.address}</dd>])}
             </dl>
             {node.quotas && node.quotas.length > 0 && (

@@ -83,7 +83,7 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
         using var patience = new CancellationTokenSource(Patience);
         var directories = await TryAsync(() => admin.DescribeLogDirsAsync(cancellation: patience.Token)).ConfigureAwait(false) ?? [];
         var disks = await TryAsync(() => new DiskHealth(admin, topics, directories).ForecastAsync(patience.Token)).ConfigureAwait(false) ?? [.. directories.Select(static directory => new DirectoryForecast(directory, null, 0))];
-        var health = new ClusterHealth(admin, cluster, topics, directories);
+        var health = new ClusterHealth(admin, cluster, topics, directories) { Brokers = lastHealth };
         var least = await TryAsync(() => health.MinInSyncAsync(patience.Token)).ConfigureAwait(false) ?? new Dictionary<string, int>();
         var features = await TryAsync(() => admin.Features.DescribeAsync(patience.Token)).ConfigureAwait(false);
         Finding[] findings =
