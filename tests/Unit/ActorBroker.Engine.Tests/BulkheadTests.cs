@@ -8,7 +8,8 @@ public sealed class BulkheadTests
 {
     private const string Hocon = RingMailbox.Hocon + """
 
-        nearby { type = Dispatcher, executor = "ActorBroker.Engine.NearbyExecutor, ActorBroker.Engine" }
+        # One message per run, or a run that began before its actor had a bulkhead could take the blocking message.
+        nearby { type = Dispatcher, throughput = 1, executor = "ActorBroker.Engine.NearbyExecutor, ActorBroker.Engine" }
         """;
 
     [Fact]
