@@ -102,7 +102,8 @@ internal sealed class DoctorCommand(CommandContext context)
     }
 
     /// <returns>False if further requests could wait for a hung disk.</returns>
-    private async Task<bool> LookAsync(KafkaAdmin admin, bool isEncrypted, TimeSpan watched, List<Finding> found, CancellationToken cancellation)
+    private async Task<bool> LookAsync(
+        KafkaAdmin admin, bool isEncrypted, TimeSpan watched, List<Finding> found, CancellationToken cancellation)
     {
         context.Progress("checking brokers");
         var cluster = await admin.DescribeClusterAsync(cancellation);
