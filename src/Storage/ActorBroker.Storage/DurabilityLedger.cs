@@ -53,6 +53,11 @@ internal sealed class DurabilityLedger
         {
             Write(logs, found.Format());
         }
+
+        foreach (var directory in logs.Directories)
+        {
+            directory.Use(static d => LossMarker.Delete(d.State));
+        }
     }
 
     /// <summary>Drops the entries of earlier processes, which the controller has now received.</summary>
@@ -140,7 +145,8 @@ internal sealed class DurabilityLedger
     private static DurabilityFile Load(LogManager logs)
     {
         var copies = logs.Directories.Select(static directory => DurabilityFile.Read(directory.State)).ToList();
-        var corrupt = logs.Logs.Where(static log => log.WasCutAtCorruption).Select(static log => log.Partition.ToString());
+        var corrupt = logs.Logs.Where(static log => log.HasLostRecords).Select(static log => log.Partition.ToString()).Concat(
+            logs.Directories.Where(static d => !d.State.IsOffline && LossMarker.Exists(d.State)).Select(static _ => DurabilityFile.All));
         return new DurabilityFile(
             [.. copies[0].Incarnations.Where(id => copies.TrueForAll(copy => copy.Incarnations.Contains(id)))],
             DurabilityFile.Bounded(copies.SelectMany(static copy => copy.UnsyncedTopics)),
@@ -150,8 +156,9 @@ internal sealed class DurabilityLedger
     /// <summary>Returns the logs that are missing, or that end below an offset checkpointed as synced or committed.</summary>
     private static IEnumerable<string> FindTruncated(LogManager logs) =>
         from directory in logs.Directories
-        from name in ImmutableArray.Create(LogFileNames.RecoveryPointCheckpoint, LogFileNames.HighWatermarkCheckpoint)
-        from entry in ReadCheckpoint(directory, name)
+        from entry in ReadCheckpoint(directory, LogFileNames.RecoveryPointCheckpoint)
+            .Concat(ReadCheckpoint(directory, LogFileNames.HighWatermarkCheckpoint))
+            .Concat(directory.CommittedEnds)
         where (logs.Find(entry.Key)?.View.LogEndOffset ?? Offset.Zero) < entry.Value
         select entry.Key.ToString();
 
@@ -159,9 +166,9 @@ internal sealed class DurabilityLedger
     {
         try
         {
-            return OffsetCheckpointFile.Read(directory.State.FileSystem, Path.Combine(directory.Path, name));
+            return CheckedCheckpoint.Read(directory.State.FileSystem, Path.Combine(directory.Path, name)).Offsets;
         }
-        catch (Exception e) when (e is IOException or CorruptFileException)
+        catch (IOException)
         {
             // The error was reported when the directory was opened.
             return [];

@@ -24,6 +24,7 @@ public sealed class LogDirectory : IDisposable
     /// <summary>What each checkpoint file says; none for one that is missing or cannot be read.</summary>
     private readonly Dictionary<string, Dictionary<TopicPartition, Offset>> checkpoints = [];
 
+    private readonly HashSet<string> damagedCheckpoints = [];
     private IDisposable? gate;
     private Dictionary<TopicPartition, Offset> recoveryPoints = [];
     private Dictionary<TopicPartition, Offset> logStartOffsets = [];
@@ -56,6 +57,9 @@ public sealed class LogDirectory : IDisposable
     public StrayDirectories Strays => StrayDirectories.In(FileSystem, Path);
 
     internal CommitQueue Commits { get; }
+
+    /// <summary>Gets the offsets that the commit log showed to be durable at startup.</summary>
+    internal Dictionary<TopicPartition, Offset> CommittedEnds { get; } = [];
 
     private IFileSystem FileSystem => State.FileSystem;
 
@@ -140,7 +144,7 @@ public sealed class LogDirectory : IDisposable
     {
         lock (checkpointGate)
         {
-            if (checkpoints.Values.Any(offsets => offsets.GetValueOrDefault(partition).Value > 0))
+            if (damagedCheckpoints.Count > 0 || checkpoints.Values.Any(offsets => offsets.GetValueOrDefault(partition).Value > 0))
             {
                 var present = logs();
                 WriteRecoveryPoints(present);
@@ -194,7 +198,7 @@ public sealed class LogDirectory : IDisposable
     {
         lock (checkpointGate)
         {
-            if (checkpoints.TryGetValue(name, out var written) && written.Count == entries.Count && entries.TrueForAll(entry => written.TryGetValue(entry.Key, out var offset) && offset == entry.Value))
+            if (!damagedCheckpoints.Contains(name) && checkpoints.TryGetValue(name, out var written) && written.Count == entries.Count && entries.TrueForAll(entry => written.TryGetValue(entry.Key, out var offset) && offset == entry.Value))
             {
                 return;
             }
@@ -204,8 +208,9 @@ public sealed class LogDirectory : IDisposable
                 var byTopic = string.CompareOrdinal(left.Key.Topic, right.Key.Topic);
                 return byTopic != 0 ? byTopic : left.Key.Partition.CompareTo(right.Key.Partition);
             });
-            OffsetCheckpointFile.Write(FileSystem, FileOf(name), entries);
+            CheckedCheckpoint.Write(FileSystem, FileOf(name), entries);
             checkpoints[name] = new(entries);
+            damagedCheckpoints.Remove(name);
         }
     }
 
@@ -293,11 +298,26 @@ public sealed class LogDirectory : IDisposable
             found.Write(FileSystem, Path);
         }
         State.Id = found.DirectoryId;
+        MetaProperties.KeepCopy(FileSystem, Path);
     }
 
     private void ReplayCommits()
     {
-        if (CommitReplay.Run(State, FileSystem.FileExists(FileOf(LogFileNames.CleanShutdown)), listener.Warning) is > 0 and var bytes)
+        var marker = FileOf(LogFileNames.CleanShutdown);
+        var hasMarker = FileSystem.FileExists(marker);
+        if (hasMarker && CommitReplay.ShowsCrash(State))
+        {
+            // Either may be the older one, so the commit log is not replayed and the logs are recovered.
+            listener.Warning($"{marker} contradicts the commit log, which shows a crash; one of them is left from an earlier run");
+            if (HasNewBootId(State))
+            {
+                LossMarker.Write(State);
+            }
+
+            FileSystem.DeleteFile(marker);
+        }
+
+        if (CommitReplay.Run(State, hasMarker, listener.Warning, CommittedEnds) is > 0 and var bytes)
         {
             listener.Warning(
                 $"the logs in {Path} were missing {bytes} bytes of committed records, as after a power failure; they were restored "
@@ -305,10 +325,14 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
+    internal static bool HasNewBootId(DirectoryState state) =>
+        state.FileSystem.BootId is not { } now
+        || AtomicFile.TryReadText(state.FileSystem, System.IO.Path.Combine(state.Path, LogFileNames.BootId)) != now;
+
     private void CheckBootId()
     {
         var now = FileSystem.BootId;
-        LostPower = now is null || AtomicFile.TryReadText(FileSystem, FileOf(LogFileNames.BootId)) != now;
+        LostPower = HasNewBootId(State);
         if (!LostPower || now is null)
         {
             return;
@@ -340,16 +364,18 @@ public sealed class LogDirectory : IDisposable
 
     private Dictionary<TopicPartition, Offset> ReadCheckpoint(string name)
     {
-        try
+        var path = FileOf(name);
+        var (offsets, problem, hasCopy) = CheckedCheckpoint.Read(FileSystem, path);
+        if (problem is not null)
         {
-            var offsets = OffsetCheckpointFile.Read(FileSystem, FileOf(name));
-            return offsets.Count == 0 ? offsets : checkpoints[name] = offsets;
+            listener.Warning(problem);
+            damagedCheckpoints.Add(name);
         }
-        catch (CorruptFileException e)
+        else if (!hasCopy)
         {
-            // Without it more is recovered than needed, and high watermarks are found again by replication.
-            listener.Warning(e.Message);
-            return [];
+            CheckedCopy.Write(FileSystem, path, AtomicFile.TryRead(FileSystem, path), sync: false);
         }
+
+        return offsets.Count == 0 ? offsets : checkpoints[name] = offsets;
     }
 }

@@ -429,6 +429,7 @@ public sealed class LogManager : IDisposable
 
     private void OpenDirectories()
     {
+        Array.ForEach([.. options.Directories.Select(Path.GetFullPath)], RestoreMetaProperties);
         ClusterId = options.ClusterId ?? FindClusterId() ?? options.NewClusterId ?? TopicId.NewRandom().ToString();
         Exception? failure = null;
         foreach (var path in options.Directories)
@@ -456,6 +457,21 @@ public sealed class LogManager : IDisposable
         if (directories.Count == 0)
         {
             throw new LogDirectoryException(options.Directories[0], failure?.Message ?? "no log directory is configured");
+        }
+    }
+
+    private void RestoreMetaProperties(string directory)
+    {
+        try
+        {
+            if (MetaProperties.TryRestore(options.FileSystem, directory))
+            {
+                listener.Warning($"{Path.Combine(directory, LogFileNames.MetaProperties)} was damaged, and was restored from its copy");
+            }
+        }
+        catch (IOException)
+        {
+            // Opening the directory reports the error.
         }
     }
 

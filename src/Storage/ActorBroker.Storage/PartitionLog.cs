@@ -104,8 +104,8 @@ public sealed class PartitionLog : ICommittable
     /// <summary>Why the log is not compacted any more until restart; null when nothing is wrong. Any thread.</summary>
     public string? CompactionProblem => compaction.Problem;
 
-    /// <summary>Gets whether recovery cut the log at a corrupt batch that no interrupted write explains.</summary>
-    internal bool WasCutAtCorruption { get; private init; }
+    /// <summary>Gets whether opening the log found that it lost records, in a way that no interrupted write explains.</summary>
+    internal bool HasLostRecords { get; private init; }
 
     /// <summary>What is not served. Any thread.</summary>
     internal KnownDamage Damage => published.Damage;
@@ -134,7 +134,7 @@ public sealed class PartitionLog : ICommittable
         state.Guard(() => found = opening.Run(partition, config));
         report = found;
         var cutAtChecksum = found?.Reason?.EndsWith(SegmentRecovery.ChecksumMismatch, StringComparison.Ordinal) == true;
-        return new PartitionLog(opening, partition, config) { WasCutAtCorruption = cutAtChecksum && !saved.LostPower };
+        return new PartitionLog(opening, partition, config) { HasLostRecords = cutAtChecksum && !saved.LostPower };
     }
 
     [MemberNotNull(nameof(config))]

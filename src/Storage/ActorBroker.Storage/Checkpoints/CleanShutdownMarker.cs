@@ -41,7 +41,7 @@ internal static class CleanShutdownMarker
                 }
             }
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             return false;
         }

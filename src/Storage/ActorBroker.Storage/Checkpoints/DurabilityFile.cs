@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Storage.Checkpoints;
@@ -28,7 +29,10 @@ internal sealed record DurabilityFile(
     {
         try
         {
-            var lines = AtomicFile.TryReadText(directory.FileSystem, Path.Combine(directory.Path, Name))?.Split('\n');
+            var (files, path) = (directory.FileSystem, Path.Combine(directory.Path, Name));
+            var lines = AtomicFile.TryRead(files, path) is { } found
+                ? Encoding.UTF8.GetString(CheckedCopy.TryRead(files, path) ?? found).Split('\n')
+                : null;
             return lines is [Version, var incarnations, var unsynced, var truncated, ""]
                 ? new([.. Words(incarnations).Select(Guid.Parse)], [.. Words(unsynced)], [.. Words(truncated)])
                 : new([], [], []);
@@ -47,6 +51,7 @@ internal sealed record DurabilityFile(
         try
         {
             AtomicFile.WriteText(directory.FileSystem, path, text, sync: true);
+            CheckedCopy.Write(directory.FileSystem, path, Encoding.UTF8.GetBytes(text), sync: false);
         }
         catch (IOException)
         {

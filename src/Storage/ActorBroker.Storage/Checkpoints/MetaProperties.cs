@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using ActorBroker.Model;
 using ActorBroker.Storage.Files;
 
@@ -55,6 +56,41 @@ public sealed record MetaProperties(string ClusterId, NodeId NodeId, TopicId Dir
             Path.Combine(directory, LogFileNames.MetaProperties),
             $"cluster.id={ClusterId}\ndirectory.id={DirectoryId}\nnode.id={NodeId}\nversion=1\n",
             sync: true);
+
+    /// <summary>
+    /// Restores the file from its <see cref="CheckedCopy"/> if it is truncated, has zeros or differs in one bit. Any other
+    /// difference may be an operator's edit, and stays.
+    /// </summary>
+    /// <returns>Whether the file was restored.</returns>
+    internal static bool TryRestore(IFileSystem fileSystem, string directory)
+    {
+        var path = Path.Combine(directory, LogFileNames.MetaProperties);
+        if (CheckedCopy.TryRead(fileSystem, path) is not { } copy || AtomicFile.TryRead(fileSystem, path) is not { } found)
+        {
+            return false;
+        }
+
+        var flipped = found.Zip(copy, static (left, right) => BitOperations.PopCount((uint)(left ^ right))).Sum();
+        var isFlipped = found.Length == copy.Length && flipped == 1;
+        var isCut = found.Length < copy.Length && flipped == 0;
+        if (!isFlipped && !isCut && !found.Contains((byte)0))
+        {
+            return false;
+        }
+
+        AtomicFile.Write(fileSystem, path, copy, sync: true);
+        return true;
+    }
+
+    /// <summary>Stores the copy for <see cref="TryRestore"/>, once the file is known to belong to this node.</summary>
+    internal static void KeepCopy(IFileSystem fileSystem, string directory)
+    {
+        var path = Path.Combine(directory, LogFileNames.MetaProperties);
+        if (AtomicFile.TryRead(fileSystem, path) is { } content && !content.AsSpan().SequenceEqual(CheckedCopy.TryRead(fileSystem, path)))
+        {
+            CheckedCopy.Write(fileSystem, path, content, sync: false);
+        }
+    }
 
     private static Dictionary<string, string> Parse(string text)
     {

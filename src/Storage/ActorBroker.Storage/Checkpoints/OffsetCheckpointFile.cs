@@ -12,7 +12,10 @@ public static class OffsetCheckpointFile
     private const int Version = 0;
 
     /// <summary>Replaces the file; it survives a power failure when this returns.</summary>
-    public static void Write(IFileSystem fileSystem, string path, IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> entries)
+    public static void Write(IFileSystem fileSystem, string path, IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> entries) =>
+        AtomicFile.WriteText(fileSystem, path, Format(entries), sync: true);
+
+    internal static string Format(IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> entries)
     {
         var text = new StringBuilder(16 + entries.Count * 32);
         text.Append(CultureInfo.InvariantCulture, $"{Version}\n{entries.Count}\n");
@@ -21,14 +24,17 @@ public static class OffsetCheckpointFile
             text.Append(CultureInfo.InvariantCulture, $"{partition.Topic} {partition.Partition} {offset.Value}\n");
         }
 
-        AtomicFile.WriteText(fileSystem, path, text.ToString(), sync: true);
+        return text.ToString();
     }
 
     /// <summary>Reads the entries; an absent file has none. Throws <see cref="CorruptFileException"/> for anything else than the format.</summary>
-    public static Dictionary<TopicPartition, Offset> Read(IFileSystem fileSystem, string path)
+    public static Dictionary<TopicPartition, Offset> Read(IFileSystem fileSystem, string path) =>
+        Parse(path, AtomicFile.TryReadText(fileSystem, path));
+
+    internal static Dictionary<TopicPartition, Offset> Parse(string path, string? text)
     {
         var entries = new Dictionary<TopicPartition, Offset>();
-        if (CheckpointText.TryRead(fileSystem, path, Version) is not { } lines)
+        if (CheckpointText.Parse(path, text, Version) is not { } lines)
         {
             return entries;
         }
@@ -59,9 +65,12 @@ public sealed class CorruptFileException(string path, string reason) : Exception
 internal static class CheckpointText
 {
     /// <param name="needsLineEnd">Whether a last line without one counts as cut short.</param>
-    public static string[]? TryRead(IFileSystem fileSystem, string path, int version, bool needsLineEnd = false)
+    public static string[]? TryRead(IFileSystem fileSystem, string path, int version, bool needsLineEnd = false) =>
+        Parse(path, AtomicFile.TryReadText(fileSystem, path), version, needsLineEnd);
+
+    public static string[]? Parse(string path, string? text, int version, bool needsLineEnd = false)
     {
-        if (AtomicFile.TryReadText(fileSystem, path) is not { } text)
+        if (text is null)
         {
             return null;
         }

@@ -3,6 +3,7 @@ using System.Numerics;
 using System.Text;
 using ActorBroker.Model;
 using ActorBroker.Records;
+using ActorBroker.Storage.Segments;
 
 namespace ActorBroker.Storage.Commits;
 
@@ -30,6 +31,8 @@ internal sealed class CommitBlock
     /// <summary>"ABC1".</summary>
     private const int Version = 0x41424331;
 
+    private const int MaxCorrectedBytes = 4 * 1024 * 1024;
+
     private byte[] bytes = [];
     private int length = HeaderBytes;
 
@@ -38,18 +41,63 @@ internal sealed class CommitBlock
     /// <summary>Bytes that it takes in the file.</summary>
     public int Size => Aligned(length);
 
-    /// <summary>Reads the entries of a file up to the first block that is torn or of an earlier use.</summary>
-    /// <returns>Null when the file is not in use.</returns>
+    /// <summary>Reads the entries of consecutive valid blocks, up to the first block that is invalid or of another use.</summary>
+    /// <returns>Null if the first block is invalid.</returns>
     public static CommitGeneration? ReadAll(ReadOnlyMemory<byte> file, List<CommitEntry> entries)
     {
         CommitGeneration? first = null;
         while (TryReadHeader(file.Span, out var generation, out var length) && generation == (first ??= generation))
         {
-            ReadEntries(file[HeaderBytes..length], entries);
+            ReadEntries(file[..length], entries);
             file = file[Math.Min(Aligned(length), file.Length)..];
         }
 
         return first;
+    }
+
+    public static bool HasMagic(ReadOnlySpan<byte> block) =>
+        block.Length >= HeaderBytes && BinaryPrimitives.ReadInt32BigEndian(block[VersionAt..]) == Version;
+
+    /// <summary>Returns whether a block, which may be damaged, has the generation's number or its salt.</summary>
+    public static bool Resembles(ReadOnlySpan<byte> block, CommitGeneration generation) =>
+        block.Length >= HeaderBytes && (BinaryPrimitives.ReadInt64BigEndian(block[SaltAt..]) == generation.Salt
+            || (HasMagic(block) && BinaryPrimitives.ReadInt64BigEndian(block[NumberAt..]) == generation.Number));
+
+    /// <summary>Corrects a block that differs from its checksum in exactly one bit, which the CRC locates.</summary>
+    public static bool TryCorrectBit(Span<byte> block)
+    {
+        const uint polynomial = 0x82F63B78;
+        var length = block.Length < HeaderBytes ? 0 : BinaryPrimitives.ReadInt32BigEndian(block[LengthAt..]);
+        if (length <= HeaderBytes || length > block.Length || length > MaxCorrectedBytes)
+        {
+            return false;
+        }
+
+        var crc = Crc32C.Compute(block[VersionAt..length]);
+        var syndrome = crc ^ BinaryPrimitives.ReadUInt32BigEndian(block);
+        if (BitOperations.IsPow2(syndrome))
+        {
+            BinaryPrimitives.WriteUInt32BigEndian(block, crc);
+            return true;
+        }
+
+        // The CRC is linear: a flipped bit changes it by an amount that depends only on the bit's distance from the end.
+        var change = polynomial;
+        for (var bit = (length * 8) - 1; bit >= VersionAt * 8; bit--, change = (change >> 1) ^ ((change & 1) * polynomial))
+        {
+            if (change == syndrome)
+            {
+                block[bit / 8] ^= (byte)(1 << (bit % 8));
+                if (HasMagic(block) && HasOnlyValidBatches(block[..length].ToArray()))
+                {
+                    return true;
+                }
+
+                block[bit / 8] ^= (byte)(1 << (bit % 8));
+            }
+        }
+
+        return false;
     }
 
     public void Clear() => length = HeaderBytes;
@@ -84,9 +132,9 @@ internal sealed class CommitBlock
         return block;
     }
 
-    private static int Aligned(int length) => (length + Alignment - 1) & -Alignment;
+    public static int Aligned(int length) => (length + Alignment - 1) & -Alignment;
 
-    private static bool TryReadHeader(ReadOnlySpan<byte> block, out CommitGeneration generation, out int length)
+    public static bool TryReadHeader(ReadOnlySpan<byte> block, out CommitGeneration generation, out int length)
     {
         (generation, length) = (default, 0);
         if (block.Length < HeaderBytes || BinaryPrimitives.ReadInt32BigEndian(block[VersionAt..]) != Version)
@@ -99,8 +147,26 @@ internal sealed class CommitBlock
         return length >= HeaderBytes && length <= block.Length && BinaryPrimitives.ReadUInt32BigEndian(block) == Crc32C.Compute(block[VersionAt..length]);
     }
 
-    private static void ReadEntries(ReadOnlyMemory<byte> rest, List<CommitEntry> entries)
+    /// <summary>A large torn block can look like one flipped bit by chance. The batches' own checksums rule that out.</summary>
+    private static bool HasOnlyValidBatches(byte[] block)
     {
+        List<CommitEntry> entries = [];
+        try
+        {
+            ReadEntries(block, entries);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+
+        return entries.TrueForAll(static entry => BatchChecksum.ValidLength(entry.Bytes.Span) == entry.Bytes.Length);
+    }
+
+    /// <param name="block">Exactly one valid block, without its padding.</param>
+    private static void ReadEntries(ReadOnlyMemory<byte> block, List<CommitEntry> entries)
+    {
+        var rest = block[HeaderBytes..];
         while (!rest.IsEmpty)
         {
             var entry = rest.Span;

@@ -18,6 +18,7 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
     private CommitGeneration generation;
     private int position;
     private int length;
+    private int notedLength;
 
     /// <summary>The newest segment of each log that has entries here; those before it are synced.</summary>
     public Dictionary<PartitionDirectory, LogFile> Segments { get; } = [];
@@ -27,15 +28,16 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
     public static string PathOf(DirectoryState state, int index) => Path.Combine(state.Path, $"{LogFileNames.CommitLog}{index}");
 
     /// <summary>Makes sure that nothing of a file is replayed any more.</summary>
-    public static void Invalidate(IFile file)
+    public static void Invalidate(DirectoryState state, int index, IFile file, long generation)
     {
         try
         {
-            file.Write(Zeros.AsSpan(0, CommitBlock.Alignment), 0);
+            file.Write(CommitFileScan.RetirementMark(generation), 0);
         }
         catch (DiskFullException)
         {
             // A copy-on-write file system needs space to overwrite a block.
+            CommitGuard.ForgetLength(state, index);
             file.SetLength(0);
         }
 
@@ -83,6 +85,12 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
 
         file.Sync();
         position += block.Size;
+        if (notedLength != length)
+        {
+            CommitGuard.NoteLength(state, index, file.Length);
+            notedLength = length;
+        }
+
         return true;
     }
 
@@ -92,7 +100,7 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
         if (!IsEmpty)
         {
             SegmentSync.All(state, Segments.Values);
-            Invalidate(file!);
+            Invalidate(state, index, file!, generation.Number);
             position = 0;
         }
     }
@@ -101,13 +109,14 @@ internal sealed class CommitFile(DirectoryState state, int index, int maxBytes) 
     public void Delete()
     {
         Dispose();
+        CommitGuard.ForgetLength(state, index);
         state.FileSystem.DeleteFile(path);
     }
 
     public void Dispose()
     {
         file?.Dispose();
-        (file, length) = (null, 0);
+        (file, length, notedLength) = (null, 0, 0);
     }
 
     private void Grow(int to)

@@ -1,5 +1,8 @@
 using System.Buffers;
+using ActorBroker.Model;
+using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Files;
+using ActorBroker.Storage.Segments;
 
 namespace ActorBroker.Storage.Commits;
 
@@ -8,61 +11,124 @@ internal static class CommitReplay
 {
     /// <summary>Replays, syncs the segments, and removes the commit files. Throws <see cref="IOException"/>; the files stay then.</summary>
     /// <param name="wasCleanShutdown">Then files that are there are stale: somebody who does not know them has had the directory since they were written.</param>
-    /// <param name="warn">Receives a message when stale files are discarded.</param>
+    /// <param name="warn">Receives a message about stale or damaged files.</param>
+    /// <param name="committedEnds">Receives the offset that each log with entries must reach after its recovery.</param>
     /// <returns>Bytes that were missing in the segments.</returns>
-    public static long Run(DirectoryState state, bool wasCleanShutdown, Action<string> warn)
+    public static long Run(
+        DirectoryState state, bool wasCleanShutdown, Action<string> warn, Dictionary<TopicPartition, Offset>? committedEnds = null)
     {
         var files = Read(state);
-        var segments = wasCleanShutdown ? [] : FindSegments(state, files.SelectMany(static file => file.Entries));
+
+        // Without a power failure, the segments have everything that the commit files held.
+        var lostPower = files.Count > 0 && LogDirectory.HasNewBootId(state);
+        var isDamaged = !wasCleanShutdown && ReportDamage(files, lostPower, warn);
+        var segments = wasCleanShutdown ? [] : FindSegments(state, files.SelectMany(static file => file.Scan.Entries));
         var restored = 0L;
-        if (segments.Exists(static segment => segment.Missing.Count > 0) && IsStale(state, files[^1].Generation, segments))
+        if (segments.Exists(static segment => segment.Missing.Count > 0) && IsStale(state, files[^1].Scan.Generation, segments))
         {
             warn($"Discarded the commit log in {state.Path}: an older version has used the directory since it was written");
+
+            // A version that has run since then would have stored the new boot id, so the guard itself may have been lost.
+            isDamaged = true;
         }
         else
         {
-            restored = Restore(state, segments);
+            // A lost block may have cancelled the entries before it.
+            var valid = isDamaged ? segments.FindAll(segment => !IsContradicted(state, segment)) : segments;
+            restored = Restore(state, valid);
+            FindEnds(valid, committedEnds ?? []);
+        }
+
+        if (isDamaged && lostPower)
+        {
+            LossMarker.Write(state);
         }
 
         segments.ForEach(static segment => segment.File.Close());
-        foreach (var (path, _, _) in files)
-        {
-            using (var file = state.FileSystem.Open(path, FileOpenMode.Existing))
-            {
-                if (file.Length >= CommitBlock.Alignment)
-                {
-                    CommitFile.Invalidate(file);
-                }
-            }
+        files.ForEach(file => Delete(state, file));
+        return restored;
+    }
 
-            state.FileSystem.DeleteFile(path);
+    /// <summary>Returns whether a node ran after the last clean shutdown, which removes the guard in every version.</summary>
+    public static bool ShowsCrash(DirectoryState state) => CommitGuard.SyncedLength(state, 0) + CommitGuard.SyncedLength(state, 1) > 0;
+
+    private static void Delete(DirectoryState state, Found found)
+    {
+        CommitGuard.ForgetLength(state, found.Index);
+        if (!state.FileSystem.FileExists(found.Path))
+        {
+            return;
         }
 
-        return restored;
+        using (var file = state.FileSystem.Open(found.Path, FileOpenMode.Existing))
+        {
+            if (file.Length >= CommitBlock.Alignment)
+            {
+                CommitFile.Invalidate(state, found.Index, file, long.MaxValue);
+            }
+        }
+
+        state.FileSystem.DeleteFile(found.Path);
     }
 
     /// <returns>The older one first.</returns>
     private static List<Found> Read(DirectoryState state)
     {
         List<Found> files = [];
-        foreach (var path in (string[])[CommitFile.PathOf(state, 0), CommitFile.PathOf(state, 1)])
+        for (var index = 0; index < 2; index++)
         {
-            if (state.FileSystem.FileExists(path))
+            var (path, syncedLength) = (CommitFile.PathOf(state, index), CommitGuard.SyncedLength(state, index));
+            if (syncedLength > 0 || state.FileSystem.FileExists(path))
             {
-                List<CommitEntry> entries = [];
-                var number = CommitBlock.ReadAll(AtomicFile.TryRead(state.FileSystem, path), entries)?.Number ?? -1;
-                files.Insert(files is [var first] && first.Generation < number ? 1 : 0, new Found(path, number, entries));
+                files.Add(new Found(index, path, CommitFileScan.Of(AtomicFile.TryRead(state.FileSystem, path), syncedLength)));
             }
         }
 
-        return files;
+        return [.. files.OrderBy(static file => file.Scan.Generation)];
+    }
+
+    private static bool ReportDamage(List<Found> files, bool lostPower, Action<string> warn)
+    {
+        var isDamaged = false;
+        foreach (var (_, path, scan) in files)
+        {
+            if (scan.CorrectedBlocks > 0)
+            {
+                warn($"Corrected a flipped bit in {path}; no record was lost. Check the disk.");
+            }
+
+            var wasComplete = scan.Generation < files[^1].Scan.Generation;
+            if ((scan.Damage ?? (scan.HasInvalidEnd && wasComplete ? "its last block is invalid" : null)) is { } damage)
+            {
+                isDamaged = true;
+                var effect = lostPower ? "The logs in this directory may have lost acknowledged records" : "No record was lost";
+                warn($"{path} is damaged: {damage}. {effect}. Check the disk.");
+            }
+        }
+
+        return isDamaged;
+    }
+
+    private static bool IsContradicted(DirectoryState state, ReplayedSegment segment) =>
+        segment.Missing is [var first, ..] && UnguardedCommits.IsContradicted(state, segment.Directory, segment.File, first);
+
+    private static void FindEnds(List<ReplayedSegment> segments, Dictionary<TopicPartition, Offset> ends)
+    {
+        foreach (var last in segments.Select(static segment => segment.Last))
+        {
+            _ = LogFileNames.TryParseDirectory(last.Partition, out var partition);
+            for (var rest = last.Bytes.Span; BatchHeader.TryRead(rest, out var header) && header.Size <= rest.Length;)
+            {
+                ends[partition] = header.NextOffset;
+                rest = rest[header.Size..];
+            }
+        }
     }
 
     private static bool IsStale(DirectoryState state, long generation, List<ReplayedSegment> segments) =>
         generation >= CommitGuard.FirstGeneration
             ? !CommitGuard.Exists(state)
-            : UnguardedCommits.PrecedeLastStart(state) || segments.Exists(segment =>
-                segment.Missing is [var first, ..] && UnguardedCommits.IsContradicted(state, segment.Directory, segment.File, first));
+            : UnguardedCommits.PrecedeLastStart(state) || segments.Exists(segment => IsContradicted(state, segment));
 
     private static List<ReplayedSegment> FindSegments(DirectoryState state, IEnumerable<CommitEntry> entries)
     {
@@ -89,7 +155,8 @@ internal static class CommitReplay
                 var segment = new LogFile(state.Handles, directory, LogFileNames.Segment(ofSegment.Key, LogFileNames.LogSuffix));
                 if (state.FileSystem.FileExists(segment.Path))
                 {
-                    segments.Add(new ReplayedSegment(directory, segment, [.. ofSegment.Where(entry => !Contains(segment, entry))]));
+                    List<CommitEntry> missing = [.. ofSegment.Where(entry => !Contains(segment, entry))];
+                    segments.Add(new ReplayedSegment(directory, segment, missing, ofSegment.Last()));
                 }
             }
         }
@@ -101,7 +168,7 @@ internal static class CommitReplay
     private static long Restore(DirectoryState state, List<ReplayedSegment> segments)
     {
         var restored = 0L;
-        foreach (var (_, file, missing) in segments)
+        foreach (var (_, file, missing, _) in segments)
         {
             foreach (var entry in missing)
             {
@@ -122,7 +189,7 @@ internal static class CommitReplay
         return isThere;
     }
 
-    private sealed record ReplayedSegment(PartitionDirectory Directory, LogFile File, List<CommitEntry> Missing);
+    private sealed record ReplayedSegment(PartitionDirectory Directory, LogFile File, List<CommitEntry> Missing, CommitEntry Last);
 
-    private sealed record Found(string Path, long Generation, List<CommitEntry> Entries);
+    private sealed record Found(int Index, string Path, CommitFileScan Scan);
 }

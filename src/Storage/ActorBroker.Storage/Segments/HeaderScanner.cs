@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using ActorBroker.Records;
@@ -62,6 +63,28 @@ internal ref struct HeaderScanner(LogFile file, long start, long end, Span<byte>
 /// <summary>The checksum of a batch or old message of any magic.</summary>
 internal static class BatchChecksum
 {
+    /// <summary>Returns the length of the whole batches with valid checksums at the start of the bytes.</summary>
+    public static int ValidLength(ReadOnlySpan<byte> bytes)
+    {
+        var at = 0;
+        while (BatchHeader.TryRead(bytes[at..], out var header) && header.Size <= bytes.Length - at
+            && IsValid(bytes.Slice(at, header.Size)))
+        {
+            at += header.Size;
+        }
+
+        return at;
+    }
+
+    /// <summary>Reads a batch from its file and verifies it.</summary>
+    public static bool IsValid(LogFile file, long position, int size)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(size);
+        var isValid = file.Read(buffer.AsSpan(0, size), position) == size && IsValid(buffer.AsSpan(0, size));
+        ArrayPool<byte>.Shared.Return(buffer);
+        return isValid;
+    }
+
     /// <param name="batch">Exactly the batch.</param>
     public static bool IsValid(ReadOnlySpan<byte> batch) => batch[RecordBatch.MagicAt] == RecordBatch.CurrentMagic
         ? Crc32C.Compute(batch[RecordBatch.AttributesAt..]) == BinaryPrimitives.ReadUInt32BigEndian(batch[RecordBatch.CrcAt..])
