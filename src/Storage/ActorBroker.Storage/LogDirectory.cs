@@ -26,6 +26,7 @@ public sealed class LogDirectory : IDisposable
 
     private readonly HashSet<string> damagedCheckpoints = [];
     private IDisposable? gate;
+    private bool hasOwnCheckpoints;
     private Dictionary<TopicPartition, Offset> recoveryPoints = [];
     private Dictionary<TopicPartition, Offset> logStartOffsets = [];
     private Dictionary<TopicPartition, Offset> highWatermarks = [];
@@ -136,7 +137,11 @@ public sealed class LogDirectory : IDisposable
         logStartOffsets.GetValueOrDefault(partition),
         highWatermarks.GetValueOrDefault(partition),
         LostPower,
-        firstDirtyOffsets.GetValueOrDefault(partition));
+        firstDirtyOffsets.GetValueOrDefault(partition))
+    {
+        IsChecked = partition.Topic != TopicName.ClusterMetadata,
+        WasLastUsedByThisRelease = hasOwnCheckpoints,
+    };
 
     /// <summary>Takes an earlier log of the partition out of the checkpoints before another one is made: a start would believe them, and take records for synced that are not.</summary>
     /// <param name="logs">Those of the directory.</param>
@@ -366,6 +371,7 @@ public sealed class LogDirectory : IDisposable
     {
         var path = FileOf(name);
         var (offsets, problem, hasCopy) = CheckedCheckpoint.Read(FileSystem, path);
+        hasOwnCheckpoints |= hasCopy && name == LogFileNames.RecoveryPointCheckpoint;
         if (problem is not null)
         {
             listener.Warning(problem);

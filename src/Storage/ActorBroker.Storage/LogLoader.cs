@@ -33,6 +33,16 @@ internal sealed class LogLoader(
         }
     }
 
+    /// <summary>Reports the damage that opening a log found, and locates it in the segments so that it can be repaired.</summary>
+    public static void ReportFindings(PartitionLog log, IStorageListener listener)
+    {
+        log.Findings?.Warnings.ForEach(listener.Warning);
+        foreach (var segment in log.Findings?.DamagedSegments ?? [])
+        {
+            log.Directory.Guard(() => new LogScrubber(BandwidthLimit.None).ScrubAt(log, segment, CancellationToken.None));
+        }
+    }
+
     private void LoadDirectory(LogDirectory directory)
     {
         directory.RefreshSpace(options.MinFreeBytes);
@@ -78,6 +88,7 @@ internal sealed class LogLoader(
         {
             var log = PartitionLog.Open(
                 directory.State, partition, TopicId.Zero, options.ConfigOf(partition), directory.SavedState(partition), out report);
+            ReportFindings(log, listener);
             Admit(log);
             return true;
         }

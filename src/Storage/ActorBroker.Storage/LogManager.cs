@@ -5,6 +5,7 @@ using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Commits;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
+using ActorBroker.Storage.Recovery;
 
 namespace ActorBroker.Storage;
 
@@ -144,7 +145,7 @@ public sealed class LogManager : IDisposable
                 throw notFound;
             }
 
-            var saved = directory?.SavedState(partition) ?? default;
+            var saved = directory?.SavedState(partition) ?? new OpenState { IsChecked = partition.Topic != TopicName.ClusterMetadata };
             directory ??= ClearPlaceFor(partition);
             log = PartitionLog.Open(directory.State, partition, topicId, config, saved, out _);
             if (log.TopicId != topicId && topicId != TopicId.Zero && log.TopicId != TopicId.ClusterMetadata)
@@ -200,6 +201,7 @@ public sealed class LogManager : IDisposable
             var state = left.Leave();
             var log = PartitionLog.Open(left.Directory, partition, left.TopicId, config, state, out var report);
             logs[partition] = log;
+            LogLoader.ReportFindings(log, listener);
             listener.LogLoaded(left.Directory.Path, partition, 1, 1, report);
             return log;
         }

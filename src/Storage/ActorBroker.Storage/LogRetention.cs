@@ -137,7 +137,9 @@ internal sealed class LogRetention(
             return false;
         }
 
-        var newest = segment.MaxTimestamp >= 0 ? segment.MaxTimestamp : segment.LastWriteMs;
-        return nowMs - newest > config.RetentionMs;
+        // The batches are read only once the time index claims that the segment has expired.
+        return IsTooOld(segment.MaxTimestamp) && IsTooOld(segment.VerifyMaxTimestamp());
+
+        bool IsTooOld(long newest) => nowMs - (newest >= 0 ? newest : segment.LastWriteMs) > config.RetentionMs;
     }
 }

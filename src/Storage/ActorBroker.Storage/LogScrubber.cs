@@ -2,6 +2,7 @@ using ActorBroker.Model;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Reading;
+using ActorBroker.Storage.Repair;
 using ActorBroker.Storage.Segments;
 
 namespace ActorBroker.Storage;
@@ -48,6 +49,8 @@ public sealed class LogScrubber(BandwidthLimit bandwidth)
         var size = content.SizeOf(index);
         long position = 0;
         var next = segment.BaseOffset;
+        var known = found.Count;
+        BatchHeader? previous = null;
         while (position < size)
         {
             using var reader = new SequentialBatchReader(segment.Log, position, size);
@@ -58,21 +61,16 @@ public sealed class LogScrubber(BandwidthLimit bandwidth)
                 position = reader.NextPosition;
                 if (BatchChecksum.IsValid(reader.Batch))
                 {
-                    // The checksum does not cover the offset; memory knows it for the newest batches.
-                    if (content.IsAsWritten(index, (int)reader.Position, reader.Header))
-                    {
-                        next = reader.Header.NextOffset;
-                    }
-                    else
-                    {
-                        Report(reader.Position, reader.Header.Size, next, "the batch is not the one that was written here");
-                    }
+                    CheckPlacement(reader.Header, reader.Position);
 
                     continue;
                 }
                 // The damage may be in the size: where the index knows a batch to begin in this one, the index is believed.
                 position = Math.Min(position, NextIndexed(content.OffsetIndexOf(index), reader.Position, size));
-                Report(reader.Position, position - reader.Position, reader.Header.BaseOffset, "the checksum does not match");
+                var first = reader.Header.BaseOffset;
+                Report(reader.Position, position - reader.Position, first >= next && first < content.EndOf(index) ? first : next,
+                    SegmentRecovery.ChecksumMismatch);
+                previous = null;
                 isLost = position < reader.NextPosition;
             }
             if (reader.Problem is null)
@@ -82,12 +80,44 @@ public sealed class LogScrubber(BandwidthLimit bandwidth)
 
             // Without a header only the index tells where another batch starts.
             var resume = NextIndexed(content.OffsetIndexOf(index), position, size);
+            while (resume < size && HeaderScanner.ReadAt(segment.Log, resume) is null)
+            {
+                resume = NextIndexed(content.OffsetIndexOf(index), resume, size);
+            }
+
             Report(position, resume - position, next, reader.Problem);
+            previous = null;
             position = resume;
         }
+        segment.IsIndexSuspect = false;
+        segment.HasDamagedIndex |= found.Count == known && !HasIntactIndexes(log, content, index);
         return size;
 
-        void Report(long at, long length, Offset offset, string problem)
+        // The checksum covers neither the base offset nor the leader epoch.
+        void CheckPlacement(in BatchHeader header, long at)
+        {
+            var isAsWritten = content.IsAsWritten(index, (int)at, header);
+            var isRegular = header.BaseOffset == next && !BatchPlacement.Contradicts(header, content.Epochs);
+            var following = !isRegular && at + header.Size < size ? HeaderScanner.ReadAt(segment.Log, at + header.Size) : null;
+            var placement = new BatchPlacement(header, previous, following, next, content.EndOf(index));
+            if (isAsWritten && !placement.IsWrong(content.Epochs))
+            {
+                (previous, next) = (header, header.NextOffset);
+                return;
+            }
+
+            // After a gap that compaction left, either of two overlapping batches may be the wrong one.
+            var fix = placement.FindFix(content.Epochs);
+            var isAmbiguous = isAsWritten && fix is null && header.BaseOffset > next && following?.BaseOffset < header.NextOffset;
+            var length = Math.Min(size - at, (long)header.Size + (isAmbiguous ? following!.Value.Size : 0));
+            var problem = !isAsWritten ? "the batch is not the one that was written here"
+                : placement.HasWrongOffset ? $"the base offset {header.BaseOffset} does not fit between the neighboring batches"
+                : $"the leader epoch {header.LeaderEpoch} is not the one that the log records";
+            Report(at, length, next, problem, fix);
+            (previous, next) = (null, fix is { } right ? right.BaseOffset + header.LastOffsetDelta + 1 : next);
+        }
+
+        void Report(long at, long length, Offset offset, string problem, HeaderFix? fix = null)
         {
             // Cut or replaced meanwhile: what was read here is not what is there now.
             if (!log.View.Content.Segments.Contains(segment))
@@ -95,9 +125,21 @@ public sealed class LogScrubber(BandwidthLimit bandwidth)
                 return;
             }
 
-            var range = new CorruptRange(log.Partition, segment.Log.Path, at, length, offset, problem);
+            var range = new CorruptRange(log.Partition, segment.Log.Path, at, length, offset, problem) { Fix = fix };
             log.Damage.Add(segment.Log, range);
             found.Add(range);
+        }
+    }
+
+    private static bool HasIntactIndexes(PartitionLog log, LogContent content, int index)
+    {
+        try
+        {
+            return IndexCheck.IsIntact(content, index, log.Config.IndexIntervalBytes);
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
         }
     }
 

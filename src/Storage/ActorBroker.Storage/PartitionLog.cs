@@ -40,6 +40,7 @@ public sealed class PartitionLog : ICommittable
 
     private LogConfig config;
     private bool closed;
+    private bool keepsManifest;
 
     private PartitionLog(LogOpening opening, TopicPartition partition, LogConfig config)
     {
@@ -107,6 +108,11 @@ public sealed class PartitionLog : ICommittable
     /// <summary>Gets whether opening the log found that it lost records, in a way that no interrupted write explains.</summary>
     internal bool HasLostRecords { get; private init; }
 
+    /// <summary>Gets the damage that opening the log found; null if there was none.</summary>
+    internal OpeningFindings? Findings { get; private init; }
+
+    internal LocalRepair LocalRepair => new(this, segments, producers);
+
     /// <summary>What is not served. Any thread.</summary>
     internal KnownDamage Damage => published.Damage;
 
@@ -134,7 +140,12 @@ public sealed class PartitionLog : ICommittable
         state.Guard(() => found = opening.Run(partition, config));
         report = found;
         var cutAtChecksum = found?.Reason?.EndsWith(SegmentRecovery.ChecksumMismatch, StringComparison.Ordinal) == true;
-        return new PartitionLog(opening, partition, config) { HasLostRecords = cutAtChecksum && !saved.LostPower };
+        return new PartitionLog(opening, partition, config)
+        {
+            HasLostRecords = opening.Findings.HasLostRecords || (cutAtChecksum && !saved.LostPower),
+            Findings = opening.Findings is { Warnings.Count: 0, DamagedSegments.Count: 0 } ? null : opening.Findings,
+            keepsManifest = saved.IsChecked,
+        };
     }
 
     [MemberNotNull(nameof(config))]
@@ -159,6 +170,8 @@ public sealed class PartitionLog : ICommittable
         {
             return;
         }
+
+        state.Guard(() => segments.Manifest.Drop());
 
         state.Guard(() => PartitionMetadataFile.Write(state.FileSystem, directory.Combine(LogFileNames.PartitionMetadata), id));
         TopicId = id;
@@ -337,13 +350,19 @@ public sealed class PartitionLog : ICommittable
         ExpireProducers(nowMs);
         try
         {
-            return Retention.Apply(limits, nowMs);
+            var result = Retention.Apply(limits, nowMs);
+            _ = LocalRepair.RebuildIndexes();
+            return result;
         }
         finally
         {
             if (segments.All != View.Content.Segments)
             {
                 Publish();
+            }
+            else if (segments.Manifest.LogEnd != offsets.End && !closed)
+            {
+                WriteManifest();
             }
         }
     }
@@ -505,6 +524,11 @@ public sealed class PartitionLog : ICommittable
         if (!state.IsOffline)
         {
             Flush();
+            if (segments.Manifest.LogEnd != offsets.End)
+            {
+                WriteManifest();
+            }
+
             CloseFiles();
         }
     }
@@ -516,6 +540,7 @@ public sealed class PartitionLog : ICommittable
         if (!flusher.HasStopped)
         {
             closed = true;
+            published.IsDeleted = true;
             Placement.Delete(config.FileDeleteDelayMs);
             Publish();
         }
@@ -540,7 +565,11 @@ public sealed class PartitionLog : ICommittable
     }
 
     /// <summary>Gives the partition's directory its usual name: a moved replica takes the place of the one that it was copied from.</summary>
-    internal void TakeUsualName() => Placement.TakeUsualName();
+    internal void TakeUsualName()
+    {
+        Placement.TakeUsualName();
+        keepsManifest = true;
+    }
 
     /// <summary>Writes nothing any more: the files belong to the next one who opens them.</summary>
     /// <returns>What a checkpoint of the log would say now.</returns>
@@ -552,7 +581,11 @@ public sealed class PartitionLog : ICommittable
             flusher.Stop();
         }
         CloseFiles();
-        return new OpenState(WasCleanShutdown: false, RecoveryPoint, View.LogStartOffset, View.HighWatermark, FirstDirtyOffset: FirstDirtyOffset);
+        return new OpenState(WasCleanShutdown: false, RecoveryPoint, View.LogStartOffset, View.HighWatermark, FirstDirtyOffset: FirstDirtyOffset)
+        {
+            IsChecked = keepsManifest,
+            WasLastUsedByThisRelease = true,
+        };
     }
 
     private SegmentRolling Rolling => new(state, new TopicIdPartition(TopicId, Partition.Partition), segments, offsets, producers);
@@ -579,10 +612,37 @@ public sealed class PartitionLog : ICommittable
         flusher.OnAppended(nowMs);
     }
 
+    private void WriteManifest()
+    {
+        if (!keepsManifest || state.IsOffline || flusher.HasStopped || offsets.End == Offset.Zero)
+        {
+            return;
+        }
+
+        var manifest = new LogManifest
+        {
+            TopicId = TopicId,
+            LogStart = offsets.Start,
+            LogEnd = offsets.End,
+            RecoveryPoint = RecoveryPoint,
+            TombstoneWatermark = segments.Tombstones.Value,
+            HasRemotePrefix = segments.Prefix.Exists,
+            Epochs = epochs.Cache,
+            Segments = Array.ConvertAll(segments.All, SegmentRecord.Of),
+        };
+        segments.Manifest.Write(manifest, Partition);
+    }
+
     internal void Publish()
     {
+        var hasOtherSegments = keepsManifest && segments.All != View.Content.Segments;
         published.Publish(segments.ContentWith(epochs.Cache), offsets, producers.Table.FirstUnstableOffset);
         segments.DeleteRemoved(config.FileDeleteDelayMs);
+        if (hasOtherSegments)
+        {
+            WriteManifest();
+        }
+
         if (segments.TakeClosed())
         {
             // A closed segment is flushed soon in every mode: it bounds what a recovery has to read.

@@ -82,7 +82,7 @@ public sealed class ReplicaMove
                 Target.TruncateTo(end.EndOffset);
             }
         }
-        var read = from.Read(Target.View.LogEndOffset, maxBytes, from.LogEndOffset, atLeastOneBatch: true);
+        var read = from.ReadChecked(Target.View.LogEndOffset, maxBytes, from.LogEndOffset, atLeastOneBatch: true, ChecksumCheck.Always);
         if (read.Status != ReadStatus.Ok)
         {
             throw new IOException($"{Source.Partition} cannot be read at offset {Target.View.LogEndOffset}: {read.Status}");

@@ -36,6 +36,7 @@ internal sealed class StorageCommand
             new Command(
                 "import", "Create ActorBroker data directories from Apache Kafka 4 (KRaft) log directories. The source is not modified.")),
         new StorageCommand(context, static transfer => transfer.Export).ExportVerb(),
+        new StorageRepairCommand(context).Build(),
         new StorageFormatCommand(context).RandomUuid(),
         new StorageFormatCommand(context).Format(),
         new StorageFormatCommand(context).Info(),

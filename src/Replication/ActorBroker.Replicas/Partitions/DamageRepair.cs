@@ -13,7 +13,9 @@ namespace ActorBroker.Replicas.Partitions;
 
 /// <summary>
 /// Damage at rest, found by the scrubber or by a read: the other replicas are asked for the damaged bytes (<see cref="RepairCore"/>), and the first that has exactly what belongs there
-/// (<see cref="PartitionLog.TryRepair"/>) repairs it. Nothing is truncated, so nothing that was acknowledged is lost; meanwhile, and when nobody has it, the damage is not served.
+/// (<see cref="PartitionLog.TryRepair"/>) repairs it. Meanwhile the damage is not served. Indexes, and header fields that
+/// the neighboring batches determine, are repaired locally. If another replica has the records but its bytes do not fit,
+/// the log is copied again from the damage on.
 /// </summary>
 internal sealed class DamageRepair(ReplicaContext replica)
 {
@@ -22,23 +24,37 @@ internal sealed class DamageRepair(ReplicaContext replica)
     /// <summary>The damage that others are asked for.</summary>
     private DamagedSpan? span;
 
+    /// <summary>Whether another replica has shown that it holds the records of <see cref="span"/>.</summary>
+    private bool hasOtherCopy;
+    private bool isSearching;
+
+    /// <summary>The segments that were searched since the last pause ended, by base offset.</summary>
+    private readonly HashSet<Offset> searched = [];
+
+    private bool IsReplicated => replica.Settings.Replication is not null && replica.Known.State.Replicas is { IsDefault: false, Length: > 1 };
+
+    /// <summary>Gets whether the damage exceeds one response, so that a request only finds out who has its first batch.</summary>
+    private bool IsTooLarge => span!.Length > RepairCore.MaxBytes;
+
     /// <summary>A batch at the offset cannot be read.</summary>
     public void OnDamage(Offset at)
     {
-        if (core.IsRepairing || replica.Settings.Replication is null || replica.Known.State is not { Replicas.Length: > 1 })
+        if (core.IsRepairing || isSearching)
         {
             return;
         }
 
         try
         {
+            RebuildIndexes();
             var spans = replica.Log.FindDamage();
             if (spans.Any(span => span.From <= at && at < span.Until))
             {
                 Begin(spans);
             }
-            else if (core.MaySearch(replica.Now))
+            else if (MaySearch(at))
             {
+                isSearching = true;
                 Search(replica.Log, at);
             }
         }
@@ -50,6 +66,7 @@ internal sealed class DamageRepair(ReplicaContext replica)
 
     public void OnSegmentScrubbed(IReadOnlyList<CorruptRange> found, Exception? error)
     {
+        isSearching = false;
         if (error is not null)
         {
             ReplicaTrace.DamageNotFound(replica.Logger, error, replica.Partition.Id, error.Message);
@@ -60,9 +77,17 @@ internal sealed class DamageRepair(ReplicaContext replica)
             ReplicaTrace.Damaged(replica.Logger, range);
         }
 
-        if (!core.IsRepairing)
+        try
         {
-            Begin(replica.Log.FindDamage());
+            RebuildIndexes();
+            if (!core.IsRepairing)
+            {
+                Begin(replica.Log.FindDamage());
+            }
+        }
+        catch (IOException e)
+        {
+            replica.Fail(e);
         }
     }
 
@@ -77,17 +102,18 @@ internal sealed class DamageRepair(ReplicaContext replica)
 
         try
         {
-            if ((answer.Batches.IsEmpty ? "it has no intact copy" : replica.Log.TryRepair(span!, answer.Batches)) is { } problem)
+            hasOtherCopy |= !answer.Batches.IsEmpty;
+            var problem = answer.Batches.IsEmpty ? "it has no intact copy"
+                : IsTooLarge ? $"the damaged span exceeds {RepairCore.MaxBytes} bytes"
+                : replica.Log.TryRepair(span!, answer.Batches);
+            if (problem is not null)
             {
                 CarryOut(core.Refused(problem, replica.Now));
                 return;
             }
 
             ReplicaTrace.Repaired(replica.Logger, replica.Partition.Id, answer.From, span!);
-            replica.Logs.Listener.DamageRepaired(replica.Partition.Id, span!);
-            core.Repaired();
-            replica.Partition.Readable.WakeAll();
-            Begin(replica.Log.FindDamage());
+            OnRepaired();
         }
         catch (IOException e)
         {
@@ -112,6 +138,38 @@ internal sealed class DamageRepair(ReplicaContext replica)
         replica.Send(question.Asker, new RepairAnswer(question.Partition, replica.Partition.Self, question.Attempt, batches));
     }
 
+    private void OnRepaired()
+    {
+        replica.Logs.Listener.DamageRepaired(replica.Partition.Id, span!);
+        core.Repaired();
+        searched.Clear();
+        replica.Log.Compaction.Resume();
+        RebuildIndexes();
+        replica.Partition.Readable.WakeAll();
+        Begin(replica.Log.FindDamage());
+    }
+
+    private void RebuildIndexes()
+    {
+        foreach (var file in replica.Log.LocalRepair.RebuildIndexes())
+        {
+            searched.Clear();
+            DamageTrace.IndexRebuilt(replica.Logger, replica.Partition.Id, file);
+        }
+    }
+
+    /// <summary>Allows one search of each segment per pause, and another after a repair.</summary>
+    private bool MaySearch(Offset at)
+    {
+        if (core.MaySearch(replica.Now))
+        {
+            searched.Clear();
+        }
+
+        var content = replica.Log.View.Content;
+        return searched.Add(content.Segments[content.SegmentOf(at)].BaseOffset);
+    }
+
     /// <summary>A reader knows only that something is wrong; where it begins and ends is seen by reading the segment, off the replica's thread.</summary>
     private void Search(PartitionLog damaged, Offset at) => Task
         .Run(() => new ReplicaActor.SegmentScrubbed(new LogScrubber(BandwidthLimit.None).ScrubAt(damaged, at, CancellationToken.None).Corrupt, null))
@@ -120,9 +178,13 @@ internal sealed class DamageRepair(ReplicaContext replica)
     private void Begin(IReadOnlyList<DamagedSpan> spans)
     {
         var state = replica.Known.State;
-        var others = state.Replicas.Where(other => other.Node != replica.Partition.Self && !other.IsFenced).Select(other => other.Node).OrderBy(node => state.Isr.Contains(node) ? 0 : 1);
-        var effect = core.Begin(spans.Select(static span => new Damage(span.File, span.Position, span.Length)), others, replica.Now);
-        span = Find(spans, effect.Damage);
+        var others = IsReplicated
+            ? state.Replicas.Where(other => other.Node != replica.Partition.Self && !other.IsFenced).Select(other => other.Node)
+                .OrderBy(node => state.Isr.Contains(node) ? 0 : 1)
+            : Enumerable.Empty<NodeId>();
+        var damaged = spans.Select(static span => new Damage(span.File, span.Position, Math.Min(span.Length, RepairCore.MaxBytes)));
+        var effect = core.Begin(damaged, others, replica.Now);
+        (span, hasOtherCopy) = (Find(spans, effect.Damage), false);
         CarryOut(effect);
     }
 
@@ -131,7 +193,10 @@ internal sealed class DamageRepair(ReplicaContext replica)
         switch (effect.Kind)
         {
             case RepairEffectKind.Ask:
-                replica.Send(effect.Node, new RepairQuestion(replica.WirePartition, replica.Partition.Self, effect.Attempt, span!.From, span.Until, span.Length));
+                var until = IsTooLarge ? span!.From + 1 : span!.Until;
+                replica.Send(
+                    effect.Node,
+                    new RepairQuestion(replica.WirePartition, replica.Partition.Self, effect.Attempt, span.From, until, RepairCore.MaxBytes));
                 replica.Actor.RemindAfter(replica.Settings.RepairTimeout, new ReplicaActor.RepairTimedOut(effect.Attempt));
                 break;
             case RepairEffectKind.GiveUp:
@@ -143,12 +208,31 @@ internal sealed class DamageRepair(ReplicaContext replica)
     private void GiveUp(in RepairEffect effect)
     {
         var spans = replica.Log.FindDamage();
-        if (Find(spans, effect.Damage) is not null)
+        if (Find(spans, effect.Damage) is null)
         {
-            ReplicaTrace.StaysDamaged(replica.Logger, replica.Partition.Id, span!, effect.Reasons);
-            replica.Logs.Listener.DamageRemains(replica.Partition.Id, span!);
+            Begin(spans);
+            return;
         }
 
+        if (!hasOtherCopy && replica.Log.LocalRepair.TryFixHeaders(span!))
+        {
+            DamageTrace.HeaderFixed(replica.Logger, replica.Partition.Id, span!);
+            OnRepaired();
+            return;
+        }
+
+        if (hasOtherCopy)
+        {
+            DamageTrace.CopyingAgain(replica.Logger, replica.Partition.Id, span!, effect.Reasons, span!.From);
+            replica.RequestCopyFrom(span.From);
+        }
+        else
+        {
+            ReplicaTrace.StaysDamaged(replica.Logger, replica.Partition.Id, span!, effect.Reasons);
+            DamageTrace.NoIntactCopy(replica.Logger, replica.Partition.Id, span!, replica.Log.Directory.Path);
+        }
+
+        replica.Logs.Listener.DamageRemains(replica.Partition.Id, span!);
         Begin(spans);
     }
 

@@ -90,10 +90,11 @@ internal sealed class FollowerFeeder(ReplicaContext replica)
         PushPayload? payload = null;
         try
         {
-            (var status, slice) = view.Read(push.From, push.Bytes, view.LogEndOffset, atLeastOneBatch: true);
-            if (status != ReadStatus.Ok || slice.IsEmpty)
+            var read = view.ReadChecked(push.From, push.Bytes, view.LogEndOffset, atLeastOneBatch: true);
+            slice = read.Slice;
+            ReportDamage(read.SuspectOffset ?? (read.Status == ReadStatus.Corrupt ? push.From : null));
+            if (read.Status != ReadStatus.Ok || slice.IsEmpty)
             {
-                ReportDamage(status == ReadStatus.Corrupt ? push.From : null);
                 return null;
             }
 

@@ -57,7 +57,14 @@ public sealed partial class Partition
         var upTo = End(view, isolation);
         try
         {
-            var result = view.ReadChecked(from, maxBytes, upTo, atLeastOneBatch);
+            // Coordinators read up to the log end, and build their state from what they get.
+            var checksums = isolation == ReadIsolation.LogEnd ? ChecksumCheck.Always : ChecksumCheck.Sampled;
+            var result = view.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums);
+            if (result is { Status: ReadStatus.Ok, SuspectOffset: { } suspect })
+            {
+                ReportDamage(suspect);
+            }
+
             if (result.Slice.HoldsScarceDescriptor(isFirstRead: atLeastOneBatch))
             {
                 // If the response has records of other partitions, this one waits for a later fetch, as at the size limit.
@@ -68,10 +75,14 @@ public sealed partial class Partition
             return result.Status switch
             {
                 ReadStatus.OffsetOutOfRange => ReadRemote(offsets, from, maxBytes, isolation, atLeastOneBatch),
-                ReadStatus.Corrupt => Damaged(from),
+                ReadStatus.Corrupt => Damaged(result.SuspectOffset ?? from),
                 _ when result.Slice.IsEmpty => offsets with { OversizedBatchBytes = result.OversizedBatchBytes },
                 _ => WithRecords(offsets with { AvailableBytes = result.AvailableBytes }, view, result.Slice, from, upTo, isolation),
             };
+        }
+        catch (CorruptSegmentException)
+        {
+            return Damaged(from);
         }
         catch (IOException)
         {

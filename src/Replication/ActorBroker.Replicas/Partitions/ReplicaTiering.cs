@@ -35,7 +35,7 @@ internal sealed class ReplicaTiering(ReplicaContext replica)
         {
             var config = replica.Partition.Config;
             replica.Log.Tiers.ApplyLocalRetention(
-                new(config.LocalRetentionMs, config.LocalRetentionBytes, FindCopiedEnd(), mayRoll), replica.Settings.WallClockMs());
+                new(config.LocalRetentionMs, config.LocalRetentionBytes, FindCopiedEnd(), mayRoll), replica.Settings.Clocks.ExpiryNowMs);
         }
     }
 

@@ -122,6 +122,11 @@ public sealed class CleanerActor : HandlerActor
             ReplicaTrace.CompactionFailed(ActorLogger.Of(Context), ran.Error, ran.Job.Log.Partition, ran.Error.Message);
         }
 
+        if (ran.Job.DamagedOffset is { } damaged)
+        {
+            ran.Partition.ReportDamage(damaged);
+        }
+
         ran.Partition.Ask(new EndCompaction(ran.Job, ran.Error)).PipeTo(Self, success: static result => new Ended(result));
     }
 

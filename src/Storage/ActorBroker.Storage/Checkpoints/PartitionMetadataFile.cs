@@ -1,3 +1,4 @@
+using System.Text;
 using ActorBroker.Model;
 using ActorBroker.Storage.Files;
 
@@ -7,7 +8,14 @@ namespace ActorBroker.Storage.Checkpoints;
 public static class PartitionMetadataFile
 {
     public static void Write(IFileSystem fileSystem, string path, TopicId id) =>
-        AtomicFile.WriteText(fileSystem, path, $"version: 0\ntopic_id: {id}", sync: false);
+        AtomicFile.WriteText(fileSystem, path, Format(id), sync: false);
+
+    /// <summary>Returns whether the file is a truncated or partly overwritten form of the one for a topic.</summary>
+    internal static bool IsDamagedFormOf(IFileSystem fileSystem, string path, TopicId id) =>
+        AtomicFile.TryRead(fileSystem, path) is { } found && Encoding.UTF8.GetBytes(Format(id)) is var expected
+        && (found.Length == expected.Length || expected.AsSpan().StartsWith(found.AsSpan().TrimEnd((byte)0)));
+
+    private static string Format(TopicId id) => $"version: 0\ntopic_id: {id}";
 
     /// <summary>Zero when the file is absent or empty, as after a power failure right after the partition was created.</summary>
     public static TopicId Read(IFileSystem fileSystem, string path)

@@ -43,6 +43,9 @@ public sealed class CompactionJob
 
     internal int MaxRecordBytes { get; }
 
+    /// <summary>Gets an offset in the segment whose damage made the job fail; null if it met none.</summary>
+    internal Offset? DamagedOffset { get; private set; }
+
     internal CompactionResult Result { get; private set; }
 
     /// <inheritdoc cref="CompactionFilter.TombstonesRemovedBelow"/>
@@ -59,6 +62,7 @@ public sealed class CompactionJob
             // lost: it has to be on disk before the first gap is.
             log.Flush();
             log.Directory.CheckpointRecoveryPoints?.Invoke();
+            CheckHeaders();
             using var map = new OffsetMap(limits.OffsetMapBytes, Estimate.EndOffset - Estimate.FirstDirtyOffset);
             var end = BuildMap(map, cancellation);
             Rewrite(map, end, cancellation);
@@ -79,6 +83,19 @@ public sealed class CompactionJob
         }
 
         Replacements.Clear();
+    }
+
+    /// <summary>A wrong base offset would make an old value look newer than the latest, and checksums do not reveal it.</summary>
+    private void CheckHeaders()
+    {
+        for (var i = 0; i < sources.Length; i++)
+        {
+            if (new ReadCheck(view.Content, i).FindEnd(0, sources[i].Size) is var end && end < sources[i].Size)
+            {
+                DamagedOffset = sources[i].BaseOffset;
+                throw new UncleanableLogException(log.Partition, $"{sources[i].Log.Name} is corrupt at position {end}");
+            }
+        }
     }
 
     /// <summary>Notes the last offset of each key of the dirty part that is not aborted. Returns the offset up to which the map tells all.</summary>
@@ -249,6 +266,7 @@ public sealed class CompactionJob
         // Bytes that rotted must not be written again under a fresh checksum.
         if (!BatchChecksum.IsValid(reader.Batch) || !RecordBatchView.TryRead(reader.Batch, out batch, out _))
         {
+            DamagedOffset = reader.Header.BaseOffset;
             throw new UncleanableLogException(log.Partition, $"the batch at offset {reader.Header.BaseOffset} is corrupt");
         }
 

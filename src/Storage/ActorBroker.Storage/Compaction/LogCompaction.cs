@@ -153,6 +153,7 @@ internal sealed class LogCompaction(
     /// <summary>What was compacted from the offset on is no longer in the log.</summary>
     public void MoveBackTo(Offset offset)
     {
+        Resume();
         Volatile.Write(ref firstDirtyOffset, Math.Min(firstDirtyOffset, offset.Value));
         if (offset == Offset.Zero)
         {

@@ -85,6 +85,7 @@ internal sealed class ReservingFileSystem(IFileSystem files, SpaceReserve[] rese
     {
         var (name, suffix) = (Path.GetFileName(path), Path.GetExtension(path));
         if (suffix is LogFileNames.CleanedFileSuffix or PartialSnapshotSuffix
+            || name is ".actorbroker_probe" or Segments.ManifestFile.Name
             || name.StartsWith(LogFileNames.CommitLog, StringComparison.Ordinal))
         {
             return long.MaxValue;

@@ -155,6 +155,39 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
         return ProducerSnapshotFile.Encode(past.Table);
     }
 
+    /// <summary>Derives a segment's transaction index from its batches, and replaces the file if it differs.</summary>
+    /// <returns>Whether the file was replaced. It never is while the batches are damaged.</returns>
+    public bool RebuildAborted(Segment segment)
+    {
+        var past = new ProducerState(state, directory, segments, offsets) { snapshots = snapshots };
+        List<AbortedTransaction> found = [];
+        segments.Visit(
+            past.ReadNewestSnapshot(segment.BaseOffset) ?? segments.BaseOffset,
+            (header, source, position) =>
+            {
+                if (past.ApplyStored(header, source, position) is { } aborted && source == segment)
+                {
+                    found.Add(aborted);
+                }
+            },
+            until: segment.BaseOffset + 1);
+        var index = segment.Aborted;
+        if (found.Count == index.Count && found.SequenceEqual(index.ReadAll()))
+        {
+            index.AdoptChecksum();
+            index.IsDamaged = false;
+            return false;
+        }
+
+        if (BatchChecksum.FindInvalid(segment.Log, 0, segment.Size) < segment.Size)
+        {
+            return false;
+        }
+
+        index.Rewrite(found);
+        return true;
+    }
+
     public void RemoveSnapshots(Predicate<Offset> remove)
     {
         foreach (var offset in snapshots.FindAll(remove))
@@ -209,26 +242,31 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
     private void Replay(BatchHeader header, Segment segment, long position)
     {
         AdvanceTo(header.BaseOffset);
+        if (ApplyStored(header, segment, position) is { } aborted && IsMissing(segment.Aborted, aborted))
+        {
+            segment.Aborted.Append(aborted);
+        }
+    }
+
+    /// <summary>Applies a stored batch to the table, and returns the transaction that it aborts, if any.</summary>
+    private AbortedTransaction? ApplyStored(in BatchHeader header, Segment segment, long position)
+    {
         if (!header.HasProducerId)
         {
-            return;
+            return null;
         }
 
         if (!header.IsControl)
         {
             Table.Apply(header);
-            return;
+            return null;
         }
+
         var bytes = ArrayPool<byte>.Shared.Rent(header.Size);
         try
         {
             var length = segment.Log.Read(bytes.AsSpan(0, header.Size), position);
-            if (EndMarker.TryRead(bytes.AsSpan(0, length), out var marker)
-                && Table.ApplyMarker(header, marker) is { } aborted
-                && IsMissing(segment.Aborted, aborted))
-            {
-                segment.Aborted.Append(aborted);
-            }
+            return EndMarker.TryRead(bytes.AsSpan(0, length), out var marker) ? Table.ApplyMarker(header, marker) : null;
         }
         finally
         {
@@ -238,7 +276,7 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
 
     /// <summary>Whether a crash lost the transaction's entry: entries are in the order of their markers.</summary>
     private static bool IsMissing(AbortedTransactionIndex index, AbortedTransaction transaction) =>
-        index.Count == 0 || index.ReadAll()[^1].LastOffset < transaction.LastOffset;
+        index.ReadAll() is not [.., var last] || last.LastOffset < transaction.LastOffset;
 
     private string SnapshotPath(Offset offset) => directory.Combine(LogFileNames.Segment(offset, LogFileNames.ProducerSnapshotSuffix));
 }

@@ -17,11 +17,11 @@ internal sealed class ClosedSegment(LogView view, KnownDamage damage, int index)
 
     public int Size => segment.Size;
 
-    /// <summary>Gets the largest record timestamp, or -1.</summary>
-    public long MaxTimestamp => segment.MaxTimestamp;
+    /// <summary>Gets the largest record timestamp as the batches have it, or -1.</summary>
+    public long MaxTimestamp => segment.VerifyMaxTimestamp();
 
     /// <summary>Gets the time from which retention counts the segment's age.</summary>
-    public long RetentionTimestampMs => MaxTimestamp >= 0 ? MaxTimestamp : segment.LastWriteMs;
+    public long RetentionTimestampMs => MaxTimestamp is >= 0 and var newest ? newest : segment.LastWriteMs;
 
     /// <summary>Gets the leader epochs of the records that are at or above the log start offset.</summary>
     public EpochStart[] Epochs => view.LeaderEpochs.TruncateFromStart(BaseOffset).TruncateFromEnd(EndOffset).Entries.ToArray();

@@ -63,7 +63,8 @@ internal sealed record LogContent(
         }
 
         var index = OffsetIndexOf(segment);
-        return index.TryGetOffsetEntry(index.FloorByPosition((int)position - 1) + 1, out var relativeOffset, out _)
+        return index.TryGetOffsetEntry(index.FloorByPosition((int)position - 1) + 1, out var relativeOffset, out var indexed)
+            && indexed >= position && Segments[segment].Confirms(relativeOffset, indexed)
             ? Segments[segment].BaseOffset + relativeOffset
             : EndOf(segment);
     }
@@ -142,15 +143,8 @@ internal sealed record LogContent(
 
     /// <summary>A batch boundary from which the batch with the offset is found by walking forward.</summary>
     /// <param name="entry">Which entry of the index said so; -1 for none.</param>
-    public int StartOfSearch(int segment, Offset offset, out int entry)
-    {
-        var index = OffsetIndexOf(segment);
-        var relative = (int)Math.Clamp(offset - Segments[segment].BaseOffset, 0, int.MaxValue);
-        entry = index.FloorByOffset(relative);
-        return index.TryGetOffsetEntry(entry, out _, out var position) && position < SizeOf(segment)
-            ? position
-            : 0;
-    }
+    public int StartOfSearch(int segment, Offset offset, out int entry) =>
+        Segments[segment].FindStart(OffsetIndexOf(segment), SizeOf(segment), offset, out entry);
 
     /// <summary>The last batch boundary in (first batch's start, position].</summary>
     public int BoundaryAtOrBelow(int segment, BatchPlace first, long position)
@@ -163,7 +157,8 @@ internal sealed record LogContent(
 
         var index = OffsetIndexOf(segment);
         var start = first.Position;
-        if (index.TryGetOffsetEntry(index.FloorByPosition((int)Math.Min(position, int.MaxValue), first.IndexEntry), out _, out var indexed))
+        if (index.TryGetOffsetEntry(index.FloorByPosition((int)Math.Min(position, int.MaxValue), first.IndexEntry), out var relative, out var indexed)
+            && indexed > start && Segments[segment].Confirms(relative, indexed))
         {
             start = Math.Max(start, indexed);
         }
@@ -181,7 +176,7 @@ internal sealed record LogContent(
             Segments[segment].ReadPlaces.Add(scanner.Header.BaseOffset - Segments[segment].BaseOffset, boundary);
         }
 
-        if (scanner.IsBroken)
+        if (scanner.IsBroken && boundary == first.Position)
         {
             throw new CorruptSegmentException(Segments[segment].Log.Path, scanner.NextPosition);
         }
@@ -195,7 +190,16 @@ internal sealed record LogContent(
 internal readonly record struct BatchPlace(int Position, int Size, Offset BaseOffset, Offset LastOffset, int IndexEntry = -1);
 
 /// <summary>A segment does not hold a whole batch where one must start.</summary>
-internal sealed class CorruptSegmentException(string path, long position) : IOException($"{path}: no complete batch at position {position}")
+internal sealed class CorruptSegmentException : IOException
 {
-    public long Position => position;
+    public CorruptSegmentException(string path, long position)
+        : base($"{path}: no complete batch at position {position}") => Position = position;
+
+    /// <summary>Creates the exception for an index that fails its checksum.</summary>
+    public CorruptSegmentException(string indexPath)
+        : base($"{indexPath} is damaged and has not been rebuilt yet")
+    {
+    }
+
+    public long Position { get; }
 }

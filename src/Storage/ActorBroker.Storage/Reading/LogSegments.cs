@@ -25,6 +25,8 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
 
     public RemotePrefixFile Prefix { get; } = new(state, directory);
 
+    public ManifestFile Manifest { get; } = new(state, directory);
+
     /// <summary>Base offset of the oldest segment.</summary>
     public Offset BaseOffset => All[0].BaseOffset;
 
@@ -53,6 +55,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     public void Append(List<ReadOnlyMemory<byte>> pieces, List<BatchHeader> batches, int indexIntervalBytes, long nowMs)
     {
         var active = Active;
+        state.Probe?.Request();
         if (pieces.Count == 1)
         {
             active.Log.Write(pieces[0].Span, active.Size);
@@ -85,6 +88,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     /// <summary>Puts another segment into the place of the active one, which is empty.</summary>
     public void BeginInstead(Offset baseOffset)
     {
+        Manifest.Drop();
         var empty = Active;
         All = [.. All[..^1], NewSegment(baseOffset)];
         empty.DeleteFiles();
@@ -107,6 +111,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
             last--;
         }
 
+        Manifest.Drop(sync: true);
         var cut = SegmentCut.Find(All[last], offset);
         Remove(All[(last + 1)..]);
         All = [.. All[..last], cut.Apply(All[last], indexIntervalBytes)];
@@ -136,6 +141,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     {
         if (Prefix.Exists && offsets.Start >= BaseOffset)
         {
+            state.Guard(() => Manifest.Drop());
             state.Guard(Prefix.Delete);
         }
     }
@@ -151,11 +157,43 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     /// them, see <see cref="SwapRecovery"/>.</summary>
     public void Replace(Segment[] from, Segment to)
     {
+        Manifest.Drop();
         to.ChangeSuffix(LogFileNames.CleanedFileSuffix, LogFileNames.SwapFileSuffix);
         Remove(from);
         to.ChangeSuffix(LogFileNames.SwapFileSuffix, "");
         var start = Array.IndexOf(All, from[0]);
         All = [.. All[..start], to, .. All[(start + from.Length)..]];
+    }
+
+    /// <summary>Writes the offset and time indexes of a segment with intact batches again.</summary>
+    public void RebuildIndexes(Segment segment, int indexIntervalBytes)
+    {
+        var rebuilt = segment.WithEmptyIndexes();
+        rebuilt.OffsetIndex.File.SetLength(0);
+        rebuilt.TimeIndex.File.SetLength(0);
+        var scan = SegmentRecovery.Scan(rebuilt, rebuilt.Size, SegmentRecovery.TrustAll, indexIntervalBytes, static _ => { });
+        rebuilt.IsTimestampVerified &= scan.Problem is null;
+        rebuilt.CompleteIndexes();
+        rebuilt.OffsetIndex.Sync();
+        rebuilt.TimeIndex.Sync();
+        All = Array.ConvertAll(All, other => other == segment ? rebuilt : other);
+    }
+
+    /// <summary>Returns the header of the first batch that ends at or after an offset; null if there is none, or damage hides it.</summary>
+    public BatchHeader? FindBatch(Offset offset)
+    {
+        var segment = Array.FindLast(All, candidate => candidate.BaseOffset <= offset) ?? All[0];
+        var start = segment.FindStart(segment.OffsetIndex.View, segment.Size, offset, out _);
+        var scanner = new HeaderScanner(segment.Log, start, segment.Size, stackalloc byte[HeaderScanner.WindowSize]);
+        while (scanner.MoveNext())
+        {
+            if (scanner.Header.LastOffset >= offset)
+            {
+                return scanner.Header;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Lets the files of removed segments go after a while. Called when no new reader can find them any more.</summary>
@@ -182,9 +220,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
             }
 
             var segment = All[i];
-            var index = segment.OffsetIndex.View;
-            var relative = (int)Math.Clamp(from - segment.BaseOffset, 0, int.MaxValue);
-            var start = index.TryGetOffsetEntry(index.FloorByOffset(relative), out _, out var position) ? position : 0;
+            var start = segment.FindStart(segment.OffsetIndex.View, segment.Size, from, out _);
             var scanner = new HeaderScanner(segment.Log, start, segment.Size, window);
             while (scanner.MoveNext())
             {
@@ -204,6 +240,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
             return;
         }
 
+        Manifest.Drop();
         foreach (var segment in segments)
         {
             segment.MarkDeleted();

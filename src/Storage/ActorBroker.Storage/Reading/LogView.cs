@@ -29,6 +29,20 @@ public readonly record struct ReadResult(ReadStatus Status, FileSlice Slice)
     /// <see cref="int.MaxValue"/> if they continue in a later segment, since waiting would not extend the slice.
     /// </summary>
     internal int AvailableBytes { get; init; }
+
+    /// <summary>Gets an offset near which the read worked around damage. Its segment should be checked.</summary>
+    internal Offset? SuspectOffset { get; init; }
+}
+
+/// <summary>When a read verifies the checksums of its batches.</summary>
+internal enum ChecksumCheck
+{
+    /// <summary>The caller verifies them.</summary>
+    Never,
+
+    /// <summary>As <see cref="ChecksumSampler"/> decides.</summary>
+    Sampled,
+    Always,
 }
 
 /// <summary>An immutable view of a log, published by its writer. Anybody may read through it on any thread, for as long as they like; segments that
@@ -140,7 +154,14 @@ public sealed class LogView
                 }
 
                 // Compaction may have left nothing at or after the offset in this segment.
-                if (content.TryLocate(i, from, out var batch))
+                var isFound = content.TryLocate(i, from, out var batch);
+                var skipsOffsets = !isFound || batch.BaseOffset > from;
+                if (skipsOffsets && !new ReadCheck(content, i).IsGenuineGap(isFound ? batch.Position : content.SizeOf(i)))
+                {
+                    return new ReadResult(ReadStatus.Corrupt, default) { SuspectOffset = Offset.Max(from, content.Segments[i].BaseOffset) };
+                }
+
+                if (isFound)
                 {
                     return batch.BaseOffset >= end ? default : Slice(i, batch, from, maxBytes, end, atLeastOneBatch);
                 }
@@ -156,9 +177,10 @@ public sealed class LogView
         {
             // The segment was deleted while this view was in use: what it held is below today's log start, or was compacted.
             var current = log.View;
-            return ReferenceEquals(current, this)
-                ? new ReadResult(ReadStatus.OffsetOutOfRange, default)
-                : current.Read(from, maxBytes, upTo, atLeastOneBatch);
+            
+            // A file that the current view lists is lost. To report its offsets as out of range would make consumers skip them.
+            var status = e is FileNotFoundException && !log.IsDeleted ? ReadStatus.Corrupt : ReadStatus.OffsetOutOfRange;
+            return ReferenceEquals(current, this) ? new ReadResult(status, default) : current.Read(from, maxBytes, upTo, atLeastOneBatch);
         }
         catch (CorruptSegmentException)
         {
@@ -166,11 +188,15 @@ public sealed class LogView
         }
     }
 
-    /// <summary>As <see cref="Read"/>, for callers that hand the bytes on without looking at them: of batches whose places only memory told, the headers
-    /// are read, and the slice ends in front of the first that is not the one that was written there. Of older batches only the header of the first is known
-    /// to be whole. Throws <see cref="IOException"/>.</summary>
-    /// <returns><see cref="ReadStatus.Corrupt"/> when already the first batch is not what was written.</returns>
-    public ReadResult ReadChecked(Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch)
+    /// <summary>
+    /// As <see cref="Read"/>, for callers that pass the bytes on: all headers are checked against their neighbors, and the
+    /// slice ends before the first batch that does not fit. Checksums are not verified. Throws <see cref="IOException"/>.
+    /// </summary>
+    /// <returns><see cref="ReadStatus.Corrupt"/> if the first batch is damaged.</returns>
+    public ReadResult ReadChecked(Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch) =>
+        ReadChecked(from, maxBytes, upTo, atLeastOneBatch, ChecksumCheck.Never);
+
+    internal ReadResult ReadChecked(Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch, ChecksumCheck checksums)
     {
         var read = Read(from, maxBytes, upTo, atLeastOneBatch);
         if (read.Slice.IsEmpty)
@@ -178,10 +204,23 @@ public sealed class LogView
             return read;
         }
 
+        var index = content.SegmentOf(from);
+        while (index < SegmentCount && !read.Slice.IsOf(content.Segments[index].Log))
+        {
+            index++;
+        }
+
+        if (index == SegmentCount)
+        {
+            // The read has moved on to a newer view.
+            read.Slice.Release();
+            return log.View.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums);
+        }
+
         var length = 0;
         try
         {
-            length = LengthAsWritten(read.Slice);
+            length = IntactLength(index, read.Slice, from, checksums);
         }
         finally
         {
@@ -190,16 +229,18 @@ public sealed class LogView
                 read.Slice.Release();
             }
         }
+        var isSuspect = length < read.Slice.Length || content.Segments[index].IsIndexSuspect;
+        Offset? suspect = isSuspect ? Offset.Max(from, content.Segments[index].BaseOffset) : null;
         if (length > 0)
         {
-            return read with { Slice = read.Slice.Shortened(length) };
+            return read with { Slice = read.Slice.Shortened(length), SuspectOffset = suspect };
         }
 
         // A truncation since this view replaces the segment, and then other batches may rightly be there.
         var current = log.View;
         return current.Content.Segments.Contains(content.Segments[^1])
-            ? new ReadResult(ReadStatus.Corrupt, default)
-            : current.ReadChecked(from, maxBytes, upTo, atLeastOneBatch);
+            ? new ReadResult(ReadStatus.Corrupt, default) { SuspectOffset = suspect }
+            : current.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums);
     }
 
     /// <summary>The first record at or after the log start whose timestamp is not below <paramref name="timestampMs"/>; null when there is none.
@@ -243,12 +284,12 @@ public sealed class LogView
         var found = new List<AbortedTransaction>();
         for (var i = content.SegmentOf(from); i < content.Segments.Length; i++)
         {
-            if (content.Segments[i].Aborted.Count == 0)
+            if (content.Segments[i].Aborted is { Count: 0, IsDamaged: false })
             {
                 continue;
             }
 
-            foreach (var transaction in content.Segments[i].Aborted.ReadAll())
+            foreach (var transaction in content.Segments[i].Aborted.ReadVerified())
             {
                 if (transaction.LastOffset >= from && transaction.FirstOffset < upTo)
                 {
@@ -326,14 +367,7 @@ public sealed class LogView
 
     private ReadResult Slice(int segment, BatchPlace first, Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch)
     {
-        var size = content.SizeOf(segment);
-        // Where the batches below upTo end.
-        var limit = size;
-        if (upTo < content.EndOf(segment) && content.TryLocate(segment, upTo, out var beyond))
-        {
-            limit = beyond.BaseOffset < upTo ? beyond.Position + beyond.Size : beyond.Position;
-        }
-
+        var limit = FindLimit(segment, first, upTo);
         var end = limit;
         if (limit - first.Position > maxBytes)
         {
@@ -364,34 +398,37 @@ public sealed class LogView
         };
     }
 
-    /// <summary>Bytes of the slice in front of the first batch that the tail knows to be another one. Behind a small batch one read of the file serves all
-    /// headers that lie close together; a slice that begins in front of the tail is taken as it is.</summary>
-    private int LengthAsWritten(in FileSlice slice)
+    /// <summary>Returns the number of bytes before the first damaged batch of a slice.</summary>
+    private int IntactLength(int segment, in FileSlice slice, Offset from, ChecksumCheck checksums)
     {
-        var active = content.Segments.Length - 1;
-        if (!slice.IsOf(content.Segments[active].Log) || !content.Tail.CoversPosition(slice.Position))
+        var start = (int)slice.Position;
+        long end = new ReadCheck(content, segment).FindEnd(start, start + slice.Length);
+        if (checksums == ChecksumCheck.Always || (checksums == ChecksumCheck.Sampled && log.Sampler.ShouldVerify(from, slice.Length)))
         {
-            return slice.Length;
+            end = BatchChecksum.FindInvalid(content.Segments[segment].Log, start, end);
         }
 
-        Span<byte> window = stackalloc byte[HeaderScanner.WindowSize];
-        int at = 0, start = 0, filled = 0, wanted = BatchHeader.MaxSize;
-        while (at < slice.Length)
-        {
-            if (at + Math.Min(BatchHeader.MaxSize, slice.Length - at) > start + filled)
-            {
-                start = at;
-                filled = slice.Read(window[..wanted], at);
-            }
-            if (!BatchHeader.TryRead(window[(at - start)..Math.Max(at - start, filled)], out var header)
-                || !content.IsAsWritten(active, (int)slice.Position + at, header))
-            {
-                break;
-            }
+        return (int)(end - start);
+    }
 
-            at += header.Size;
-            wanted = header.Size < window.Length / 2 ? window.Length : BatchHeader.MaxSize;
+    /// <summary>Returns where the batches below an offset end, or where damage keeps the search from getting there.</summary>
+    private int FindLimit(int segment, BatchPlace first, Offset upTo)
+    {
+        var size = content.SizeOf(segment);
+        if (upTo >= content.EndOf(segment))
+        {
+            return size;
         }
-        return Math.Min(at, slice.Length);
+
+        try
+        {
+            var limit = !content.TryLocate(segment, upTo, out var beyond) ? size
+                : beyond.BaseOffset < upTo ? beyond.Position + beyond.Size : beyond.Position;
+            return Math.Max(limit, first.Position + first.Size);
+        }
+        catch (CorruptSegmentException e) when (e.Position > first.Position)
+        {
+            return (int)e.Position;
+        }
     }
 }

@@ -10,6 +10,11 @@ internal sealed class PublishedLog
 
     public KnownDamage Damage { get; } = new();
 
+    public ChecksumSampler Sampler { get; } = new();
+
+    /// <summary>Gets or sets whether the log was deleted, so that its files may disappear.</summary>
+    public bool IsDeleted { get; set; }
+
     public LogView View => Volatile.Read(ref view);
 
     /// <inheritdoc cref="LogView.ObserveRevisions"/>

@@ -22,7 +22,7 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
         for (var i = 0; i < content.Segments.Length; i++)
         {
             // A closed segment whose newest record is older has nothing; the active one's newest may be newer than this view.
-            if (content.Segments[i].MaxTimestamp < timestampMs)
+            if (MaxTimestampOf(i) < timestampMs)
             {
                 continue;
             }
@@ -38,22 +38,23 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
     /// <summary>The first of the records with the largest timestamp; null when the log has no timestamps.</summary>
     public OffsetAtTime? FindMax()
     {
-        var best = -1;
+        var (best, max) = (-1, -1L);
         for (var i = 0; i < content.Segments.Length; i++)
         {
-            if (content.SizeOf(i) > 0 && (best < 0 || content.Segments[i].MaxTimestamp > content.Segments[best].MaxTimestamp))
+            if (content.SizeOf(i) > 0 && MaxTimestampOf(i) is var newest && newest > max)
             {
-                best = i;
+                (best, max) = (i, newest);
             }
         }
-        if (best < 0 || content.Segments[best].MaxTimestamp < 0)
+
+        if (best < 0)
         {
             return null;
         }
 
         var offset = content.Segments[best].MaxTimestampOffset;
         // The writer may have noted a newer one than this view shows.
-        if (offset >= content.LogEndOffset)
+        if (offset >= content.LogEndOffset || max != content.Segments[best].MaxTimestamp || !HasTimestamp(best, offset, max))
         {
             return MaxOfSegment(best);
         }
@@ -98,9 +99,50 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
     private int StartOfTimeSearch(int segment, long timestampMs)
     {
         var times = content.TimeIndexOf(segment);
-        return times.TryGetTimeEntry(times.FloorByTimestamp(timestampMs - 1), out _, out var relativeOffset)
-            ? content.StartOfSearch(segment, content.Segments[segment].BaseOffset + relativeOffset, out _)
+        return times.TryGetTimeEntry(times.FloorByTimestamp(timestampMs - 1), out var timestamp, out var relativeOffset)
+            && content.Segments[segment].BaseOffset + relativeOffset is var offset && HasTimestamp(segment, offset, timestamp)
+            ? content.StartOfSearch(segment, offset, out _)
             : 0;
+    }
+
+    /// <summary>Returns whether a time index entry matches its batch.</summary>
+    private bool HasTimestamp(int segment, Offset offset, long timestamp)
+    {
+        var found = content.Segments[segment];
+        var matches = content.TryLocate(segment, offset, out var place)
+            && HeaderScanner.ReadAt(found.Log, place.Position)?.MaxTimestamp == timestamp;
+        found.IsIndexSuspect |= !matches;
+        return matches;
+    }
+
+    /// <summary>Returns a segment's largest timestamp. The time index is believed only if its end agrees with the batches.</summary>
+    private long MaxTimestampOf(int segment)
+    {
+        var found = content.Segments[segment];
+        var claimed = found.MaxTimestamp;
+        if (found.IsTimestampVerified || content.SizeOf(segment) == 0)
+        {
+            return claimed;
+        }
+
+        var isPlausible = claimed < 0 || found.MaxTimestampOffset >= content.LogEndOffset
+            || HasTimestamp(segment, found.MaxTimestampOffset, claimed);
+        var lastIndexed = found.FindStartBefore(content.OffsetIndexOf(segment), content.SizeOf(segment));
+        return isPlausible && MaxFrom(segment, lastIndexed) <= claimed ? claimed : MaxFrom(segment, 0);
+    }
+
+    /// <summary>Returns the largest timestamp from a position on; with damage there, any time is possible.</summary>
+    private long MaxFrom(int segment, int position)
+    {
+        Span<byte> window = stackalloc byte[HeaderScanner.WindowSize];
+        var scanner = new HeaderScanner(content.Segments[segment].Log, position, content.SizeOf(segment), window);
+        var max = RecordBatch.NoTimestamp;
+        while (scanner.MoveNext())
+        {
+            max = Math.Max(max, scanner.Header.MaxTimestamp);
+        }
+
+        return scanner.IsBroken ? long.MaxValue : max;
     }
 
     private OffsetAtTime? MaxOfSegment(int segment)
@@ -140,6 +182,12 @@ internal readonly struct TimestampSearch(LogContent content, Offset logStartOffs
             if (!BatchEntry.TryRead(bytes.AsSpan(0, length), out var entry, out _))
             {
                 throw new IOException($"{log.Path}: no complete batch at position {position}");
+            }
+
+            if (!BatchChecksum.IsValid(bytes.AsSpan(0, size))
+                || new ReadCheck(content, segment).FindEnd(position, position + size) == position)
+            {
+                throw new CorruptSegmentException(log.Path, position);
             }
 
             if (BatchSearch.HasOversizedRecord(entry, maxRecordBytes, MaxDecompressedBytes))

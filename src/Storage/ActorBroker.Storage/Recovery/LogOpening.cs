@@ -16,7 +16,14 @@ namespace ActorBroker.Storage.Recovery;
 /// anywhere, and those of segments that are not flushed whole are made again.</param>
 /// <param name="FirstDirtyOffset">Everything below was compacted.</param>
 public readonly record struct OpenState(
-    bool WasCleanShutdown, Offset RecoveryPoint, Offset LogStartOffset, Offset HighWatermark, bool LostPower = false, Offset FirstDirtyOffset = default);
+    bool WasCleanShutdown, Offset RecoveryPoint, Offset LogStartOffset, Offset HighWatermark, bool LostPower = false, Offset FirstDirtyOffset = default)
+{
+    /// <summary>Gets whether the log keeps a manifest and checks its files against it. The metadata journal has its own checks.</summary>
+    internal bool IsChecked { get; init; }
+
+    /// <summary>Gets whether the checkpoints show that no other program has used the directory, so that a manifest is current.</summary>
+    internal bool WasLastUsedByThisRelease { get; init; }
+}
 
 /// <summary>What opening a log found and did.</summary>
 /// <param name="ScannedBytes">Bytes beyond the recovery point whose checksums were verified.</param>
@@ -63,6 +70,8 @@ internal sealed class LogOpening
     /// <summary>Everything below was compacted.</summary>
     public Offset FirstDirtyOffset { get; private set; }
 
+    public OpeningFindings Findings { get; } = new();
+
     /// <returns>What was recovered; null when there was nothing to do.</returns>
     public RecoveryReport? Run(TopicPartition partition, LogConfig config)
     {
@@ -74,10 +83,14 @@ internal sealed class LogOpening
             return null;
         }
 
-        ReadMetadata();
         var files = SegmentFiles.List(State.Handles, Directory);
+        var manifest = ReadManifest(partition, files);
+        var check = new ManifestCheck(State, Directory, saved, manifest, Findings);
+        ReadMetadata(manifest);
         Segments.Prefix.Exists = files.Contains(RemotePrefixFile.Name);
+        check.RestorePrefix(Segments.Prefix);
         var prefix = Segments.Prefix.Read();
+        check.RestoreSegments(files, Offset.Max(saved.LogStartOffset, prefix?.LocalStart ?? Offset.Zero));
         if (prefix is not null)
         {
             // Completes a local deletion, or a restart at the leader's local start, that a crash interrupted.
@@ -85,6 +98,8 @@ internal sealed class LogOpening
             if (files.Segments.Count == 0)
             {
                 StartAfter(prefix, files);
+                check.CheckEnd(Offsets.End, Segments.Manifest);
+                Segments.Manifest.Drop();
                 return null;
             }
         }
@@ -92,18 +107,51 @@ internal sealed class LogOpening
         if (files.Segments.Count == 0)
         {
             StartAnew(saved.LogStartOffset);
+            check.CheckEnd(Offsets.End, Segments.Manifest);
+            Segments.Manifest.Drop();
             return null;
         }
 
         var hasEpochs = Epochs.TryLoad();
-        var recovery = new LogRecovery(State, Directory, config, files, saved, Epochs.Cache);
-        TakeSegments(recovery.Run(), recovery.LogEndOffset, prefix);
-        var epochs = hasEpochs ? recovery.Epochs : EpochsOfAllBatches();
+        var recovery = new LogRecovery(State, Directory, config, files, saved, Epochs.Cache, Findings)
+        {
+            SyncedEnd = manifest?.RecoveryPoint ?? Offset.Zero,
+        };
+        TakeSegments(recovery.Run(), recovery.LogEndOffset, prefix, manifest);
+        check.CheckEnd(recovery.LogEndOffset, Segments.Manifest);
+
+        // Only a power failure can leave the checkpoint behind the batches, whose own epochs may be damaged.
+        var epochs = !hasEpochs ? EpochsOfAllBatches() : saved is { IsChecked: true, LostPower: false } ? Epochs.Cache : recovery.Epochs;
         epochs = prefix?.FollowedBy(epochs) ?? epochs;
+        if (partition.Topic != TopicName.ClusterMetadata)
+        {
+            var path = Directory.Combine(LogFileNames.LeaderEpochCheckpoint);
+            epochs = new EpochCheck(Segments, Offsets, path, saved is { LostPower: true, WasCleanShutdown: false }, Findings)
+                .Run(epochs, manifest);
+        }
+
         Epochs.CutTo(epochs.TruncateFromEnd(Offsets.End).TruncateFromStart(Offsets.Start));
         Producers.Load(files.Snapshots, RecoveryPoint);
         Array.ForEach(Segments.All, static segment => segment.Aborted.TrimFile());
+        if (saved.IsChecked)
+        {
+            check.CheckIndexes(Segments, Producers);
+        }
+
         return recovery.Report(partition);
+    }
+
+    private LogManifest? ReadManifest(TopicPartition partition, SegmentFiles files)
+    {
+        Segments.Manifest.Exists = files.Contains(ManifestFile.Name);
+        if (saved is { IsChecked: true, WasLastUsedByThisRelease: true } && Segments.Manifest.Read(partition) is { } manifest
+            && ManifestCheck.Describes(manifest, files))
+        {
+            return manifest;
+        }
+
+        Segments.Manifest.Drop();
+        return null;
     }
 
     /// <summary>The log is one empty segment.</summary>
@@ -121,7 +169,7 @@ internal sealed class LogOpening
         Producers.Load(files.Snapshots, RecoveryPoint);
     }
 
-    private void TakeSegments(Segment[] found, Offset logEndOffset, RemotePrefix? prefix)
+    private void TakeSegments(Segment[] found, Offset logEndOffset, RemotePrefix? prefix, LogManifest? manifest)
     {
         Segments.Load(found);
         var start = Offset.Max(saved.LogStartOffset, prefix?.LogStart ?? found[0].BaseOffset);
@@ -132,6 +180,7 @@ internal sealed class LogOpening
         else
         {
             // Everything that was left lies below the log start: begin anew there.
+            Segments.Manifest.Drop();
             foreach (var segment in found)
             {
                 segment.DeleteFiles();
@@ -142,15 +191,32 @@ internal sealed class LogOpening
 
         RecoveryPoint = saved.WasCleanShutdown ? Offsets.End : Offset.Max(Offset.Zero, Offset.Min(saved.RecoveryPoint, Offsets.End));
         FirstDirtyOffset = saved.FirstDirtyOffset;
-        Segments.Tombstones.Load(FirstDirtyOffset, Offsets.End);
+        Segments.Tombstones.Load(FirstDirtyOffset, Offsets.End, manifest?.TombstoneWatermark ?? Offset.Zero);
         // Indexes that recovery made are to be synced with the next flush.
         Directory.IsUnsynced |= !saved.WasCleanShutdown;
     }
 
-    private void ReadMetadata()
+    private void ReadMetadata(LogManifest? manifest)
     {
-        var found = PartitionMetadataFile.Read(State.FileSystem, Directory.Combine(LogFileNames.PartitionMetadata));
-        if (found != TopicId.Zero)
+        var path = Directory.Combine(LogFileNames.PartitionMetadata);
+        var listed = manifest?.TopicId ?? TopicId.Zero;
+        var found = TopicId.Zero;
+        try
+        {
+            found = PartitionMetadataFile.Read(State.FileSystem, path);
+        }
+        catch (CorruptFileException) when (listed != TopicId.Zero && PartitionMetadataFile.IsDamagedFormOf(State.FileSystem, path, listed))
+        {
+            // The manifest has the id. A directory with an entirely different file is set aside for the operator.
+        }
+
+        if (listed != TopicId.Zero && found != listed)
+        {
+            Partition = Partition with { TopicId = listed };
+            RestoreMetadata();
+            Findings.Warnings.Add($"{path} was damaged or missing, and was restored from the manifest");
+        }
+        else if (found != TopicId.Zero)
         {
             Partition = Partition with { TopicId = found };
         }

@@ -2,13 +2,15 @@ using ActorBroker.Model;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Epochs;
 using ActorBroker.Storage.Files;
+using ActorBroker.Storage.Repair;
 using ActorBroker.Storage.Segments;
 
 namespace ActorBroker.Storage.Recovery;
 
 /// <summary>Opens the segments of a log that exists: trusts what was flushed, verifies what was not, cuts a torn tail.</summary>
 internal sealed class LogRecovery(
-    DirectoryState state, PartitionDirectory directory, LogConfig config, SegmentFiles files, OpenState saved, LeaderEpochCache epochs)
+    DirectoryState state, PartitionDirectory directory, LogConfig config, SegmentFiles files, OpenState saved, LeaderEpochCache epochs,
+    OpeningFindings findings)
 {
     private LeaderEpochCache epochs = epochs;
     private long scannedBytes;
@@ -17,6 +19,9 @@ internal sealed class LogRecovery(
     private int rebuiltIndexes;
 
     public Offset LogEndOffset { get; private set; }
+
+    /// <summary>Gets the offset below which the manifest shows that everything was synced, so that a gap is not a lost tail.</summary>
+    public Offset SyncedEnd { get; init; }
 
     /// <summary>The checkpointed epochs, and those of the batches that were walked over.</summary>
     public LeaderEpochCache Epochs => epochs;
@@ -29,9 +34,21 @@ internal sealed class LogRecovery(
             var isLast = i == files.Segments.Count - 1;
             var segment = OpenSegment(files.Segments[i], out var fileLength);
             // A flush past the segment's end has synced its indexes too; one up to its end may have come before they were complete.
-            var isFlushed = saved.WasCleanShutdown || (!isLast && files.Segments[i + 1] < saved.RecoveryPoint);
+            var isFlushed = saved.WasCleanShutdown || (!isLast && files.Segments[i + 1] < saved.RecoveryPoint)
+                || findings.DamagedSegments.Contains(segment.BaseOffset);
             var mayGoBeyond = !isLast && !segment.CanHold(files.Segments[i + 1] - 1);
+            var checkpointed = epochs;
             var scan = isFlushed ? Trust(segment, fileLength, isLast || mayGoBeyond) : Verify(segment, fileLength, saved.RecoveryPoint);
+            if (saved.IsChecked && (scan.IsIrregular || (isLast && isFlushed && scan.NextOffset != saved.RecoveryPoint))
+                && RestoreBaseOffsets(segment, fileLength, isLast ? null : files.Segments[i + 1]))
+            {
+                segment = segment.WithEmptyIndexes();
+                segment.OffsetIndex.File.SetLength(0);
+                segment.TimeIndex.File.SetLength(0);
+                epochs = checkpointed;
+                scan = isFlushed ? Trust(segment, fileLength, needsEnd: true) : Verify(segment, fileLength, saved.RecoveryPoint);
+            }
+
             if (scan.Beyond is { } offset && (isLast || offset <= files.Segments[i + 1]))
             {
                 scan = Split(segment, fileLength, scan, offset);
@@ -39,6 +56,14 @@ internal sealed class LogRecovery(
             else if (!isFlushed && !isLast)
             {
                 scan = Complete(segment, scan, files.Segments[i + 1]);
+            }
+
+            if (scan.Problem is not null && saved.IsChecked && isFlushed && !isLast)
+            {
+                // No write was interrupted here. A cut would give up all later segments, which may be the only copy.
+                findings.DamagedSegments.Add(segment.BaseOffset);
+                segment.IsTimestampVerified = false;
+                scan = scan with { ValidBytes = segment.Size, Problem = null };
             }
 
             segment.Size = scan.ValidBytes;
@@ -59,6 +84,24 @@ internal sealed class LogRecovery(
         scannedBytes == 0 && cutBytes == 0 && rebuiltIndexes == 0 && reason is null
             ? null
             : new RecoveryReport(partition, scannedBytes, cutBytes, LogEndOffset, reason, rebuiltIndexes);
+
+    private bool RestoreBaseOffsets(Segment segment, long fileLength, Offset? nextBaseOffset)
+    {
+        var isChanged = BaseOffsetRepair.Run(segment, fileLength, (last, lowest) =>
+        {
+            // A follower stores the tombstone watermark before it appends a gap, and compaction stays below the recovery point.
+            var hasNoGap = saved.WasLastUsedByThisRelease && !files.Contains(TombstoneWatermark.FileName)
+                && (last.BaseOffset > lowest ? last.NextOffset > saved.RecoveryPoint : !saved.LostPower);
+            return nextBaseOffset ?? (saved.WasCleanShutdown ? saved.RecoveryPoint
+                : hasNoGap ? lowest + last.LastOffsetDelta + 1 : last.NextOffset);
+        });
+        if (isChanged)
+        {
+            findings.Warnings.Add($"{segment.Log.Path} had a damaged base offset, which was corrected. Check the disk.");
+        }
+
+        return isChanged;
+    }
 
     private Segment OpenSegment(Offset baseOffset, out long fileLength)
     {
@@ -143,7 +186,7 @@ internal sealed class LogRecovery(
         segment.CompleteIndexes();
         // After a power failure a gap is a tail that did not reach the disk. It may also be legal, where a compacted log was copied; then what is cut is
         // copied again.
-        return saved.LostPower && scan.Problem is null && scan.NextOffset < nextBaseOffset
+        return saved.LostPower && scan.Problem is null && scan.NextOffset < nextBaseOffset && nextBaseOffset > SyncedEnd
             ? scan with { Problem = $"offsets {scan.NextOffset} to {nextBaseOffset - 1} are missing" }
             : scan;
     }
@@ -153,6 +196,13 @@ internal sealed class LogRecovery(
     /// <summary>Cuts the file to its valid bytes and removes the segments behind it: nothing may follow a gap.</summary>
     private void Cut(Segment segment, long fileLength, SegmentScan scan, int index)
     {
+        // A process that dies leaves nothing after its last, incomplete write.
+        if (!saved.LostPower && (index < files.Segments.Count - 1
+            || BatchFinder.Find(segment.Log, scan.ValidBytes, fileLength, segment.BaseOffset, SegmentRecovery.TrustAll) < fileLength))
+        {
+            findings.NoteLoss($"{segment.Log.Path} is damaged at position {scan.ValidBytes}, and the log is cut there");
+        }
+
         segment.Log.SetLength(scan.ValidBytes);
         segment.Aborted.RewindTo(scan.NextOffset);
         cutBytes = fileLength - scan.ValidBytes;

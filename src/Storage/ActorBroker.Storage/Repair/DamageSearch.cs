@@ -71,8 +71,7 @@ internal readonly struct DamageSearch(LogContent content, KnownDamage damage)
             return segment.BaseOffset;
         }
 
-        var offsets = content.OffsetIndexOf(index);
-        var start = offsets.TryGetOffsetEntry(offsets.FloorByPosition((int)position - 1), out _, out var indexed) ? indexed : 0;
+        var start = segment.FindStartBefore(content.OffsetIndexOf(index), (int)position);
         Span<byte> window = stackalloc byte[HeaderScanner.WindowSize];
         var scanner = new HeaderScanner(segment.Log, start, position, window);
         Offset? next = null;

@@ -38,6 +38,8 @@ internal sealed class SpanRepair(DirectoryState state, LogContent content, Known
             return "the data read back from the disk differs from what was written";
         }
 
+        // Recovery may have indexed the damaged headers.
+        content.Segments[index].HasDamagedIndex = true;
         damage.Forget(span.Segment, span.Position, span.Position + span.Length);
         return null;
     }

@@ -13,7 +13,7 @@ internal static class WholeBatches
         using var bytes = new MemoryStream();
         for (var next = from; next < until;)
         {
-            var read = view.Read(next, maxBytes, until, atLeastOneBatch: true);
+            var read = view.ReadChecked(next, maxBytes, until, atLeastOneBatch: true);
             var slice = read.Slice.ToArray();
             read.Slice.Release();
             if (read.Status != ReadStatus.Ok || bytes.Length + slice.Length > maxBytes)

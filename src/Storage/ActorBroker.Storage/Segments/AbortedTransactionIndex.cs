@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using ActorBroker.Model;
+using ActorBroker.Records;
 using ActorBroker.Storage.Files;
+using ActorBroker.Storage.Reading;
 
 namespace ActorBroker.Storage.Segments;
 
@@ -16,12 +18,68 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
     public const int EntrySize = 34;
     private const short Version = 0;
 
-    private int count = count;
+    /// <summary>The number of entries above their checksum, so that readers get both of one moment.</summary>
+    private long summary = (long)count << 32;
+    private bool hasChecksum = count == 0;
     private bool hasStaleTail;
+    private volatile bool isDamaged;
 
     public LogFile File => file;
 
-    public int Count => Volatile.Read(ref count);
+    public int Count => (int)(Volatile.Read(ref summary) >> 32);
+
+    /// <summary>Gets the CRC-32C of all entries. It is valid for a new index, and after <see cref="AdoptChecksum"/>.</summary>
+    public uint Checksum => (uint)Volatile.Read(ref summary);
+
+    /// <summary>Gets or sets whether the file must be rebuilt before readers can use it.</summary>
+    public bool IsDamaged
+    {
+        get => isDamaged;
+        set => isDamaged = value;
+    }
+
+    /// <summary>Takes the file's present content as the reference for later reads.</summary>
+    public void AdoptChecksum()
+    {
+        Publish(Count, Crc32C.Compute(Read(Count)));
+        hasChecksum = true;
+    }
+
+    /// <summary>Replaces all entries durably.</summary>
+    public void Rewrite(List<AbortedTransaction> transactions)
+    {
+        IsDamaged = true;
+        Publish(0, 0);
+        transactions.ForEach(Append);
+        (hasChecksum, hasStaleTail) = (true, true);
+        TrimFile();
+        file.Sync();
+        IsDamaged = false;
+    }
+
+    /// <summary>Returns all entries, oldest marker first. Thread-safe.</summary>
+    /// <exception cref="CorruptSegmentException">The file is not what was written.</exception>
+    public List<AbortedTransaction> ReadVerified()
+    {
+        while (true)
+        {
+            var before = Volatile.Read(ref summary);
+            var wasDamaged = IsDamaged;
+            var bytes = Read((int)(before >> 32));
+            if (before != Volatile.Read(ref summary))
+            {
+                continue;
+            }
+
+            if (wasDamaged || (hasChecksum && Crc32C.Compute(bytes) != (uint)before))
+            {
+                IsDamaged = true;
+                throw new CorruptSegmentException(file.Path);
+            }
+
+            return Parse(bytes);
+        }
+    }
 
     public void Append(AbortedTransaction transaction)
     {
@@ -31,22 +89,26 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
         BinaryPrimitives.WriteInt64BigEndian(entry[10..], transaction.FirstOffset.Value);
         BinaryPrimitives.WriteInt64BigEndian(entry[18..], transaction.LastOffset.Value);
         BinaryPrimitives.WriteInt64BigEndian(entry[26..], transaction.LastStableOffset.Value);
-        file.Write(entry, (long)count * EntrySize);
-        Volatile.Write(ref count, count + 1);
+        file.Write(entry, (long)Count * EntrySize);
+        Publish(Count + 1, Crc32C.Append(Checksum, entry));
     }
 
     /// <summary>All entries, oldest marker first; the walk ends at the first one that is not in the format.</summary>
-    public List<AbortedTransaction> ReadAll()
+    public List<AbortedTransaction> ReadAll() => Parse(Read(Count));
+
+    private byte[] Read(int entries)
+    {
+        var bytes = new byte[entries * EntrySize];
+        var length = entries == 0 ? 0 : file.Read(bytes, 0);
+        return length == bytes.Length ? bytes : bytes[..length];
+    }
+
+    private void Publish(int entries, uint checksum) => Volatile.Write(ref summary, ((long)entries << 32) | checksum);
+
+    private static List<AbortedTransaction> Parse(byte[] bytes)
     {
         var transactions = new List<AbortedTransaction>();
-        var bytes = new byte[Count * EntrySize];
-        if (bytes.Length == 0)
-        {
-            return transactions;
-        }
-
-        var length = file.Read(bytes, 0);
-        for (var at = 0; at + EntrySize <= length; at += EntrySize)
+        for (var at = 0; at + EntrySize <= bytes.Length; at += EntrySize)
         {
             var entry = bytes.AsSpan(at, EntrySize);
             if (BinaryPrimitives.ReadInt16BigEndian(entry) != Version)
@@ -76,18 +138,15 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
     /// </summary>
     public void RewindTo(Offset offset)
     {
-        if (count == 0)
+        var bytes = Read(Count);
+        IsDamaged |= hasChecksum && Crc32C.Compute(bytes) != Checksum;
+        var keep = Parse(bytes).TakeWhile(transaction => transaction.LastOffset < offset).Count();
+        if (keep == Count)
         {
             return;
         }
 
-        var keep = ReadAll().TakeWhile(transaction => transaction.LastOffset < offset).Count();
-        if (keep == count)
-        {
-            return;
-        }
-
-        Volatile.Write(ref count, keep);
+        Publish(keep, Crc32C.Compute(bytes.AsSpan(0, keep * EntrySize)));
         hasStaleTail = true;
     }
 
@@ -96,7 +155,7 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
     {
         if (hasStaleTail)
         {
-            file.SetLength((long)count * EntrySize);
+            file.SetLength((long)Count * EntrySize);
             hasStaleTail = false;
         }
     }

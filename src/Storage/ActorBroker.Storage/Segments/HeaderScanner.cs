@@ -47,6 +47,16 @@ internal ref struct HeaderScanner(LogFile file, long start, long end, Span<byte>
         return true;
     }
 
+    /// <summary>Returns the header after the current batch without moving; null at the end of the range or if it is invalid.</summary>
+    public BatchHeader? Peek() => next < end && BatchHeader.TryRead(Bytes(next), out var header) ? header : null;
+
+    /// <summary>Returns the header at a position, or null if there is no valid header.</summary>
+    public static BatchHeader? ReadAt(LogFile file, long position)
+    {
+        Span<byte> bytes = stackalloc byte[BatchHeader.MaxSize];
+        return position >= 0 && BatchHeader.TryRead(bytes[..file.Read(bytes, position)], out var header) ? header : null;
+    }
+
     private ReadOnlySpan<byte> Bytes(long position)
     {
         var wanted = (int)Math.Min(BatchHeader.MaxSize, end - position);
@@ -74,6 +84,21 @@ internal static class BatchChecksum
         }
 
         return at;
+    }
+
+    /// <summary>Returns the position of the first invalid batch in a range of a file, or <paramref name="end"/>.</summary>
+    public static long FindInvalid(LogFile file, long start, long end)
+    {
+        using var reader = new SequentialBatchReader(file, start, end);
+        while (reader.MoveNext())
+        {
+            if (!IsValid(reader.Batch))
+            {
+                return reader.Position;
+            }
+        }
+
+        return reader.NextPosition;
     }
 
     /// <summary>Reads a batch from its file and verifies it.</summary>

@@ -14,6 +14,9 @@ internal sealed class Segment
     private long maxTimestamp = Unknown;
     private long maxTimestampOffset;
     private long firstTimestamp = Unknown;
+    private volatile bool isTimestampVerified;
+    private volatile bool isIndexSuspect;
+    private volatile bool hasDamagedIndex;
 
     /// <param name="suffix">Behind the names of all files, of segments that are not in the log yet.</param>
     public Segment(
@@ -77,6 +80,27 @@ internal sealed class Segment
         }
     }
 
+    /// <summary>Gets or sets whether <see cref="MaxTimestamp"/> comes from the batches, and not only from the time index.</summary>
+    public bool IsTimestampVerified
+    {
+        get => isTimestampVerified;
+        set => isTimestampVerified = value;
+    }
+
+    /// <summary>Gets or sets whether a lookup met an index entry that does not match its batch. Either may be damaged.</summary>
+    public bool IsIndexSuspect
+    {
+        get => isIndexSuspect;
+        set => isIndexSuspect = value;
+    }
+
+    /// <summary>Gets or sets whether the batches are intact and an index is not, so that the writer must rebuild it.</summary>
+    public bool HasDamagedIndex
+    {
+        get => hasDamagedIndex;
+        set => hasDamagedIndex = value;
+    }
+
     /// <summary>The last offset of the batch that holds <see cref="MaxTimestamp"/>.</summary>
     public Offset MaxTimestampOffset
     {
@@ -101,12 +125,88 @@ internal sealed class Segment
         }
     }
 
+    /// <summary>
+    /// Returns the largest timestamp after checking it against the batches, which reads their headers once. The result for
+    /// a damaged segment is never too early. Only the writer may call it for the active segment.
+    /// </summary>
+    public long VerifyMaxTimestamp()
+    {
+        if (IsTimestampVerified)
+        {
+            return MaxTimestamp;
+        }
+
+        var scanner = new HeaderScanner(Log, 0, Size, stackalloc byte[HeaderScanner.WindowSize]);
+        var (max, offset) = (RecordBatch.NoTimestamp, BaseOffset);
+        while (scanner.MoveNext())
+        {
+            if (scanner.Header.MaxTimestamp > max)
+            {
+                (max, offset) = (scanner.Header.MaxTimestamp, scanner.Header.LastOffset);
+            }
+        }
+
+        if (scanner.IsBroken || (max != MaxTimestamp && BatchChecksum.FindInvalid(Log, 0, Size) < Size))
+        {
+            return Math.Max(Math.Max(max, MaxTimestamp), LastWriteMs);
+        }
+
+        HasDamagedIndex |= max != MaxTimestamp;
+        SetMaxTimestamp(max, offset);
+        IsTimestampVerified = true;
+        return max;
+    }
+
+    /// <summary>
+    /// Returns the position of a batch that starts at or below an offset, or 0. An index entry counts only if the header
+    /// that it points to confirms this, so a damaged index cannot make a search miss a batch.
+    /// </summary>
+    /// <param name="entry">The index entry that was used; -1 for none.</param>
+    public int FindStart(IndexView index, int size, Offset offset, out int entry)
+    {
+        entry = index.FloorByOffset((int)Math.Clamp(offset - BaseOffset, 0, int.MaxValue));
+        return ConfirmedStart(index, size, offset, ref entry);
+    }
+
+    /// <summary>Returns the position of a batch that starts before a position, or 0.</summary>
+    public int FindStartBefore(IndexView index, int position)
+    {
+        var entry = index.FloorByPosition(position - 1);
+        return ConfirmedStart(index, position, new Offset(long.MaxValue), ref entry);
+    }
+
+    /// <summary>Returns whether an index entry points to a batch that starts at or below the entry's offset.</summary>
+    public bool Confirms(int relativeOffset, int position)
+    {
+        var isConfirmed = HeaderScanner.ReadAt(Log, position) is { } header
+            && header.BaseOffset >= BaseOffset && header.BaseOffset <= BaseOffset + relativeOffset
+            && (header.Magic == RecordBatch.CurrentMagic || (header.Size <= Size && BatchChecksum.IsValid(Log, position, header.Size)));
+        if (!isConfirmed)
+        {
+            IsIndexSuspect = true;
+        }
+
+        return isConfirmed;
+    }
+
+    /// <summary>Returns the same batches with empty offset and time indexes. The caller truncates the files and fills them.</summary>
+    public Segment WithEmptyIndexes() => new(
+        BaseOffset, Log, new(OffsetIndex.File, SparseIndex.OffsetEntrySize, 0), new(TimeIndex.File, SparseIndex.TimeEntrySize, 0), Aborted)
+    {
+        Size = Size, LastWriteMs = LastWriteMs, CreatedMs = CreatedMs,
+    };
+
     /// <summary>Notes an appended batch in the indexes. <see cref="Size"/> is moved by the caller.</summary>
     public void Index(in BatchHeader header, int position, int indexIntervalBytes)
     {
         if (firstTimestamp == Unknown && position == 0)
         {
             firstTimestamp = header.MaxTimestamp;
+        }
+
+        if (position == 0 && MaxTimestamp < 0)
+        {
+            IsTimestampVerified = true;
         }
 
         if (header.MaxTimestamp > MaxTimestamp)
@@ -219,6 +319,20 @@ internal sealed class Segment
         {
             file.Delete();
         }
+    }
+
+    private int ConfirmedStart(IndexView index, int size, Offset offset, ref int entry)
+    {
+        for (; entry >= 0; entry--)
+        {
+            if (index.TryGetOffsetEntry(entry, out var relativeOffset, out var position) && position < size
+                && BaseOffset + relativeOffset <= offset && Confirms(relativeOffset, position))
+            {
+                return position;
+            }
+        }
+
+        return 0;
     }
 
     private long LoadMaxTimestamp()

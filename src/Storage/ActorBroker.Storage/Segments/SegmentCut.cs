@@ -11,9 +11,8 @@ internal readonly record struct SegmentCut(int Size, Offset EndOffset)
     /// leader.</summary>
     public static SegmentCut Find(Segment segment, Offset offset)
     {
-        var index = segment.OffsetIndex.View;
-        var relative = (int)Math.Clamp(offset - segment.BaseOffset, 0, int.MaxValue);
-        if (index.TryGetOffsetEntry(index.FloorByOffset(relative), out _, out var start) && TryFind(segment, start, offset, out var cut))
+        var start = segment.FindStart(segment.OffsetIndex.View, segment.Size, offset, out _);
+        if (TryFind(segment, start, offset, out var cut))
         {
             return cut;
         }
@@ -55,6 +54,13 @@ internal readonly record struct SegmentCut(int Size, Offset EndOffset)
         var end = segment.BaseOffset;
         while (scanner.MoveNext())
         {
+            if (scanner.Header.BaseOffset < end || (scanner.Header.BaseOffset > end && scanner.Peek()?.BaseOffset < scanner.Header.NextOffset))
+            {
+                // A damaged base offset does not tell where the log would end.
+                cut = new SegmentCut((int)scanner.Position, end);
+                return scanner.Position > start;
+            }
+
             if (scanner.Header.LastOffset >= offset)
             {
                 cut = new SegmentCut((int)scanner.Position, Offset.Min(offset, scanner.Header.BaseOffset));

@@ -27,7 +27,7 @@ internal sealed class SegmentFiles
                 continue;
             }
 
-            if (IsLeftover(entry.Name))
+            if (IsLeftover(entry.Name) && entry.Name != ManifestFile.Name)
             {
                 fileSystem.DeleteFile(Path.Combine(directory, entry.Name));
                 continue;
@@ -55,8 +55,11 @@ internal sealed class SegmentFiles
             entries[entry.Name] = entry;
         }
 
-        Segments.Add(baseOffset);
-        Segments.Sort();
+        if (!Segments.Contains(baseOffset))
+        {
+            Segments.Add(baseOffset);
+            Segments.Sort();
+        }
     }
 
     public bool Contains(string name) => entries.ContainsKey(name);

@@ -8,7 +8,11 @@ namespace ActorBroker.Storage.Segments;
 /// <param name="Scanned">Bytes whose checksums were verified.</param>
 /// <param name="Problem">Why the scan ended before the end of the file; null when it did not.</param>
 /// <param name="Beyond">The base offset of the batch at which it ended, when that is a good one and only the segment cannot hold it.</param>
-internal readonly record struct SegmentScan(int ValidBytes, Offset NextOffset, long Scanned, string? Problem, Offset? Beyond = null);
+internal readonly record struct SegmentScan(int ValidBytes, Offset NextOffset, long Scanned, string? Problem, Offset? Beyond = null)
+{
+    /// <summary>Gets whether a batch did not continue the one before it, because of compaction or a damaged base offset.</summary>
+    public bool IsIrregular { get; init; }
+}
 
 /// <summary>Finds out what a segment found at start holds, checks what no flush has covered, and makes its indexes whole.</summary>
 internal static class SegmentRecovery
@@ -123,10 +127,13 @@ internal static class SegmentRecovery
 
         /// <inheritdoc cref="SegmentScan.Beyond"/>
         private Offset? beyond;
+        private bool isIrregular;
 
         /// <summary>Adds a batch to the indexes and moves behind it; says what is wrong when it cannot follow the one before.</summary>
         public string? Take(in BatchHeader header)
         {
+            // A walk that starts at an index entry does not know the batch before it.
+            isIrregular |= header.BaseOffset != next && (Position == 0 || next != segment.BaseOffset);
             if (header.BaseOffset < next)
             {
                 return $"offset {header.BaseOffset} after {next - 1}";
@@ -145,7 +152,7 @@ internal static class SegmentRecovery
             return null;
         }
 
-        public readonly SegmentScan EndWith(string? problem) => new((int)Position, next, Scanned, problem, beyond);
+        public readonly SegmentScan EndWith(string? problem) => new((int)Position, next, Scanned, problem, beyond) { IsIrregular = isIrregular };
     }
 
     /// <summary>Cuts both indexes to the entries that are in order and below the recovery point, and returns the position of the last of them,

@@ -10,19 +10,25 @@ namespace ActorBroker.Storage.Segments;
 /// </summary>
 internal sealed class TombstoneWatermark(DirectoryState state, PartitionDirectory directory)
 {
-    private const string FileName = ".actorbroker_tombstones";
+    public const string FileName = ".actorbroker_tombstones";
 
     private bool isStored;
 
     public Offset Value { get; private set; }
 
     /// <param name="firstDirtyOffset">The fallback for a log that Kafka or an earlier release has compacted.</param>
-    public void Load(Offset firstDirtyOffset, Offset logEnd)
+    /// <param name="atLeast">The value in the manifest, which a damaged file must not lower.</param>
+    public void Load(Offset firstDirtyOffset, Offset logEnd, Offset atLeast)
     {
         var path = directory.Combine(FileName);
         var text = state.FileSystem.FileExists(path) ? AtomicFile.TryReadText(state.FileSystem, path) : null;
         isStored = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var stored);
         Value = isStored ? new Offset(stored) : firstDirtyOffset <= logEnd ? firstDirtyOffset : Offset.Zero;
+        if (Value < atLeast)
+        {
+            (Value, isStored) = (atLeast, false);
+        }
+
         LowerTo(logEnd);
     }
 

@@ -85,7 +85,8 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
 
     private async Task<bool> CleanAsync(CancellationToken cancellation)
     {
-        if (Read() is not var (log, _) || CopyRules.NextCleanup(log, NowMs) is not { } command || reader.Leader is not { } leader)
+        if (Read() is not var (log, _) || CopyRules.NextCleanup(log, context.Clocks.ExpiryNowMs) is not { } command
+            || reader.Leader is not { } leader)
         {
             return false;
         }

@@ -1,0 +1,65 @@
+using ActorBroker.Model;
+using ActorBroker.Storage.Files;
+
+namespace ActorBroker.Storage.Segments;
+
+/// <summary>
+/// Stores a <see cref="LogManifest"/>. It is deleted before the log loses anything that it lists, and written again
+/// afterwards. Older releases delete it as a temporary file when they open the log. Used by the log's writer.
+/// </summary>
+internal sealed class ManifestFile(DirectoryState state, PartitionDirectory directory)
+{
+    public const string Name = ".actorbroker_manifest" + AtomicFile.TemporarySuffix;
+
+    public bool Exists { get; set; }
+
+    /// <summary>Gets the log end offset in the file; unknown if there is no valid file.</summary>
+    public Offset LogEnd { get; private set; } = Offset.Unknown;
+
+    public LogManifest? Read(TopicPartition partition)
+    {
+        var manifest = Exists && AtomicFile.TryRead(state.FileSystem, directory.Combine(Name)) is { } bytes
+            ? LogManifest.TryDecode(bytes, partition)
+            : null;
+        LogEnd = manifest?.LogEnd ?? Offset.Unknown;
+        return manifest;
+    }
+
+    /// <summary>Overwrites the file without a sync. A torn file fails its checksum, and an older one still holds.</summary>
+    public void Write(LogManifest manifest, TopicPartition partition)
+    {
+        try
+        {
+            Exists = true;
+            var bytes = manifest.Encode(partition);
+            using var file = state.FileSystem.Open(directory.Combine(Name), FileOpenMode.OpenOrCreate);
+            file.Write(bytes, 0);
+            if (file.Length > bytes.Length)
+            {
+                file.SetLength(bytes.Length);
+            }
+
+            LogEnd = manifest.LogEnd;
+        }
+        catch (IOException)
+        {
+            // The log works without a manifest, and its own next write reports a failing disk.
+        }
+    }
+
+    /// <param name="sync">Whether the change that follows is not a rename or deletion, and could reach the disk first.</param>
+    public void Drop(bool sync = false)
+    {
+        if (!Exists)
+        {
+            return;
+        }
+
+        state.FileSystem.DeleteFile(directory.Combine(Name));
+        (Exists, LogEnd) = (false, Offset.Unknown);
+        if (sync)
+        {
+            state.FileSystem.SyncDirectory(directory.Path);
+        }
+    }
+}
