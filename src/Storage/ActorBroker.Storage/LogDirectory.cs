@@ -203,7 +203,8 @@ public sealed class LogDirectory : IDisposable
     {
         lock (checkpointGate)
         {
-            if (!damagedCheckpoints.Contains(name) && checkpoints.TryGetValue(name, out var written) && written.Count == entries.Count && entries.TrueForAll(entry => written.TryGetValue(entry.Key, out var offset) && offset == entry.Value))
+            if (!damagedCheckpoints.Contains(name) && checkpoints.TryGetValue(name, out var written) && written.Count == entries.Count
+                && entries.TrueForAll(entry => written.TryGetValue(entry.Key, out var offset) && offset == entry.Value))
             {
                 return;
             }

@@ -581,7 +581,8 @@ public sealed class PartitionLog : ICommittable
             flusher.Stop();
         }
         CloseFiles();
-        return new OpenState(WasCleanShutdown: false, RecoveryPoint, View.LogStartOffset, View.HighWatermark, FirstDirtyOffset: FirstDirtyOffset)
+        return new OpenState(
+            WasCleanShutdown: false, RecoveryPoint, View.LogStartOffset, View.HighWatermark, FirstDirtyOffset: FirstDirtyOffset)
         {
             IsChecked = keepsManifest,
             WasLastUsedByThisRelease = true,

@@ -117,7 +117,8 @@ public sealed class CommitLogDamageTests : IDisposable
         var last = random.Next(1, 40);
         small.Begin(2);
         small.Disk.Fault = (operation, _) =>
-            (operation == "fsync" ? Interlocked.Increment(ref syncs) : Volatile.Read(ref syncs)) >= last ? new IOException("no power") : null;
+            (operation == "fsync" ? Interlocked.Increment(ref syncs) : Volatile.Read(ref syncs)) >= last
+                ? new IOException("no power") : null;
         while (small[0].Append(Batches.Plain(1, random.Next(6000)), LogFixture.Epoch, 0).Status == Contracts.AppendStatus.Appended
             && small.Request(0)() is null)
         {

@@ -94,6 +94,25 @@ public sealed class DamageSweepTests : IDisposable
         Assert.Null(node.Read(Offset.Max(DamageFixture.LogStart, twin.View.SegmentBaseOffsets.ElementAt(segment))));
     }
 
+    [Theory]
+    [InlineData(7)] // The base offset.
+    [InlineData(15)] // The leader epoch.
+    [InlineData(26)] // The offset of the last record.
+    public void A_damaged_last_batch_never_raises_the_log_end_or_its_epoch(int field)
+    {
+        var (path, size) = (twin.Files(".log")[^1], twin.Read(twin.View.LogEndOffset - 1)!.Length);
+        foreach (var (bit, isClean) in Enumerable.Range(0, 16).Select(static i => (i / 2, i % 2 == 0)))
+        {
+            using var node = new DamageFixture();
+
+            node.Restart(isClean, () => node.Disk.FlipBit(path, twin.Disk.Content(path).Length - size + field, bit));
+
+            var (end, expected) = (node.View.LogEndOffset, twin.View.LogEndOffset);
+            Assert.True(end == expected || (end < expected && node.ReportsLoss), $"bit {bit}: the log ends at {end}");
+            Assert.True(node.View.LatestEpoch <= twin.View.LatestEpoch, $"bit {bit}");
+        }
+    }
+
     [Fact]
     public void A_checkpoint_that_another_version_wrote_is_believed()
     {
@@ -140,7 +159,8 @@ public sealed class DamageSweepTests : IDisposable
             dropped = new DirectoryRepair(node.Disk, DamageFixture.Root, isDryRun: false).Run(default);
         });
 
-        Assert.Equal((path, 0L, (long)size, first.Value), dropped.Select(static r => (r.File, r.Position, r.Bytes, r.FirstOffset)).Single());
+        Assert.Equal((path, 0L, (long)size, first.Value),
+            dropped.Select(static r => (r.File, r.Position, r.Bytes, r.FirstOffset)).Single());
         Assert.Equal(dropped, planned);
         Assert.Equal(twin.Disk.Content(path)[size..], node.Read(first));
         Assert.Equal(twin.Disk.Content(path).Length, node.Disk.Content(path + DirectoryRepair.BackupSuffix).Length);
@@ -207,10 +227,10 @@ public sealed class DamageSweepTests : IDisposable
         new LogScrubber(BandwidthLimit.None).Scrub(node.Log, default);
         foreach (var span in node.Log.FindDamage())
         {
-            // The twin does not serve the batches below its log start, and bytes of another length need a new copy.
+            // A segment that has grown by foreign bytes needs a new copy of the log.
             if (node.Log.TryRepair(span, twin.Log.ReadWhole(span.From, span.Until, int.MaxValue)) is { } problem)
             {
-                Assert.True(span.From < DamageFixture.LogStart || problem.Contains("bytes", StringComparison.Ordinal), $"{span}: {problem}");
+                Assert.True(span.Position + span.Length > twin.Disk.Content(span.File).Length, $"{span}: {problem}");
                 return;
             }
         }
@@ -233,7 +253,8 @@ public sealed class DamageSweepTests : IDisposable
         {
             var bytes = node.Read(offset, offset.Value % 2 == 0 ? 700 : 1 << 20, checksums);
             failed += bytes is null ? 1 : 0;
-            Assert.True(bytes is null || (bytes.Length > 0 && twin.Read(offset).AsSpan().StartsWith(bytes)), $"offset {offset} is served wrongly");
+            Assert.True(bytes is null || (bytes.Length > 0 && twin.Read(offset).AsSpan().StartsWith(bytes)),
+                $"offset {offset} is served wrongly");
         }
 
         return failed;
@@ -243,7 +264,8 @@ public sealed class DamageSweepTests : IDisposable
     {
         var end = twin.View.LogEndOffset;
         Assert.Equal(twin.View.LeaderEpochs.Entries.ToArray(), node.View.LeaderEpochs.Entries.ToArray());
-        Assert.Equal(twin.View.AbortedTransactions(DamageFixture.LogStart, end), node.View.AbortedTransactions(DamageFixture.LogStart, end));
+        Assert.Equal(twin.View.AbortedTransactions(DamageFixture.LogStart, end),
+            node.View.AbortedTransactions(DamageFixture.LogStart, end));
         Assert.Equal(twin.View.FindMaxTimestamp(), node.View.FindMaxTimestamp());
         for (var timestamp = DamageFixture.FirstTimestamp; timestamp < DamageFixture.FirstTimestamp + 820; timestamp += 13)
         {

@@ -325,7 +325,7 @@ public sealed class FaultModelTests
             var wanted = batches.Where(batch => batch.Last >= from).ToList();
             if (result.Status == ReadStatus.Corrupt)
             {
-                Assert.True(rotten.Contains(wanted[0].First) || hasRottenHeaders, $"offset {from} is not rotten DBG {string.Join(',', rotten)} {string.Join(';', log.Log.CorruptRanges.Select(r => (r.Position, r.Length, r.Offset, r.Problem)))} {string.Join(',', log.View.SegmentBaseOffsets)} end {End}");
+                Assert.True(rotten.Contains(wanted[0].First) || hasRottenHeaders, $"offset {from} is not rotten");
                 return;
             }
             Assert.Equal(ReadStatus.Ok, result.Status);

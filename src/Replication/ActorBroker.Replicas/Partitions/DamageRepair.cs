@@ -7,6 +7,7 @@ using ActorBroker.Storage;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Reading;
+using ActorBroker.Storage.Repair;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Partitions;
@@ -26,12 +27,14 @@ internal sealed class DamageRepair(ReplicaContext replica)
 
     /// <summary>Whether another replica has shown that it holds the records of <see cref="span"/>.</summary>
     private bool hasOtherCopy;
+    private int responses;
     private bool isSearching;
 
     /// <summary>The segments that were searched since the last pause ended, by base offset.</summary>
     private readonly HashSet<Offset> searched = [];
 
-    private bool IsReplicated => replica.Settings.Replication is not null && replica.Known.State.Replicas is { IsDefault: false, Length: > 1 };
+    private bool IsReplicated =>
+        replica.Settings.Replication is not null && replica.Known.State.Replicas is { IsDefault: false, Length: > 1 };
 
     /// <summary>Gets whether the damage exceeds one response, so that a request only finds out who has its first batch.</summary>
     private bool IsTooLarge => span!.Length > RepairCore.MaxBytes;
@@ -103,6 +106,7 @@ internal sealed class DamageRepair(ReplicaContext replica)
         try
         {
             hasOtherCopy |= !answer.Batches.IsEmpty;
+            responses++;
             var problem = answer.Batches.IsEmpty ? "it has no intact copy"
                 : IsTooLarge ? $"the damaged span exceeds {RepairCore.MaxBytes} bytes"
                 : replica.Log.TryRepair(span!, answer.Batches);
@@ -129,6 +133,10 @@ internal sealed class DamageRepair(ReplicaContext replica)
         try
         {
             batches = question.MaxBytes is > 0 and <= RepairCore.MaxBytes ? replica.Log.ReadWhole(question.From, question.Until, question.MaxBytes) : [];
+            if (batches.Length == 0 && question.MaxBytes == RepairCore.MaxBytes)
+            {
+                batches = WholeBatches.ReadSubstitute(replica.Log.View, question.From, question.Until);
+            }
         }
         catch (IOException e)
         {
@@ -184,7 +192,7 @@ internal sealed class DamageRepair(ReplicaContext replica)
             : Enumerable.Empty<NodeId>();
         var damaged = spans.Select(static span => new Damage(span.File, span.Position, Math.Min(span.Length, RepairCore.MaxBytes)));
         var effect = core.Begin(damaged, others, replica.Now);
-        (span, hasOtherCopy) = (Find(spans, effect.Damage), false);
+        (span, hasOtherCopy, responses) = (Find(spans, effect.Damage), false, 0);
         CarryOut(effect);
     }
 
@@ -196,7 +204,8 @@ internal sealed class DamageRepair(ReplicaContext replica)
                 var until = IsTooLarge ? span!.From + 1 : span!.Until;
                 replica.Send(
                     effect.Node,
-                    new RepairQuestion(replica.WirePartition, replica.Partition.Self, effect.Attempt, span.From, until, RepairCore.MaxBytes));
+                    new RepairQuestion(replica.WirePartition, replica.Partition.Self,
+                        effect.Attempt, span.From, until, RepairCore.MaxBytes));
                 replica.Actor.RemindAfter(replica.Settings.RepairTimeout, new ReplicaActor.RepairTimedOut(effect.Attempt));
                 break;
             case RepairEffectKind.GiveUp:
@@ -230,6 +239,11 @@ internal sealed class DamageRepair(ReplicaContext replica)
         {
             ReplicaTrace.StaysDamaged(replica.Logger, replica.Partition.Id, span!, effect.Reasons);
             DamageTrace.NoIntactCopy(replica.Logger, replica.Partition.Id, span!, replica.Log.Directory.Path);
+            if (IsReplicated && responses < replica.Known.State.Replicas.Length - 1)
+            {
+                // An absent replica may have the records, and nothing reads a follower's log. The margin outlasts the core's pause.
+                replica.Actor.RemindAfter(replica.Settings.RepairPause * 1.1, new ReplicaActor.DamageFound(span!.From));
+            }
         }
 
         replica.Logs.Listener.DamageRemains(replica.Partition.Id, span!);

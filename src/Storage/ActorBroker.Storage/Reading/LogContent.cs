@@ -157,7 +157,8 @@ internal sealed record LogContent(
 
         var index = OffsetIndexOf(segment);
         var start = first.Position;
-        if (index.TryGetOffsetEntry(index.FloorByPosition((int)Math.Min(position, int.MaxValue), first.IndexEntry), out var relative, out var indexed)
+        var entry = index.FloorByPosition((int)Math.Min(position, int.MaxValue), first.IndexEntry);
+        if (index.TryGetOffsetEntry(entry, out var relative, out var indexed)
             && indexed > start && Segments[segment].Confirms(relative, indexed))
         {
             start = Math.Max(start, indexed);

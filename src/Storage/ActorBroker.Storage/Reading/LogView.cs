@@ -112,6 +112,9 @@ public sealed class LogView
     internal IEnumerable<ClosedSegment> ClosedSegments =>
         Enumerable.Range(0, SegmentCount - 1).Select(index => new ClosedSegment(this, log.Damage, index));
 
+    /// <summary>Returns a view that also reads the batches below the log start offset that the first segment still holds.</summary>
+    internal LogView FromFirstSegment() => new(log, content, FirstSegmentBaseOffset, HighWatermark, LastStableOffset);
+
     private TimestampSearch ByTime(int maxRecordBytes) => new(content, LogStartOffset, maxRecordBytes);
 
     /// <summary>

@@ -17,7 +17,8 @@ internal static class BaseOffsetRepair
         {
             var batch = scanner.Header;
             var end = scanner.NextPosition == fileLength ? findEnd(batch, next) : new Offset(long.MaxValue);
-            if (batch.BaseOffset != next && new BatchPlacement(batch, null, scanner.Peek(), next, end).FindFix(LeaderEpochCache.Empty) is { } fix
+            if (batch.BaseOffset != next
+                && new BatchPlacement(batch, null, scanner.Peek(), next, end).FindFix(LeaderEpochCache.Empty) is { } fix
                 && BatchChecksum.IsValid(segment.Log, scanner.Position, batch.Size))
             {
                 fix.Apply(segment.Log, scanner.Position);

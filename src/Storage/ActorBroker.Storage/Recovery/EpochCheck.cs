@@ -58,9 +58,10 @@ internal sealed class EpochCheck(LogSegments segments, LogBounds offsets, string
 
         if (disagreeing == 1 && !lostPower && expected != LeaderEpoch.Unknown)
         {
-            // Either may be wrong. The lower epoch cannot win an election against the true one.
+            // Either may be wrong. If only the start of the next epoch is in doubt, the batches agree with each other.
+            // Otherwise the lower epoch is taken, which cannot win an election against the true one.
             findings.NoteLoss($"{path} has leader epoch {expected} for a batch with epoch {claimed}");
-            return claimed < expected ? derived : checkpointed;
+            return claimed < expected || claimed == after ? derived : checkpointed;
         }
 
         findings.Warnings.Add($"{path} did not match the batches, and was rebuilt");

@@ -16,7 +16,8 @@ namespace ActorBroker.Storage.Recovery;
 /// anywhere, and those of segments that are not flushed whole are made again.</param>
 /// <param name="FirstDirtyOffset">Everything below was compacted.</param>
 public readonly record struct OpenState(
-    bool WasCleanShutdown, Offset RecoveryPoint, Offset LogStartOffset, Offset HighWatermark, bool LostPower = false, Offset FirstDirtyOffset = default)
+    bool WasCleanShutdown, Offset RecoveryPoint, Offset LogStartOffset, Offset HighWatermark, bool LostPower = false,
+    Offset FirstDirtyOffset = default)
 {
     /// <summary>Gets whether the log keeps a manifest and checks its files against it. The metadata journal has its own checks.</summary>
     internal bool IsChecked { get; init; }

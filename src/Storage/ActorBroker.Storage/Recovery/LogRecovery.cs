@@ -49,6 +49,14 @@ internal sealed class LogRecovery(
                 scan = isFlushed ? Trust(segment, fileLength, needsEnd: true) : Verify(segment, fileLength, saved.RecoveryPoint);
             }
 
+            if (isLast && saved is { IsChecked: true, WasCleanShutdown: true, RecoveryPoint.Value: > 0 } && scan.Problem is null
+                && scan.NextOffset != saved.RecoveryPoint)
+            {
+                // The log was closed at its recovery point, so the last batch may have a damaged record count.
+                var trustedUpTo = Offset.Min(scan.NextOffset, saved.RecoveryPoint) - 1;
+                scan = SegmentRecovery.Scan(segment, fileLength, trustedUpTo, config.IndexIntervalBytes, AddEpoch);
+            }
+
             if (scan.Beyond is { } offset && (isLast || offset <= files.Segments[i + 1]))
             {
                 scan = Split(segment, fileLength, scan, offset);

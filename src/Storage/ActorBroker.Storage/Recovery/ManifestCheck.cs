@@ -56,7 +56,8 @@ internal sealed class ManifestCheck(
 
             files.Add(segment.BaseOffset, [new FileEntry(name, IsDirectory: false, segment.Size, found?.LastWriteMs ?? state.WallClockMs)]);
             findings.DamagedSegments.Add(segment.BaseOffset);
-            findings.NoteLoss($"{directory.Combine(name)} {(found is { } cut ? $"has {cut.Length} of {segment.Size} bytes" : "is missing")}");
+            var problem = found is { } cut ? $"has {cut.Length} of {segment.Size} bytes" : "is missing";
+            findings.NoteLoss($"{directory.Combine(name)} {problem}");
         }
     }
 
@@ -91,7 +92,8 @@ internal sealed class ManifestCheck(
                 segment.IsTimestampVerified = true;
             }
 
-            index.IsDamaged = isListed ? (index.Count, index.Checksum) != (record.AbortedCount, record.AbortedChecksum) : !IsPlausible(index);
+            index.IsDamaged = isListed ? (index.Count, index.Checksum) != (record.AbortedCount, record.AbortedChecksum)
+                : !IsPlausible(index);
 
             // Recovery has derived the entries from the recovery point on.
             var isUnconfirmed = !isListed && segment == segments.Active && segment.BaseOffset < saved.RecoveryPoint

@@ -44,7 +44,8 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
         List<DroppedRange> dropped = [];
         foreach (var entry in entries)
         {
-            if (entry.IsDirectory && LogFileNames.TryParseDirectory(entry.Name, out var partition) && partition.Topic != TopicName.ClusterMetadata)
+            if (entry.IsDirectory && LogFileNames.TryParseDirectory(entry.Name, out var partition)
+                && partition.Topic != TopicName.ClusterMetadata)
             {
                 RepairPartition(new PartitionDirectory(Path.Combine(path, entry.Name)), dropped, cancellation);
             }

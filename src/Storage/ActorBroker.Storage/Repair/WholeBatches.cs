@@ -10,6 +10,8 @@ internal static class WholeBatches
     /// <inheritdoc cref="PartitionLog.ReadWhole"/>
     public static byte[] Read(LogView view, Offset from, Offset until, int maxBytes)
     {
+        // Damage below the log start can hide the batches after it in the same segment.
+        view = view.FromFirstSegment();
         using var bytes = new MemoryStream();
         for (var next = from; next < until;)
         {
@@ -39,5 +41,26 @@ internal static class WholeBatches
             }
         }
         return bytes.ToArray();
+    }
+
+    /// <summary>
+    /// Returns one batch that shows that this log can replace a range that it cannot supply byte for byte, because it has
+    /// compacted or deleted the start of the range. Returns nothing if damage is in the way.
+    /// </summary>
+    public static byte[] ReadSubstitute(LogView view, Offset from, Offset until)
+    {
+        var start = Offset.Max(from, view.LocalStartOffset);
+        var slice = view.ReadChecked(start, maxBytes: 0, view.HighWatermark, atLeastOneBatch: true, ChecksumCheck.Always).Slice;
+        try
+        {
+            var batch = slice.ToArray();
+            return BatchHeader.TryRead(batch, out var header) && (from < view.FirstSegmentBaseOffset || header.BaseOffset >= until)
+                ? batch
+                : [];
+        }
+        finally
+        {
+            slice.Release();
+        }
     }
 }

@@ -54,7 +54,8 @@ internal readonly record struct SegmentCut(int Size, Offset EndOffset)
         var end = segment.BaseOffset;
         while (scanner.MoveNext())
         {
-            if (scanner.Header.BaseOffset < end || (scanner.Header.BaseOffset > end && scanner.Peek()?.BaseOffset < scanner.Header.NextOffset))
+            if (scanner.Header.BaseOffset < end
+                || (scanner.Header.BaseOffset > end && scanner.Peek()?.BaseOffset < scanner.Header.NextOffset))
             {
                 // A damaged base offset does not tell where the log would end.
                 cut = new SegmentCut((int)scanner.Position, end);

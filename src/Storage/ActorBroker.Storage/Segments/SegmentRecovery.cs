@@ -82,7 +82,8 @@ internal static class SegmentRecovery
         Span<byte> window = stackalloc byte[HeaderScanner.WindowSize];
         var scanner = new HeaderScanner(walk.Segment.Log, walk.Position, walk.FileLength, window);
         // A header that is none here is met again by the verification, which says what is wrong with it.
-        while (scanner.MoveNext() && scanner.Header.NextOffset <= trustedUpTo)
+        // So is a batch that overlaps the next one, since its record count may be the damaged field.
+        while (scanner.MoveNext() && scanner.Header.NextOffset <= trustedUpTo && !(scanner.Peek()?.BaseOffset < scanner.Header.NextOffset))
         {
             if (walk.Take(scanner.Header) is { } problem)
             {
@@ -152,7 +153,8 @@ internal static class SegmentRecovery
             return null;
         }
 
-        public readonly SegmentScan EndWith(string? problem) => new((int)Position, next, Scanned, problem, beyond) { IsIrregular = isIrregular };
+        public readonly SegmentScan EndWith(string? problem) =>
+            new((int)Position, next, Scanned, problem, beyond) { IsIrregular = isIrregular };
     }
 
     /// <summary>Cuts both indexes to the entries that are in order and below the recovery point, and returns the position of the last of them,

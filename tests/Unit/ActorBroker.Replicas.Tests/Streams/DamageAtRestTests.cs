@@ -52,7 +52,7 @@ public sealed class DamageAtRestTests
 
     private static async Task<ReplicaCluster> Filled()
     {
-        var cluster = new ReplicaCluster(3, null);
+        var cluster = new ReplicaCluster(3);
         foreach (var value in (string[])["a", "b", "c"])
         {
             await TestAppend.Send(cluster[1].Partition, value);

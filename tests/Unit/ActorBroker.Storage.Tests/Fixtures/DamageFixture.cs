@@ -58,7 +58,8 @@ internal sealed class DamageFixture : IDisposable, IStorageListener
     public bool ReportsLoss => new DurabilityLedger(Logs, Guid.NewGuid()).Report.TruncatedPartitions.Length > 0;
 
     public List<string> Files(string ending) =>
-        [.. Disk.Paths.Where(path => path.EndsWith(ending, StringComparison.Ordinal) && Disk.FileExists(path)).Order(StringComparer.Ordinal)];
+        [.. Disk.Paths.Where(path => path.EndsWith(ending, StringComparison.Ordinal) && Disk.FileExists(path))
+            .Order(StringComparer.Ordinal)];
 
     public void Restart(bool isClean, Action meanwhile)
     {
@@ -102,7 +103,8 @@ internal sealed class DamageFixture : IDisposable, IStorageListener
     private LogManager Open() => LogManager.Open(
         new LogManagerOptions
         {
-            Directories = [Root], NodeId = new NodeId(1), ClusterId = "cluster", FileSystem = Disk, FlushThreads = 1, ConfigOf = _ => Config,
+            Directories = [Root], NodeId = new NodeId(1), ClusterId = "cluster", FileSystem = Disk, FlushThreads = 1,
+            ConfigOf = _ => Config,
         },
         this);
 }
