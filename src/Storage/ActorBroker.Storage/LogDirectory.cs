@@ -27,6 +27,7 @@ public sealed class LogDirectory : IDisposable
     private readonly HashSet<string> damagedCheckpoints = [];
     private IDisposable? gate;
     private bool hasOwnCheckpoints;
+    private bool hasOwnHighWatermarks;
     private Dictionary<TopicPartition, Offset> recoveryPoints = [];
     private Dictionary<TopicPartition, Offset> logStartOffsets = [];
     private Dictionary<TopicPartition, Offset> highWatermarks = [];
@@ -141,6 +142,7 @@ public sealed class LogDirectory : IDisposable
     {
         IsChecked = partition.Topic != TopicName.ClusterMetadata,
         WasLastUsedByThisRelease = hasOwnCheckpoints,
+        MayHaveStaleManifest = !hasOwnCheckpoints && !hasOwnHighWatermarks && recoveryPoints.Count > 0,
     };
 
     /// <summary>Takes an earlier log of the partition out of the checkpoints before another one is made: a start would believe them, and take records for synced that are not.</summary>
@@ -373,6 +375,7 @@ public sealed class LogDirectory : IDisposable
         var path = FileOf(name);
         var (offsets, problem, hasCopy) = CheckedCheckpoint.Read(FileSystem, path);
         hasOwnCheckpoints |= hasCopy && name == LogFileNames.RecoveryPointCheckpoint;
+        hasOwnHighWatermarks |= hasCopy && name == LogFileNames.HighWatermarkCheckpoint;
         if (problem is not null)
         {
             listener.Warning(problem);

@@ -360,7 +360,7 @@ public sealed class PartitionLog : ICommittable
             {
                 Publish();
             }
-            else if (segments.Manifest.LogEnd != offsets.End && !closed)
+            else if (!segments.Manifest.Covers(offsets) && !closed)
             {
                 WriteManifest();
             }
@@ -524,7 +524,7 @@ public sealed class PartitionLog : ICommittable
         if (!state.IsOffline)
         {
             Flush();
-            if (segments.Manifest.LogEnd != offsets.End)
+            if (!segments.Manifest.Covers(offsets))
             {
                 WriteManifest();
             }

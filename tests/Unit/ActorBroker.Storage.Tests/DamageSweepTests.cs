@@ -114,6 +114,33 @@ public sealed class DamageSweepTests : IDisposable
     }
 
     [Fact]
+    public void The_manifest_holds_when_the_checkpoints_and_their_copies_are_lost()
+    {
+        using var node = new DamageFixture();
+
+        node.Restart(isClean: true, () =>
+        {
+            node.Files("-offset-checkpoint").Concat(node.Files("-offset-checkpoint.tmp")).ToList().ForEach(node.Disk.DeleteFile);
+            node.Disk.DeleteFile(node.Files(".log")[0]);
+        });
+
+        Assert.Equal(DamageFixture.LogStart, node.View.LogStartOffset);
+        Assert.True(node.ReportsLoss);
+    }
+
+    [Fact]
+    public void Recovery_does_not_keep_a_batch_that_follows_a_gap_and_overlaps_the_next()
+    {
+        var log = new LogFixture();
+        log.Log.AppendAsFollower((byte[])[.. Batches.At(0, 1), .. Batches.At(8, 1)], log.NowMs);
+        log.Disk.FlipBit(Path.Combine(log.Directory, LogFileNames.Segment(Offset.Zero, LogFileNames.LogSuffix)), 7, 5);
+
+        log.Reopen(default);
+
+        Assert.Equal(Offset.Zero, log.View.LogEndOffset);
+    }
+
+    [Fact]
     public void A_checkpoint_that_another_version_wrote_is_believed()
     {
         using var node = new DamageFixture();

@@ -9,6 +9,8 @@ namespace ActorBroker.Storage.Checkpoints;
 /// <param name="DirectoryId">Zero when the file does not say.</param>
 public sealed record MetaProperties(string ClusterId, NodeId NodeId, TopicId DirectoryId)
 {
+    private const string Remedy = ". If the directory belongs to this node, delete the file: the node then creates a new one";
+
     /// <summary>Reads the file of a log directory, version 0 or 1; null when there is none. Throws <see cref="CorruptFileException"/>.</summary>
     public static MetaProperties? TryRead(IFileSystem fileSystem, string directory)
     {
@@ -32,18 +34,18 @@ public sealed record MetaProperties(string ClusterId, NodeId NodeId, TopicId Dir
         if (values.TryGetValue(nodeKey, out var nodeText)
             && !int.TryParse(nodeText, NumberStyles.None, CultureInfo.InvariantCulture, out node))
         {
-            throw new CorruptFileException(path, $"{nodeKey}={nodeText} is not a valid node id");
+            throw new CorruptFileException(path, $"{nodeKey}={nodeText} is not a valid node id{Remedy}");
         }
 
-        if (version == "1" && (node < 0 || !values.ContainsKey("cluster.id")))
+        if (version == "1" ? node < 0 || !values.ContainsKey("cluster.id") : node < 0 && !values.ContainsKey("version"))
         {
-            throw new CorruptFileException(path, "cluster.id or node.id is missing");
+            throw new CorruptFileException(path, $"cluster.id or node.id is missing{Remedy}");
         }
 
         var id = TopicId.Zero;
         if (values.TryGetValue("directory.id", out var idText) && !TopicId.TryParse(idText, out id))
         {
-            throw new CorruptFileException(path, $"directory.id={idText} is not a valid id");
+            throw new CorruptFileException(path, $"directory.id={idText} is not a valid id{Remedy}");
         }
 
         return new MetaProperties(values.GetValueOrDefault("cluster.id", ""), new NodeId(node), id);

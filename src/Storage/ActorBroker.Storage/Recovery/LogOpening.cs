@@ -22,8 +22,11 @@ public readonly record struct OpenState(
     /// <summary>Gets whether the log keeps a manifest and checks its files against it. The metadata journal has its own checks.</summary>
     internal bool IsChecked { get; init; }
 
-    /// <summary>Gets whether the checkpoints show that no other program has used the directory, so that a manifest is current.</summary>
+    /// <summary>Gets whether the checkpoints show that no other program has used the directory.</summary>
     internal bool WasLastUsedByThisRelease { get; init; }
+
+    /// <summary>Gets whether another program, which may have left the manifests in place, has written the checkpoints.</summary>
+    internal bool MayHaveStaleManifest { get; init; }
 }
 
 /// <summary>What opening a log found and did.</summary>
@@ -37,7 +40,7 @@ public sealed record RecoveryReport(TopicPartition Partition, long ScannedBytes,
 /// <summary>Finds a log's files, recovers what a crash left of them, or makes the first ones. What it found is the state that the log begins with.</summary>
 internal sealed class LogOpening
 {
-    private readonly OpenState saved;
+    private OpenState saved;
 
     public LogOpening(DirectoryState state, PartitionDirectory directory, TopicIdPartition partition, OpenState saved)
     {
@@ -86,6 +89,7 @@ internal sealed class LogOpening
 
         var files = SegmentFiles.List(State.Handles, Directory);
         var manifest = ReadManifest(partition, files);
+        saved = saved with { LogStartOffset = Offset.Max(saved.LogStartOffset, manifest?.LogStart ?? saved.LogStartOffset) };
         var check = new ManifestCheck(State, Directory, saved, manifest, Findings);
         ReadMetadata(manifest);
         Segments.Prefix.Exists = files.Contains(RemotePrefixFile.Name);
@@ -145,7 +149,7 @@ internal sealed class LogOpening
     private LogManifest? ReadManifest(TopicPartition partition, SegmentFiles files)
     {
         Segments.Manifest.Exists = files.Contains(ManifestFile.Name);
-        if (saved is { IsChecked: true, WasLastUsedByThisRelease: true } && Segments.Manifest.Read(partition) is { } manifest
+        if (saved is { IsChecked: true, MayHaveStaleManifest: false } && Segments.Manifest.Read(partition) is { } manifest
             && ManifestCheck.Describes(manifest, files))
         {
             return manifest;

@@ -14,14 +14,19 @@ internal sealed class ManifestFile(DirectoryState state, PartitionDirectory dire
     public bool Exists { get; set; }
 
     /// <summary>Gets the log end offset in the file; unknown if there is no valid file.</summary>
-    public Offset LogEnd { get; private set; } = Offset.Unknown;
+    private Offset LogEnd { get; set; } = Offset.Unknown;
+
+    private Offset LogStart { get; set; }
+
+    /// <summary>Returns whether the file has the log's present start and end.</summary>
+    public bool Covers(LogBounds offsets) => LogEnd == offsets.End && LogStart == offsets.Start;
 
     public LogManifest? Read(TopicPartition partition)
     {
         var manifest = Exists && AtomicFile.TryRead(state.FileSystem, directory.Combine(Name)) is { } bytes
             ? LogManifest.TryDecode(bytes, partition)
             : null;
-        LogEnd = manifest?.LogEnd ?? Offset.Unknown;
+        (LogStart, LogEnd) = (manifest?.LogStart ?? Offset.Unknown, manifest?.LogEnd ?? Offset.Unknown);
         return manifest;
     }
 
@@ -39,7 +44,7 @@ internal sealed class ManifestFile(DirectoryState state, PartitionDirectory dire
                 file.SetLength(bytes.Length);
             }
 
-            LogEnd = manifest.LogEnd;
+            (LogStart, LogEnd) = (manifest.LogStart, manifest.LogEnd);
         }
         catch (IOException)
         {

@@ -130,15 +130,29 @@ internal static class SegmentRecovery
         private Offset? beyond;
         private bool isIrregular;
 
+        /// <summary>The state before the last batch, if a gap preceded that batch.</summary>
+        private (long Position, Offset Next)? beforeGap;
+
         /// <summary>Adds a batch to the indexes and moves behind it; says what is wrong when it cannot follow the one before.</summary>
         public string? Take(in BatchHeader header)
         {
             // A walk that starts at an index entry does not know the batch before it.
-            isIrregular |= header.BaseOffset != next && (Position == 0 || next != segment.BaseOffset);
+            var isOutOfLine = header.BaseOffset != next && (Position == 0 || next != segment.BaseOffset);
+            isIrregular |= isOutOfLine;
             if (header.BaseOffset < next)
             {
-                return $"offset {header.BaseOffset} after {next - 1}";
+                var problem = $"offset {header.BaseOffset} after {next - 1}";
+                if (beforeGap is { } before)
+                {
+                    // The gap may be a damaged base offset, so the previous batch is not kept either.
+                    (Position, next) = before;
+                    segment.HasDamagedIndex = true;
+                }
+
+                return problem;
             }
+
+            beforeGap = isOutOfLine ? (Position, next) : null;
 
             if (!segment.CanHold(header.LastOffset) || Position + header.Size > int.MaxValue)
             {
