@@ -45,6 +45,9 @@ public sealed class Drill(World world)
     /// <summary>Covers a controller election, a broker session timeout and an ISR change.</summary>
     private const int FailoverBoundMs = 4_000;
 
+    /// <summary>How long a majority with a restarted voter waits for the remaining one.</summary>
+    private const int RestartGraceMs = SimJournal.RestartGraceTicks * 50;
+
     /// <summary>The bound for requests that the fault must not affect.</summary>
     private const int UnaffectedBoundMs = 1_500;
 
@@ -75,7 +78,8 @@ public sealed class Drill(World world)
         var node = world.Chance(0.5) ? world[world.ControllerHint] : AnyNode();
         world.Trace($"drill: {Fault}, node {node.Id}");
         Apply(node);
-        Observe(FailoverBoundMs, static (_, _) => true);
+        var lacksVoter = Fault is DrillFault.PowerCut or DrillFault.MajorityCrash;
+        Observe(FailoverBoundMs + (lacksVoter ? RestartGraceMs : 0), static (_, _) => true);
         (Unreachable, isOver) = (null, true);
     }
 
