@@ -96,7 +96,7 @@ internal sealed class Load : IAsyncDisposable
         try
         {
             await using var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = bootstrap, GroupId = Group, GroupProtocol = protocol, AutoOffsetReset = AutoOffsetReset.Earliest, EnableAutoCommit = false });
-            await consumer.SubscribeAsync(Topic);
+            await consumer.SubscribeAsync([Topic], new CommitOnRevocation(consumer));
             var uncommitted = 0;
             while (!stopReading.IsCancellationRequested)
             {
