@@ -261,7 +261,8 @@ public sealed class World
         var members = Nodes.Where(node => node.IsUp && node != Drill.Unreachable).ToList();
         var serving = members.Where(node => node.Controller is { IsServing: true }).ToList();
         var trying = members.Any(node => node.Controller is not null);
-        if ((serving.Count == 0 && (!trying || Chance(0.2))) || Chance(Faults.IsActive ? 0.02 : 0))
+        // Each rival restarts the wait for a missing voter, so rivals would leave a drill's pauses without a bound.
+        if ((serving.Count == 0 && (!trying || (Faults.HasBegun && Chance(0.2)))) || Chance(Faults.IsActive ? 0.02 : 0))
         {
             var candidates = Voters.Select(id => this[id]).Where(node => members.Contains(node) && node.Controller is null).ToList();
             if (candidates.Count > 0)
