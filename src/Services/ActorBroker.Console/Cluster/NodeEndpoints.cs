@@ -19,7 +19,8 @@ public sealed record Node(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<QuotaFigures>? Quotas)
 {
     /// <summary>Gets the health of the node's disk and clock; null on a standalone node, and for a node that reports none.</summary>
-    public NodeCondition? Health { get; init; }
+    [JsonInclude]
+    internal NodeCondition? Health { get; init; }
 }
 
 /// <summary>The health of a broker's disk and clock, as the controller assesses it.</summary>
@@ -27,7 +28,7 @@ public sealed record Node(
 /// <param name="Demoted">Whether the broker is kept from leading because of its disk.</param>
 /// <param name="Clock"><c>confirmed</c>, <c>unconfirmed</c> or <c>wrong</c>.</param>
 /// <param name="ClockOffsetMs">The broker's clock minus the majority's.</param>
-public sealed record NodeCondition(
+internal sealed record NodeCondition(
     string Disk, int SyncLatencyMs, bool Demoted, string Clock, long ClockOffsetMs, IReadOnlyList<OverviewProblem> Problems);
 
 /// <param name="FullAt">When it is full if all goes on as in the last hour; null for never.</param>

@@ -33,7 +33,7 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
     }
 
     /// <summary>Returns the health of the brokers that report it, with the overview's findings about each.</summary>
-    public async Task<Dictionary<int, NodeCondition>> ConditionsAsync()
+    internal async Task<Dictionary<int, NodeCondition>> ConditionsAsync()
     {
         var problems = (await GetAsync().ConfigureAwait(false)).Problems;
         return lastHealth.ToDictionary(static health => health.Node.Value, health => new NodeCondition(
