@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Metadata.Health;
+using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 
@@ -13,7 +13,7 @@ internal sealed class SimHealth(World world, SimNode node) : TimeProvider
     /// <summary>The true time at the start of a run, far enough from 1970 for clocks that are behind.</summary>
     private const long EpochMs = 1_800_000_000_000;
 
-    private ImmutableArray<NodeHealth> brokers = [];
+    private ImmutableArray<BrokerCondition> brokers = [];
     private (long Since, long Until) hang;
 
     /// <summary>Gets or sets the error of the wall clock.</summary>

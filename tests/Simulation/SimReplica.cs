@@ -21,6 +21,9 @@ public sealed class SimReplica
     private readonly SimCandidate candidate;
     private readonly AppendWaits<SimAppend> waits = new();
     private bool isFlushing;
+
+    /// <summary>Whether the controller has rejected a proposal, after which the leader delays the next.</summary>
+    private bool wasRefused;
     private long checkedTo;
 
     /// <summary>The flushed offset that the roles know. Deleting unflushed records raises the log's without a notification.</summary>
@@ -148,7 +151,11 @@ public sealed class SimReplica
                 break;
             case ToReplica<FollowerState> answer when leader.Core.IsLeading:
                 leader.OnState(answer.Content);
-                world.Checks.OnAligned(Partition, leader.Core, from);
+                if (!wasRefused)
+                {
+                    world.Checks.OnAligned(Partition, leader.Core, from);
+                }
+
                 if (leader.Core.Withdrawal is { } withdrawal)
                 {
                     candidate.Withdraw(withdrawal);
@@ -227,7 +234,12 @@ public sealed class SimReplica
         }
     }
 
-    public void OnProposalReply(IsrProposal proposal, AlterPartitionReply reply) => leader.OnProposalAnswered(ProposalAnswers.Of(proposal, reply));
+    public void OnProposalReply(IsrProposal proposal, AlterPartitionReply reply)
+    {
+        var answer = ProposalAnswers.Of(proposal, reply);
+        wasRefused |= answer.Result == ProposalResult.Refused;
+        leader.OnProposalAnswered(answer);
+    }
 
     /// <summary>Ends the replica in a process that goes on.</summary>
     public void Close()

@@ -1,5 +1,4 @@
 using ActorBroker.Metadata;
-using ActorBroker.Metadata.Health;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using Microsoft.Extensions.Logging;

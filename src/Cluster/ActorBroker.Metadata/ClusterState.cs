@@ -32,7 +32,7 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
     internal long HeartbeatValidUntil { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
 
     /// <summary>Gets or sets the health of the brokers, by ascending id, from the controller's last heartbeat response.</summary>
-    internal IReadOnlyList<NodeHealth> Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+    internal IReadOnlyList<BrokerCondition> Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>
     /// Gets or sets the <see cref="Environment.TickCount64"/> at which the last heartbeat was sent whose response confirmed

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using ActorBroker.Metadata.Health;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata;

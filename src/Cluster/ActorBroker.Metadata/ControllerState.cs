@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Metadata.Health;
 
 namespace ActorBroker.Metadata;
 

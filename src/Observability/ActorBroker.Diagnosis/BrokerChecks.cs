@@ -14,7 +14,7 @@ internal static class BrokerChecks
     private static readonly TimeSpan ConfirmationBackoff = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Queries any broker, because the controller sends the health of all brokers to each of them.</summary>
-    public static async Task<IReadOnlyList<NodeHealth>> ReadAsync(KafkaAdmin admin, CancellationToken cancellation)
+    public static async Task<IReadOnlyList<BrokerCondition>> ReadAsync(KafkaAdmin admin, CancellationToken cancellation)
     {
         var described = await admin.DescribeConfigsAsync(
             [new(ConfigResourceType.Broker, "")], [NodeHealthEntry.Name], cancellation: cancellation).ConfigureAwait(false);
@@ -23,7 +23,7 @@ internal static class BrokerChecks
     }
 
     /// <summary>Reads the health, and waits up to <see cref="ConfirmationTimeout"/> for unconfirmed clocks.</summary>
-    public static async Task<IReadOnlyList<NodeHealth>> ReadSettledAsync(KafkaAdmin admin, CancellationToken cancellation)
+    public static async Task<IReadOnlyList<BrokerCondition>> ReadSettledAsync(KafkaAdmin admin, CancellationToken cancellation)
     {
         for (var waited = TimeSpan.Zero; ; waited += ConfirmationBackoff)
         {
@@ -37,13 +37,13 @@ internal static class BrokerChecks
         }
     }
 
-    public static IEnumerable<Finding> Judge(IReadOnlyList<NodeHealth> brokers, IReadOnlyList<TopicDescription> topics) =>
+    public static IEnumerable<Finding> Judge(IReadOnlyList<BrokerCondition> brokers, IReadOnlyList<TopicDescription> topics) =>
         from broker in brokers
         from finding in new[] { OfDisk(broker, brokers, topics), OfClock(broker) }
         where finding is not null
         select finding with { Broker = broker.Node.Value };
 
-    private static Finding? OfDisk(NodeHealth broker, IReadOnlyList<NodeHealth> brokers, IReadOnlyList<TopicDescription> topics)
+    private static Finding? OfDisk(BrokerCondition broker, IReadOnlyList<BrokerCondition> brokers, IReadOnlyList<TopicDescription> topics)
     {
         const string Returns = "The broker returns automatically once its disk has been healthy for a while";
         if (broker.Disk == DiskCondition.Healthy)
@@ -78,7 +78,7 @@ internal static class BrokerChecks
             : new Finding(level, $"{what}. It is demoted, and the other brokers serve its partitions", $"{Check}. {Returns}");
     }
 
-    private static Finding? OfClock(NodeHealth broker) => broker.Clock switch
+    private static Finding? OfClock(BrokerCondition broker) => broker.Clock switch
     {
         ClockCondition.Wrong => Finding.Problem(
             $"the clock of broker {broker.Node} is {Duration(Math.Abs((double)broker.ClockOffsetMs))} "

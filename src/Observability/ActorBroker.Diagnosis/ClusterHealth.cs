@@ -17,7 +17,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     private const int SilentAfterMs = 3_000;
 
     /// <summary>Gets the health of the brokers' disks and clocks. Empty if the cluster reports none.</summary>
-    internal IReadOnlyList<NodeHealth> Brokers { get; init; } = [];
+    internal IReadOnlyList<BrokerCondition> Brokers { get; init; } = [];
 
     public async Task<IReadOnlyList<Finding>> ControllersAsync(TimeProvider time, CancellationToken cancellation)
     {

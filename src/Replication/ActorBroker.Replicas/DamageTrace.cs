@@ -18,7 +18,8 @@ internal static partial class DamageTrace
     public static partial void CopyingAgain(ILogger logger, TopicPartition partition, DamagedSpan damage, string reasons, Offset offset);
 
     [LoggerMessage(5403, LogLevel.Error,
-        "{Partition}: no intact copy of {Damage} is available. If no other replica can supply it, stop the node and run "
-        + "`actorbroker storage repair --data-dir {Directory}`, which drops the damaged records and keeps the rest.")]
+        "{Partition}: no intact copy of {Damage} is available. Start any replica that is offline. If none has it, stop the node "
+        + "and run `actorbroker storage repair --data-dir {Directory} --partition {Partition}`, which drops the damaged records and "
+        + "keeps the rest.")]
     public static partial void NoIntactCopy(ILogger logger, TopicPartition partition, DamagedSpan damage, string directory);
 }

@@ -79,14 +79,8 @@ internal sealed class SourceDirectory : IDisposable
     /// <exception cref="MigrationException">It is damaged.</exception>
     public Dictionary<TopicPartition, Offset> Checkpoint(string name)
     {
-        try
-        {
-            return OffsetCheckpointFile.Read(files, Combine(name));
-        }
-        catch (CorruptFileException e)
-        {
-            throw new MigrationException(e.Message, e);
-        }
+        var checkpoint = CheckedCheckpoint.Read(files, Combine(name));
+        return checkpoint is { Problem: { } problem, HasCopy: false } ? throw new MigrationException(problem) : checkpoint.Offsets;
     }
 
     public void Dispose() => gate?.Dispose();

@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Storage.Files;
+using ActorBroker.Storage.Segments;
 
 namespace ActorBroker.Migration;
 
@@ -55,12 +56,35 @@ internal sealed class TransferPlan(IFileSystem files, SourceDirectory source, bo
             CheckEnd(partition, source.Combine(Path.Combine(name, LogFileNames.Segment(segments[^1], LogFileNames.LogSuffix))), segments[^1]);
         }
 
+        CheckManifest(partition, entries);
+
         // Written in place are the last segment, one that a replica may have to take back, and one with more offsets than its index can tell, which is split.
         var settled = Offset.Min(highWatermarks.GetValueOrDefault(partition), recoveryPoints.GetValueOrDefault(partition));
         var shared = segments.Zip(segments.Skip(1)).Where(segment => !copiesAll && segment.Second <= settled && segment.Second - segment.First <= int.MaxValue)
             .Select(static segment => LogFileNames.Segment(segment.First, LogFileNames.LogSuffix)).ToHashSet();
         EmptyIndexes.AddRange(segments.Select(static start => LogFileNames.Segment(start, LogFileNames.OffsetIndexSuffix)).Where(index => !entries.Exists(entry => entry.Name == index)).Select(index => Path.Combine(name, index)));
         Files.AddRange(entries.Select(entry => new PlannedFile(source.Combine(Path.Combine(name, entry.Name)), Path.Combine(name, entry.Name), entry.Length, shared.Contains(entry.Name))));
+    }
+
+    /// <summary>The copy gets no manifest, so a closed segment that is lost now could not be detected later.</summary>
+    private void CheckManifest(TopicPartition partition, List<FileEntry> entries)
+    {
+        var directory = source.Combine(LogFileNames.Directory(partition));
+        var isCurrent = files.FileExists(source.Combine(LogFileNames.RecoveryPointCheckpoint + AtomicFile.TemporarySuffix));
+        if (!isCurrent || !source.IsClosed || AtomicFile.TryRead(files, Path.Combine(directory, ManifestFile.Name)) is not { } bytes
+            || LogManifest.TryDecode(bytes, partition) is not { } manifest)
+        {
+            return;
+        }
+
+        foreach (var (segment, next) in manifest.Segments.Zip(manifest.Segments.Skip(1)))
+        {
+            var name = LogFileNames.Segment(segment.BaseOffset, LogFileNames.LogSuffix);
+            if (next.BaseOffset > manifest.LogStart && entries.Find(entry => entry.Name == name).Length < segment.Size)
+            {
+                throw new MigrationException($"{Path.Combine(directory, name)} is missing or truncated: start its node, which repairs it");
+            }
+        }
     }
 
     private void CheckEnd(TopicPartition partition, string segment, Offset baseOffset)

@@ -27,7 +27,9 @@ public sealed class LogDirectory : IDisposable
     private readonly HashSet<string> damagedCheckpoints = [];
     private IDisposable? gate;
     private bool hasOwnCheckpoints;
-    private bool hasOwnHighWatermarks;
+
+    /// <summary>Whether a checkpoint has a copy, even a damaged one. Other programs rename the copies of all that they write.</summary>
+    private bool hasAnyCopy;
     private Dictionary<TopicPartition, Offset> recoveryPoints = [];
     private Dictionary<TopicPartition, Offset> logStartOffsets = [];
     private Dictionary<TopicPartition, Offset> highWatermarks = [];
@@ -142,7 +144,7 @@ public sealed class LogDirectory : IDisposable
     {
         IsChecked = partition.Topic != TopicName.ClusterMetadata,
         WasLastUsedByThisRelease = hasOwnCheckpoints,
-        MayHaveStaleManifest = !hasOwnCheckpoints && !hasOwnHighWatermarks && recoveryPoints.Count > 0,
+        MayHaveStaleManifest = !hasAnyCopy && recoveryPoints.Count > 0,
     };
 
     /// <summary>Takes an earlier log of the partition out of the checkpoints before another one is made: a start would believe them, and take records for synced that are not.</summary>
@@ -274,6 +276,7 @@ public sealed class LogDirectory : IDisposable
 
     public void Dispose()
     {
+        State.Probe?.Close();
         commitLog.Dispose();
         State.Reserve?.Dispose();
         gate?.Dispose();
@@ -317,7 +320,7 @@ public sealed class LogDirectory : IDisposable
         {
             // Either may be the older one, so the commit log is not replayed and the logs are recovered.
             listener.Warning($"{marker} contradicts the commit log, which shows a crash; one of them is left from an earlier run");
-            if (HasNewBootId(State))
+            if (BootIdFile.HasChanged(State))
             {
                 LossMarker.Write(State);
             }
@@ -333,14 +336,10 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
-    internal static bool HasNewBootId(DirectoryState state) =>
-        state.FileSystem.BootId is not { } now
-        || AtomicFile.TryReadText(state.FileSystem, System.IO.Path.Combine(state.Path, LogFileNames.BootId)) != now;
-
     private void CheckBootId()
     {
         var now = FileSystem.BootId;
-        LostPower = HasNewBootId(State);
+        LostPower = BootIdFile.HasChanged(State);
         if (!LostPower || now is null)
         {
             return;
@@ -375,7 +374,7 @@ public sealed class LogDirectory : IDisposable
         var path = FileOf(name);
         var (offsets, problem, hasCopy) = CheckedCheckpoint.Read(FileSystem, path);
         hasOwnCheckpoints |= hasCopy && name == LogFileNames.RecoveryPointCheckpoint;
-        hasOwnHighWatermarks |= hasCopy && name == LogFileNames.HighWatermarkCheckpoint;
+        hasAnyCopy |= name != LogFileNames.CleanerOffsetCheckpoint && FileSystem.FileExists(path + AtomicFile.TemporarySuffix);
         if (problem is not null)
         {
             listener.Warning(problem);

@@ -135,7 +135,7 @@ public sealed class LogScrubber(BandwidthLimit bandwidth)
     {
         try
         {
-            return IndexCheck.IsIntact(content, index, log.Config.IndexIntervalBytes);
+            return IndexVerifier.IsIntact(content, index, log.Config.IndexIntervalBytes);
         }
         catch (FileNotFoundException)
         {

@@ -40,7 +40,6 @@ public sealed class PartitionLog : ICommittable
 
     private LogConfig config;
     private bool closed;
-    private bool keepsManifest;
 
     private PartitionLog(LogOpening opening, TopicPartition partition, LogConfig config)
     {
@@ -140,12 +139,13 @@ public sealed class PartitionLog : ICommittable
         state.Guard(() => found = opening.Run(partition, config));
         report = found;
         var cutAtChecksum = found?.Reason?.EndsWith(SegmentRecovery.ChecksumMismatch, StringComparison.Ordinal) == true;
-        return new PartitionLog(opening, partition, config)
+        var log = new PartitionLog(opening, partition, config)
         {
             HasLostRecords = opening.Findings.HasLostRecords || (cutAtChecksum && !saved.LostPower),
             Findings = opening.Findings is { Warnings.Count: 0, DamagedSegments.Count: 0 } ? null : opening.Findings,
-            keepsManifest = saved.IsChecked,
         };
+        log.segments.Manifest.IsKept = saved.IsChecked;
+        return log;
     }
 
     [MemberNotNull(nameof(config))]
@@ -172,7 +172,6 @@ public sealed class PartitionLog : ICommittable
         }
 
         state.Guard(() => segments.Manifest.Drop());
-
         state.Guard(() => PartitionMetadataFile.Write(state.FileSystem, directory.Combine(LogFileNames.PartitionMetadata), id));
         TopicId = id;
         directory.IsUnsynced = true;
@@ -360,9 +359,9 @@ public sealed class PartitionLog : ICommittable
             {
                 Publish();
             }
-            else if (!segments.Manifest.Covers(offsets) && !closed)
+            else if (!closed)
             {
-                WriteManifest();
+                Manifest.Refresh();
             }
         }
     }
@@ -399,21 +398,8 @@ public sealed class PartitionLog : ICommittable
     /// <summary>A transaction is about to reach the log (KIP-890): its records are taken after <see cref="AdmitTransaction"/> alone, which is for who has heard of its coordinator that it will have an end.</summary>
     /// <param name="number">For that call; 0 when the transaction is open already.</param>
     /// <returns>Appended, or why its records would be refused all the same.</returns>
-    public AppendStatus AnnounceTransaction(in NewTransaction transaction, long nowMs, out long number)
-    {
-        number = 0;
-        if (producers.Table.Find(transaction.Producer)?.Epoch > transaction.Epoch)
-        {
-            return AppendStatus.InvalidProducerEpoch;
-        }
-
-        if (!HasTransaction(transaction.Producer, transaction.Epoch))
-        {
-            number = producers.Admissions.Request(transaction, nowMs);
-        }
-
-        return AppendStatus.Appended;
-    }
+    public AppendStatus AnnounceTransaction(in NewTransaction transaction, long nowMs, out long number) =>
+        producers.Announce(transaction, nowMs, out number);
 
     /// <summary>Takes the records of a transaction that was announced, unless one of the producer has ended since.</summary>
     public void AdmitTransaction(ProducerId producer, ProducerEpoch epoch, long number) => producers.Admissions.Admit(producer, epoch, number);
@@ -524,11 +510,7 @@ public sealed class PartitionLog : ICommittable
         if (!state.IsOffline)
         {
             Flush();
-            if (!segments.Manifest.Covers(offsets))
-            {
-                WriteManifest();
-            }
-
+            Manifest.Refresh();
             CloseFiles();
         }
     }
@@ -568,7 +550,7 @@ public sealed class PartitionLog : ICommittable
     internal void TakeUsualName()
     {
         Placement.TakeUsualName();
-        keepsManifest = true;
+        segments.Manifest.IsKept = true;
     }
 
     /// <summary>Writes nothing any more: the files belong to the next one who opens them.</summary>
@@ -584,10 +566,12 @@ public sealed class PartitionLog : ICommittable
         return new OpenState(
             WasCleanShutdown: false, RecoveryPoint, View.LogStartOffset, View.HighWatermark, FirstDirtyOffset: FirstDirtyOffset)
         {
-            IsChecked = keepsManifest,
+            IsChecked = segments.Manifest.IsKept,
             WasLastUsedByThisRelease = true,
         };
     }
+
+    private ManifestWriter Manifest => new(this, segments, offsets, epochs, flusher);
 
     private SegmentRolling Rolling => new(state, new TopicIdPartition(TopicId, Partition.Partition), segments, offsets, producers);
 
@@ -613,35 +597,14 @@ public sealed class PartitionLog : ICommittable
         flusher.OnAppended(nowMs);
     }
 
-    private void WriteManifest()
-    {
-        if (!keepsManifest || state.IsOffline || flusher.HasStopped || offsets.End == Offset.Zero)
-        {
-            return;
-        }
-
-        var manifest = new LogManifest
-        {
-            TopicId = TopicId,
-            LogStart = offsets.Start,
-            LogEnd = offsets.End,
-            RecoveryPoint = RecoveryPoint,
-            TombstoneWatermark = segments.Tombstones.Value,
-            HasRemotePrefix = segments.Prefix.Exists,
-            Epochs = epochs.Cache,
-            Segments = Array.ConvertAll(segments.All, SegmentRecord.Of),
-        };
-        segments.Manifest.Write(manifest, Partition);
-    }
-
     internal void Publish()
     {
-        var hasOtherSegments = keepsManifest && segments.All != View.Content.Segments;
+        var hasOtherSegments = segments.Manifest.IsKept && segments.All != View.Content.Segments;
         published.Publish(segments.ContentWith(epochs.Cache), offsets, producers.Table.FirstUnstableOffset);
         segments.DeleteRemoved(config.FileDeleteDelayMs);
         if (hasOtherSegments)
         {
-            WriteManifest();
+            Manifest.Write();
         }
 
         if (segments.TakeClosed())

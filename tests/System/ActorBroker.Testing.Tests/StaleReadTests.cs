@@ -41,7 +41,7 @@ public sealed class StaleReadTests
     public async Task An_isolated_leader_returns_its_log_start_but_not_its_end()
     {
         await using var kafka = await StartAsync();
-        var leader = LeaderOf(kafka);
+        var leader = await LeaderOfAsync(kafka);
         var endOfEpoch = new OffsetForLeaderEpochRequest
         {
             Topics = [new() { Topic = Topic, Partitions = [new() { CurrentLeaderEpoch = -1, LeaderEpoch = 100 }] }],
@@ -64,7 +64,7 @@ public sealed class StaleReadTests
     public async Task A_leader_returns_its_end_while_an_in_sync_follower_is_unresponsive()
     {
         await using var kafka = await StartAsync();
-        var leader = LeaderOf(kafka);
+        var leader = await LeaderOfAsync(kafka);
 
         var pause = kafka.Faults.Pause(kafka.Nodes.Last(node => node != leader).Id, isMissed: false);
 
@@ -95,18 +95,21 @@ public sealed class StaleReadTests
         configure?.Invoke(options);
     });
 
-    private static TestNode LeaderOf(TestKafka kafka) =>
-        kafka.Nodes[kafka.Nodes[0].Image!.FindTopic(Topic)!.Partitions[0].Leader.Value - 1];
-
-    private static async Task<ErrorCode> ListOffsetAsync(TestNode node, long timestamp)
+    private static async Task<TestNode> LeaderOfAsync(TestKafka kafka)
     {
-        var request = new ListOffsetsRequest
-        {
-            ReplicaId = -1,
-            Topics = [new() { Name = Topic, Partitions = [new() { CurrentLeaderEpoch = -1, Timestamp = timestamp }] }],
-        };
-        return (await CallAsync<ListOffsetsResponse>(node, request, 7)).Topics[0].Partitions[0].ErrorCode;
+        var leader = kafka.Nodes[kafka.Nodes[0].Image!.FindTopic(Topic)!.Partitions[0].Leader.Value - 1];
+        await Eventually.Holds(() => TryCall<ListOffsetsResponse>(leader, ListOffsets(-2), 7)?.Topics[0].Partitions[0].ErrorCode == 0);
+        return leader;
     }
+
+    private static async Task<ErrorCode> ListOffsetAsync(TestNode node, long timestamp) =>
+        (await CallAsync<ListOffsetsResponse>(node, ListOffsets(timestamp), 7)).Topics[0].Partitions[0].ErrorCode;
+
+    private static ListOffsetsRequest ListOffsets(long timestamp) => new()
+    {
+        ReplicaId = -1,
+        Topics = [new() { Name = Topic, Partitions = [new() { CurrentLeaderEpoch = -1, Timestamp = timestamp }] }],
+    };
 
     /// <summary>Repeats the request, because an isolated broker disconnects its clients.</summary>
     private static async Task<T> CallAsync<T>(TestNode node, IApiRequest request, short version)

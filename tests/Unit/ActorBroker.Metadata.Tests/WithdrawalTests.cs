@@ -50,6 +50,24 @@ public sealed class WithdrawalTests
     }
 
     [Fact]
+    public void A_damaged_leader_that_cannot_leave_the_isr_still_hands_over()
+    {
+        controller.ProposeIsr([1, 2]);
+
+        Withdraw(1, null, leavesIsr: true);
+
+        Assert.Equal("leader 2 isr 1,2", controller.Partition().Form());
+    }
+
+    [Fact]
+    public void A_follower_leaves_in_a_new_leader_epoch()
+    {
+        Withdraw(3, null, leavesIsr: true);
+
+        Assert.Equal(("leader 1 isr 1,2", 1), (controller.Partition().Form(), controller.Partition().LeaderEpoch.Value));
+    }
+
+    [Fact]
     public void An_election_from_the_eligible_replicas_keeps_the_other_candidates()
     {
         var lenient = TestController.With(3);

@@ -1,5 +1,7 @@
 using ActorBroker.Metadata;
+using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Storage;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Migration.Tests;
@@ -21,6 +23,22 @@ public sealed class ExportTests : IDisposable
         Assert.Equal(before.End, after.End);
         Assert.Empty(Differences(before.Image, after.Image));
         Assert.Empty(Differences(after.Image, before.Image));
+    }
+
+    [Fact]
+    public void A_directory_that_has_lost_a_segment_is_rejected()
+    {
+        kafka.Import();
+        using (var logs = LogManager.Open(new LogManagerOptions { Directories = [kafka.Target], NodeId = new NodeId(1) }))
+        {
+            logs.Find(new TopicPartition("orders", 1))!.Roll();
+            logs.Close();
+        }
+
+        var segment = Directory.GetFiles(Path.Combine(kafka.Target, "orders-1"), "*.log").Order(StringComparer.Ordinal).ToArray()[^2];
+        File.Delete(segment);
+
+        Assert.Contains(segment, Assert.Throws<MigrationException>(() => kafka.Export(kafka.Target, kafka.Back)).Message);
     }
 
     [Fact]

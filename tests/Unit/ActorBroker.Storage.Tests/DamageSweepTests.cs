@@ -182,8 +182,8 @@ public sealed class DamageSweepTests : IDisposable
         node.Restart(isClean: true, () =>
         {
             node.Disk.FlipBit(path, 10, 1);
-            planned = new DirectoryRepair(node.Disk, DamageFixture.Root, isDryRun: true).Run(default);
-            dropped = new DirectoryRepair(node.Disk, DamageFixture.Root, isDryRun: false).Run(default);
+            planned = new DirectoryRepair(node.Disk, DamageFixture.Root, isDryRun: true).Run([], default);
+            dropped = new DirectoryRepair(node.Disk, DamageFixture.Root, isDryRun: false).Run(["orders-0"], default);
         });
 
         Assert.Equal((path, 0L, (long)size, first.Value),
@@ -192,6 +192,49 @@ public sealed class DamageSweepTests : IDisposable
         Assert.Equal(twin.Disk.Content(path)[size..], node.Read(first));
         Assert.Equal(twin.Disk.Content(path).Length, node.Disk.Content(path + DirectoryRepair.BackupSuffix).Length);
         Assert.Equal(twin.View.LogEndOffset, node.View.LogEndOffset);
+    }
+
+    [Fact]
+    public void The_offline_repair_writes_a_lost_abort_marker_again()
+    {
+        using var node = new DamageFixture();
+        var abort = twin.View.AbortedTransactions(DamageFixture.LogStart, twin.View.LogEndOffset)[0];
+        var segment = twin.View.SegmentBaseOffsets.Count(start => start <= abort.LastOffset) - 1;
+        var path = node.Files(".log")[segment];
+        var position = twin.Disk.Content(path).AsSpan().IndexOf(twin.Read(abort.LastOffset, maxBytes: 1));
+
+        node.Restart(isClean: true, () =>
+        {
+            node.Disk.FlipBit(path, position + 30, 1);
+            Assert.Single(new DirectoryRepair(node.Disk, DamageFixture.Root, isDryRun: false).Run(["orders-0"], default));
+        });
+
+        Assert.True(Records.RecordBatchView.TryRead(node.Read(abort.LastOffset, maxBytes: 1), out var batch, out _));
+        Assert.True(Records.TransactionMarker.TryRead(batch, out var marker));
+        Assert.Equal((abort.LastOffset.Value, abort.ProducerId.Value, false), (batch.BaseOffset, batch.ProducerId, marker.Marker.IsCommit));
+    }
+
+    [Fact]
+    public void The_offline_repair_rejects_an_unknown_partition()
+    {
+        using var node = new DamageFixture();
+
+        node.Restart(isClean: true, () => Assert.Contains("no partition orders-1", Assert.Throws<LogDirectoryException>(
+            () => new DirectoryRepair(node.Disk, DamageFixture.Root, isDryRun: false).Run(["orders-1"], default)).Message));
+    }
+
+    [Fact]
+    public void The_manifest_holds_when_the_copies_of_the_checkpoints_are_damaged()
+    {
+        using var node = new DamageFixture();
+
+        node.Restart(isClean: true, () =>
+        {
+            node.Files("-offset-checkpoint.tmp").ForEach(copy => node.Disk.FlipBit(copy, 0, 0));
+            node.Disk.DeleteFile(node.Files(".log")[1]);
+        });
+
+        Assert.True(node.ReportsLoss);
     }
 
     [Fact]
@@ -265,7 +308,7 @@ public sealed class DamageSweepTests : IDisposable
         node.Log.LocalRepair.RebuildIndexes();
         Assert.Equal(0, CompareReads(node, ChecksumCheck.Always));
         Assert.All(
-            Enumerable.Range(0, node.View.SegmentCount), index => Assert.True(IndexCheck.IsIntact(node.View.Content, index, int.MaxValue)));
+            Enumerable.Range(0, node.View.SegmentCount), index => Assert.True(IndexVerifier.IsIntact(node.View.Content, index, int.MaxValue)));
         if (isComplete)
         {
             CompareLookups(node);

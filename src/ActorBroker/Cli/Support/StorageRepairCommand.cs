@@ -3,7 +3,6 @@ using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Files;
-using ActorBroker.Storage.Repair;
 
 namespace ActorBroker.Cli.Support;
 
@@ -16,13 +15,16 @@ internal sealed class StorageRepairCommand(CommandContext context)
         HelpName = "directory",
     };
 
+    private readonly Option<string[]> partitions =
+        CommonOptions.Texts("--partition", "topic-index", "A partition to repair. Repeatable; required unless --dry-run is given.");
+
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "List the damage without changing anything.");
 
     public Command Build()
     {
         var command = new Command("repair", "Drop damaged records that no replica can supply, and keep the rest of their logs.")
         {
-            dataDir, dryRun,
+            dataDir, partitions, dryRun,
         };
         command.SetAction((arguments, cancellation) => Task.Run(() => Run(arguments, cancellation), cancellation));
         return command;
@@ -31,10 +33,18 @@ internal sealed class StorageRepairCommand(CommandContext context)
     private int Run(ParseResult arguments, CancellationToken cancellation)
     {
         var (directory, isDryRun) = (Path.GetFullPath(CommonOptions.Required(arguments, dataDir)), arguments.GetValue(dryRun));
+        var names = arguments.GetValue(partitions) ?? [];
+        if (names.Length == 0 && !isDryRun)
+        {
+            throw new CommandException(
+                "Name the partitions to repair with --partition; --dry-run lists the damaged ones. Leave out those that another replica "
+                + "has intact: the node repairs them without loss.");
+        }
+
         List<DroppedRange> dropped;
         try
         {
-            dropped = new DirectoryRepair(RealFileSystem.Instance, directory, isDryRun).Run(cancellation);
+            dropped = new DirectoryRepair(RealFileSystem.Instance, directory, isDryRun).Run(names, cancellation);
         }
         catch (Exception error) when (error is LogDirectoryException or IOException or UnauthorizedAccessException)
         {

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
-using ActorBroker.Storage.Files;
+using ActorBroker.Storage;
 
 namespace ActorBroker.Node.Metrics;
 
@@ -28,7 +28,7 @@ internal static class HealthMetrics
         Flag("retention.suspended", () => !clocks.MayExpire,
             "1 while retention and compaction are suspended because the clock is wrong or unconfirmed");
 
-        Model.NodeHealth? Assessed() => cluster.Health.FirstOrDefault(health => health.Node == self);
+        BrokerCondition? Assessed() => cluster.Health.FirstOrDefault(health => health.Node == self);
 
         void Flag(string name, Func<bool> isSet, string description) => Gauge(name, null, () => isSet() ? 1 : 0, description);
 

@@ -1,6 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
-using NodeHealth = ActorBroker.Monitoring.NodeHealth;
+using ActorBroker.Monitoring;
 
 namespace ActorBroker.Node.Metrics;
 

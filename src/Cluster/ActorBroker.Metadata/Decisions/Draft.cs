@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Metadata.Health;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata.Decisions;

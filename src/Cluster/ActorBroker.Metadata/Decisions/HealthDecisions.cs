@@ -1,4 +1,3 @@
-using ActorBroker.Metadata.Health;
 using ActorBroker.Model;
 
 namespace ActorBroker.Metadata.Decisions;

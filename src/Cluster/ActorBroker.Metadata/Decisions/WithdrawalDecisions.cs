@@ -14,11 +14,21 @@ internal sealed class WithdrawalDecisions(PartitionRules partitions)
 
         foreach (var id in command.Partitions)
         {
-            if (draft.Image.FindTopic(id.TopicId) is { } topic && PartitionRules.Find(topic, id.Partition) is { } partition
-                && partition.LeaderEpoch == withdrawal.LeaderEpoch
-                && (withdrawal.Successor is null ? CanSpare(draft, topic, partition, command.BrokerId) : partition.Leader == command.BrokerId))
+            if (draft.Image.FindTopic(id.TopicId) is not { } topic || PartitionRules.Find(topic, id.Partition) is not { } partition
+                || partition.LeaderEpoch != withdrawal.LeaderEpoch)
             {
-                draft.Add(Withdraw(draft, topic, partition, command.BrokerId, withdrawal));
+                continue;
+            }
+
+            var (sender, leads) = (command.BrokerId, partition.Leader == command.BrokerId);
+            if (withdrawal.Successor is null ? CanSpare(draft, topic, partition, sender) : leads)
+            {
+                draft.Add(Withdraw(draft, topic, partition, sender, withdrawal));
+            }
+            else if (leads && partition.Isr.Any(other => other != sender && draft.Image.IsActive(other)))
+            {
+                // Neither consumers nor followers can get past a leader's damage, so the ISR would never grow enough to spare it.
+                draft.Add(partitions.Change(draft, topic, partition, without: sender).Build());
             }
         }
 
@@ -35,7 +45,9 @@ internal sealed class WithdrawalDecisions(PartitionRules partitions)
     private PartitionChanged? Withdraw(Draft draft, TopicImage topic, PartitionImage partition, NodeId id, ReplicaWithdrawal withdrawal)
     {
         var change = partitions.Change(draft, topic, partition, without: withdrawal.LeavesIsr ? id : NodeId.None);
-        change.EndsEpoch = partition.Leader == id;
+
+        // In the same epoch, the leader would take a follower back into the ISR before it has discarded its records.
+        change.EndsEpoch = true;
         if (withdrawal.LeavesIsr)
         {
             (change.Isr, change.Removed, change.Loss) = (partition.Isr.Remove(id), id, RecordLoss.Unflushed);

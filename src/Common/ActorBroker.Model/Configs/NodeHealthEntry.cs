@@ -10,11 +10,11 @@ internal static class NodeHealthEntry
 {
     public const string Name = "actorbroker.node.health";
 
-    public static string Format(IEnumerable<NodeHealth> brokers) => string.Join(',', brokers.Select(static one => string.Create(
+    public static string Format(IEnumerable<BrokerCondition> brokers) => string.Join(',', brokers.Select(static one => string.Create(
         CultureInfo.InvariantCulture, $"{one.Node}:{one.SyncLatencyMs}:{one.Disk}:{one.IsDemoted}:{one.ClockOffsetMs}:{one.Clock}")));
 
     /// <summary>Ignores further fields and unreadable items, which a later release may add.</summary>
-    public static IEnumerable<NodeHealth> Parse(string? value)
+    public static IEnumerable<BrokerCondition> Parse(string? value)
     {
         foreach (var item in value?.Split(',') ?? [])
         {
@@ -26,7 +26,7 @@ internal static class NodeHealthEntry
                 && long.TryParse(fields[4], CultureInfo.InvariantCulture, out var offsetMs)
                 && Enum.TryParse<ClockCondition>(fields[5], out var clock))
             {
-                yield return new NodeHealth(new NodeId(node), latencyMs, disk, isDemoted, offsetMs, clock);
+                yield return new BrokerCondition(new NodeId(node), latencyMs, disk, isDemoted, offsetMs, clock);
             }
         }
     }

@@ -154,7 +154,9 @@ internal sealed class DamageRepair(ReplicaContext replica)
         replica.Log.Compaction.Resume();
         RebuildIndexes();
         replica.Partition.Readable.WakeAll();
-        Begin(replica.Log.FindDamage());
+        var spans = replica.Log.FindDamage();
+        replica.Known.CopyFrom = spans.Any(other => other.From == replica.Known.CopyFrom) ? replica.Known.CopyFrom : null;
+        Begin(spans);
     }
 
     private void RebuildIndexes()

@@ -1,6 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Reading;
+using ActorBroker.Storage.Segments;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Partitions;

@@ -43,6 +43,9 @@ internal sealed class RestartState
     {
         (Partition, Image, Leadership, Manager) = (partition, partition.Standing.Image, new LeaderMemory(state), manager);
         Mirror = partition.Standing.Mirror;
+
+        // No earlier process can have acknowledged records for a replica that was assigned while this one ran.
+        Leadership.IsLogConfirmed = partition.IsNew;
     }
 
     /// <returns>False when a newer change was known already.</returns>

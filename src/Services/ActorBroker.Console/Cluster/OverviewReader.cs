@@ -18,7 +18,7 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
     private readonly Shared<Overview> overview = new(TimeSpan.FromSeconds(1.5), static overview => TimeSpan.FromMilliseconds(0.1 * overview.Partitions));
     private readonly Shared<Slow> slow = new(TimeSpan.FromSeconds(30));
     private Slow lastSlow = new([], [], new Dictionary<string, int>(), "");
-    private IReadOnlyList<NodeHealth> lastHealth = [];
+    private IReadOnlyList<BrokerCondition> lastHealth = [];
 
     /// <summary>The timestamp of the first of the consecutive reads that found an unconfirmed clock.</summary>
     private long? unconfirmedSince;
@@ -68,14 +68,14 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
     }
 
     /// <summary>Treats unconfirmed clocks as confirmed until <see cref="BrokerChecks.ConfirmationTimeout"/> has passed.</summary>
-    private IReadOnlyList<NodeHealth> WithoutStartingClocks(IReadOnlyList<NodeHealth> brokers)
+    private IReadOnlyList<BrokerCondition> WithoutStartingClocks(IReadOnlyList<BrokerCondition> brokers)
     {
         unconfirmedSince = brokers.Any(IsUnconfirmed) ? unconfirmedSince ?? Stopwatch.GetTimestamp() : null;
         return unconfirmedSince is { } since && Stopwatch.GetElapsedTime(since) < BrokerChecks.ConfirmationTimeout
             ? [.. brokers.Select(static broker => IsUnconfirmed(broker) ? broker with { Clock = ClockCondition.Confirmed } : broker)]
             : brokers;
 
-        static bool IsUnconfirmed(NodeHealth broker) => broker.Clock == ClockCondition.Unconfirmed;
+        static bool IsUnconfirmed(BrokerCondition broker) => broker.Clock == ClockCondition.Unconfirmed;
     }
 
     private async Task<Slow> ReadSlowAsync(ClusterDescription cluster, IReadOnlyList<TopicDescription> topics)

@@ -20,7 +20,7 @@ internal static class CommitReplay
         var files = Read(state);
 
         // Without a power failure, the segments have everything that the commit files held.
-        var lostPower = files.Count > 0 && LogDirectory.HasNewBootId(state);
+        var lostPower = files.Count > 0 && BootIdFile.HasChanged(state);
         var isDamaged = !wasCleanShutdown && ReportDamage(files, lostPower, warn);
         var segments = wasCleanShutdown ? [] : FindSegments(state, files.SelectMany(static file => file.Scan.Entries));
         var restored = 0L;

@@ -20,7 +20,7 @@ internal sealed class FlushPool(int threads) : IDisposable
     {
         if (!isStopping)
         {
-            QueueOf(((PartitionLog)log).Directory).Request(log, listener);
+            QueueOf(((ICommittable)log).Directory).Request(log, listener);
         }
     }
 

@@ -11,6 +11,8 @@ internal readonly record struct LogTail(PartitionDirectory Directory, Offset Seg
 /// <summary>A log whose newest bytes can be made durable by a copy in the <see cref="CommitLog"/>. Any thread.</summary>
 internal interface ICommittable : IFlushable
 {
+    DirectoryState Directory { get; }
+
     /// <summary>Null when more than such bytes has to be synced.</summary>
     LogTail? FindTail();
 

@@ -15,8 +15,10 @@ internal sealed class SyncProbe(DirectoryState directory, TimeProvider time, Tim
     private const int ProbesAfterSuspicion = 100;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly object gate = new();
+    private readonly ManualResetEventSlim stopped = new();
     private Thread? thread;
     private volatile bool isRequested;
     private bool isStopping;
@@ -62,6 +64,15 @@ internal sealed class SyncProbe(DirectoryState directory, TimeProvider time, Tim
             isStopping = true;
             Monitor.Pulse(gate);
         }
+
+        stopped.Set();
+    }
+
+    /// <summary>Stops the probe, and waits until it has closed its file unless the disk hangs.</summary>
+    public void Close()
+    {
+        Dispose();
+        thread?.Join(CloseTimeout);
     }
 
     private void Run()
@@ -80,7 +91,7 @@ internal sealed class SyncProbe(DirectoryState directory, TimeProvider time, Tim
             (previous, remaining) = (duration, duration >= suspectLatency ? ProbesAfterSuspicion : Math.Max(0, remaining - 1));
             if (duration < Interval)
             {
-                Thread.Sleep(Interval - duration);
+                stopped.Wait(Interval - duration);
             }
         }
 

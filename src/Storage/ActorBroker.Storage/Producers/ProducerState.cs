@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Model;
+using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Reading;
 using ActorBroker.Storage.Segments;
@@ -196,6 +197,23 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
         }
 
         snapshots.RemoveAll(remove);
+    }
+
+    /// <summary>Requests the admission of a transaction, unless it is already open. <paramref name="number"/> is then 0.</summary>
+    public AppendStatus Announce(in NewTransaction transaction, long nowMs, out long number)
+    {
+        number = 0;
+        if (Table.Find(transaction.Producer)?.Epoch > transaction.Epoch)
+        {
+            return AppendStatus.InvalidProducerEpoch;
+        }
+
+        if (!Table.HasTransaction(transaction.Producer, transaction.Epoch))
+        {
+            number = Admissions.Request(transaction, nowMs);
+        }
+
+        return AppendStatus.Appended;
     }
 
     /// <summary>Fills the table and says as of which offset; null when there is no snapshot. Unreadable ones are removed.</summary>

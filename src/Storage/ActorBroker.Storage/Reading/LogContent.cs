@@ -189,18 +189,3 @@ internal sealed record LogContent(
 /// <summary>Where a batch lies in its segment.</summary>
 /// <param name="IndexEntry">An entry of the offset index that is probably a little in front of it; -1 when nothing is known.</param>
 internal readonly record struct BatchPlace(int Position, int Size, Offset BaseOffset, Offset LastOffset, int IndexEntry = -1);
-
-/// <summary>A segment does not hold a whole batch where one must start.</summary>
-internal sealed class CorruptSegmentException : IOException
-{
-    public CorruptSegmentException(string path, long position)
-        : base($"{path}: no complete batch at position {position}") => Position = position;
-
-    /// <summary>Creates the exception for an index that fails its checksum.</summary>
-    public CorruptSegmentException(string indexPath)
-        : base($"{indexPath} is damaged and has not been rebuilt yet")
-    {
-    }
-
-    public long Position { get; }
-}

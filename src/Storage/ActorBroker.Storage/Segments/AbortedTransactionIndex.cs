@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using ActorBroker.Model;
 using ActorBroker.Records;
 using ActorBroker.Storage.Files;
-using ActorBroker.Storage.Reading;
 
 namespace ActorBroker.Storage.Segments;
 

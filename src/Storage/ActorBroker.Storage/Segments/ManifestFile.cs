@@ -13,6 +13,9 @@ internal sealed class ManifestFile(DirectoryState state, PartitionDirectory dire
 
     public bool Exists { get; set; }
 
+    /// <summary>Gets or sets whether the log has a manifest. The metadata journal and an unfinished move have none.</summary>
+    public bool IsKept { get; set; }
+
     /// <summary>Gets the log end offset in the file; unknown if there is no valid file.</summary>
     private Offset LogEnd { get; set; } = Offset.Unknown;
 

@@ -48,6 +48,7 @@ public sealed class LostRecordsTests
 
         cluster.Start(2);
 
+        await Eventually.Holds(() => cluster[2].Partition.Log?.View.LatestEpoch == cluster.State.LeaderEpoch);
         await cluster.HasOnAll("a", "c");
         var saved = Assert.Single(Assert.Single(cluster[2].Directory.GetDirectories("t-0.*-stray")).GetFiles());
         Assert.Equal("00000000000000000001.log", saved.Name);

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model;
 
-namespace ActorBroker.Metadata.Health;
+namespace ActorBroker.Metadata;
 
 /// <summary>
 /// What a controller remembers of its brokers' disks and clocks, as an immutable value. It is not part of the image: a new
@@ -42,14 +41,15 @@ internal sealed class BrokerHealth
         var acceptsOne = image.Brokers.Count == 1 || readingsMs.Count < current.Count;
         return new HealthSummary(
             ClockAgreement.Find(readingsMs, options.Health.MaxClockOffsetMs, acceptsOne),
-            [.. current.Select(static broker => broker.Value.Describe(broker.Key)).OfType<NodeHealth>()]);
+            [.. current.Select(static broker => broker.Value.Describe(broker.Key)).OfType<BrokerCondition>()]);
     }
 
     /// <summary>Returns the upper median of the other active brokers' latencies, or null unless half of them have reported one.</summary>
     private int? PeerLatencyMs(NodeId id, ClusterImage image, ControllerOptions options, MonotonicTime now)
     {
         var latencies = Current(options, now)
-            .Where(broker => broker.Key != id && broker.Value.Report is not null && image.IsActive(broker.Key))
+            .Where(broker => broker.Key != id && broker.Value.Report is not null)
+            .Where(broker => image.Brokers.GetValueOrDefault(broker.Key) is { IsActive: true })
             .Select(broker => broker.Value.Disk.RecentPeakMs(now))
             .Order()
             .ToList();
@@ -62,7 +62,7 @@ internal sealed class BrokerHealth
 
     private sealed record Entry(HealthReport? Report, MonotonicTime At, DiskHistory Disk)
     {
-        public NodeHealth? Describe(NodeId id) =>
-            Report is null ? null : new NodeHealth(id, Disk.LatencyMs, Disk.Condition, Disk.IsDemoted, Report.ClockOffsetMs, Report.Clock);
+        public BrokerCondition? Describe(NodeId id) =>
+            Report is null ? null : new BrokerCondition(id, Disk.LatencyMs, Disk.Condition, Disk.IsDemoted, Report.ClockOffsetMs, Report.Clock);
     }
 }

@@ -1,10 +1,12 @@
 using ActorBroker.Model;
+using ActorBroker.Records;
 using ActorBroker.Storage.Epochs;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Recovery;
+using ActorBroker.Storage.Repair;
 using ActorBroker.Storage.Segments;
 
-namespace ActorBroker.Storage.Repair;
+namespace ActorBroker.Storage;
 
 /// <summary>A range of a segment that holds no usable batch.</summary>
 /// <param name="FirstOffset">The first offset that may have been in it.</param>
@@ -23,10 +25,14 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
 
     private readonly FileHandleCache handles = new(fileSystem, capacity: 16);
 
-    /// <summary>Repairs all partitions but the metadata journal, and returns what was dropped.</summary>
+    /// <summary>The last producer epoch of each transactional producer in the partition that is being read.</summary>
+    private readonly Dictionary<ProducerId, ProducerEpoch> producers = [];
+
+    /// <summary>Repairs partitions, and returns what was dropped.</summary>
+    /// <param name="names">The names of their directories; empty for all but the metadata journal.</param>
     /// <exception cref="LogDirectoryException">The directory is not a log directory, is in use, or has a commit log to replay.</exception>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
-    public List<DroppedRange> Run(CancellationToken cancellation)
+    public List<DroppedRange> Run(IReadOnlyCollection<string> names, CancellationToken cancellation)
     {
         if (!fileSystem.FileExists(Path.Combine(path, LogFileNames.MetaProperties)))
         {
@@ -41,14 +47,21 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
             throw new LogDirectoryException(path, "its node has crashed; start and stop the node once to replay the commit log");
         }
 
-        List<DroppedRange> dropped = [];
-        foreach (var entry in entries)
-        {
-            if (entry.IsDirectory && LogFileNames.TryParseDirectory(entry.Name, out var partition)
+        var partitions = entries
+            .Where(static entry => entry.IsDirectory && LogFileNames.TryParseDirectory(entry.Name, out var partition)
                 && partition.Topic != TopicName.ClusterMetadata)
-            {
-                RepairPartition(new PartitionDirectory(Path.Combine(path, entry.Name)), dropped, cancellation);
-            }
+            .Select(static entry => entry.Name)
+            .ToList();
+        if (names.Except(partitions).FirstOrDefault() is { } unknown)
+        {
+            throw new LogDirectoryException(path, $"it has no partition {unknown}; name one like its directory, such as orders-0");
+        }
+
+        List<DroppedRange> dropped = [];
+        foreach (var name in partitions.Where(name => names.Count == 0 || names.Contains(name)))
+        {
+            producers.Clear();
+            RepairPartition(new PartitionDirectory(Path.Combine(path, name)), dropped, cancellation);
         }
 
         return dropped;
@@ -74,10 +87,11 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
                 DeleteIndexes(segment);
             }
 
-            var ranges = FindDamage(segment, length, end, cancellation);
+            var markers = new List<byte[]>();
+            var ranges = FindDamage(segment, length, end, markers, cancellation);
             if (ranges.Count > 0 && !isDryRun)
             {
-                Rewrite(directory, segment, length, ranges);
+                Rewrite(directory, segment, length, ranges.Zip(markers));
             }
 
             segment.Log.Close();
@@ -85,9 +99,11 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
         }
     }
 
-    private static List<DroppedRange> FindDamage(Segment segment, long length, Offset end, CancellationToken cancellation)
+    /// <param name="markers">Receives the batches that replace each range.</param>
+    private List<DroppedRange> FindDamage(Segment segment, long length, Offset end, List<byte[]> markers, CancellationToken cancellation)
     {
         List<DroppedRange> ranges = [];
+        BatchHeader? previous = null;
         var next = segment.BaseOffset;
         for (var position = 0L; ;)
         {
@@ -96,7 +112,11 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
                 while (reader.MoveNext() && BatchChecksum.IsValid(reader.Batch) && IsKept(reader.Header, reader.NextPosition))
                 {
                     cancellation.ThrowIfCancellationRequested();
-                    position = reader.NextPosition;
+                    (position, previous) = (reader.NextPosition, reader.Header);
+                    if (reader.Header.IsTransactional)
+                    {
+                        producers[reader.Header.ProducerId] = reader.Header.ProducerEpoch;
+                    }
                 }
             }
 
@@ -106,7 +126,9 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
             }
 
             var resume = BatchFinder.Find(segment.Log, position + 1, length, next, end);
-            var until = resume < length ? HeaderScanner.ReadAt(segment.Log, resume)!.Value.BaseOffset : end;
+            var following = resume < length ? HeaderScanner.ReadAt(segment.Log, resume) : null;
+            var until = following?.BaseOffset ?? end;
+            markers.Add(RestoreAbortMarkers(segment, next, until, previous ?? following));
             long? last = until == SegmentRecovery.TrustAll ? null : until.Value - 1;
             ranges.Add(new DroppedRange(segment.Log.Path, position, resume - position, next.Value, last));
             position = resume;
@@ -114,8 +136,8 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
 
         bool IsKept(in BatchHeader batch, long after)
         {
-            var following = batch.BaseOffset != next && after < length ? HeaderScanner.ReadAt(segment.Log, after) : null;
-            var placement = new BatchPlacement(batch, null, following, next, end);
+            var successor = batch.BaseOffset != next && after < length ? HeaderScanner.ReadAt(segment.Log, after) : null;
+            var placement = new BatchPlacement(batch, null, successor, next, end);
 
             // Only a dry run still meets a base offset that can be restored.
             var fix = placement.FindFix(LeaderEpochCache.Empty);
@@ -129,8 +151,31 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
         }
     }
 
+    /// <summary>
+    /// Returns new markers for the aborts that the transaction index lists in a range. A consumer discards a producer's records
+    /// until it reads the marker, so without it the producer's later transactions would be hidden too.
+    /// </summary>
+    /// <param name="neighbor">The batch that supplies their leader epoch and timestamp.</param>
+    private byte[] RestoreAbortMarkers(Segment segment, Offset from, Offset until, BatchHeader? neighbor)
+    {
+        var file = segment.Aborted.File;
+        var count = (AtomicFile.TryRead(fileSystem, file.Path)?.Length ?? 0) / AbortedTransactionIndex.EntrySize;
+        var lost = new AbortedTransactionIndex(file, count).ReadAll().Where(abort => abort.LastOffset >= from && abort.LastOffset < until);
+        byte[] markers =
+        [
+            .. lost.SelectMany(abort => new TransactionMarker(IsCommit: false, CoordinatorEpoch: 0).ToBatch(
+                abort.ProducerId.Value,
+                producers.GetValueOrDefault(abort.ProducerId).Value,
+                neighbor?.MaxTimestamp ?? 0,
+                abort.LastOffset.Value,
+                neighbor?.LeaderEpoch.Value ?? RecordBatch.NoLeaderEpoch)),
+        ];
+        file.Close();
+        return markers;
+    }
+
     /// <summary>The segment is replaced by the last rename, so an interrupted repair can be run again.</summary>
-    private void Rewrite(PartitionDirectory directory, Segment segment, long length, List<DroppedRange> ranges)
+    private void Rewrite(PartitionDirectory directory, Segment segment, long length, IEnumerable<(DroppedRange, byte[])> ranges)
     {
         var (original, temporary) = (segment.Log.Path, segment.Log.Path + AtomicFile.TemporarySuffix);
         Copy(segment.Log, length, [], original + BackupSuffix);
@@ -149,12 +194,13 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
         segment.TimeIndex.File.Delete();
     }
 
-    private void Copy(LogFile source, long length, List<DroppedRange> omitted, string target)
+    private void Copy(LogFile source, long length, IEnumerable<(DroppedRange Range, byte[] Replacement)> omitted, string target)
     {
         using var file = fileSystem.Open(target, FileOpenMode.CreateEmpty);
         var buffer = new byte[CopyBytes];
         long read = 0, written = 0;
-        foreach (var (end, skipped) in omitted.Select(static range => (range.Position, range.Bytes)).Append((length, 0)))
+        var steps = omitted.Select(static gap => (gap.Range.Position, gap.Range.Bytes, gap.Replacement)).Append((length, 0, []));
+        foreach (var (end, skipped, replacement) in steps)
         {
             while (read < end)
             {
@@ -163,7 +209,8 @@ internal sealed class DirectoryRepair(IFileSystem fileSystem, string path, bool 
                 (read, written) = (read + count, written + count);
             }
 
-            read += skipped;
+            file.Write(replacement, written);
+            (read, written) = (read + skipped, written + replacement.Length);
         }
 
         file.Sync();

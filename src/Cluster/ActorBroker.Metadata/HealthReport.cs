@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Model;
 
-namespace ActorBroker.Metadata.Health;
+namespace ActorBroker.Metadata;
 
 /// <summary>What a broker reports about itself with each heartbeat.</summary>
 /// <param name="SyncLatencyMs">The latency of its slowest log directory, including a sync that has not returned.</param>
@@ -11,7 +11,7 @@ internal sealed record HealthReport(int SyncLatencyMs, long? WallClockMs)
     /// <summary>Gets whether the last controller had demoted the broker. A new controller continues from there.</summary>
     public bool WasDemoted { get; init; }
 
-    /// <inheritdoc cref="NodeHealth.ClockOffsetMs"/>
+    /// <inheritdoc cref="BrokerCondition.ClockOffsetMs"/>
     public long ClockOffsetMs { get; init; }
 
     public ClockCondition Clock { get; init; }
@@ -20,4 +20,4 @@ internal sealed record HealthReport(int SyncLatencyMs, long? WallClockMs)
 /// <summary>The controller's response to a <see cref="HealthReport"/>.</summary>
 /// <param name="ClusterTimeMs">The time on which the brokers agree, in milliseconds since 1970; null if they do not.</param>
 /// <param name="Brokers">The brokers that report their health, by ascending id.</param>
-internal sealed record HealthSummary(long? ClusterTimeMs, ImmutableArray<NodeHealth> Brokers);
+internal sealed record HealthSummary(long? ClusterTimeMs, ImmutableArray<BrokerCondition> Brokers);

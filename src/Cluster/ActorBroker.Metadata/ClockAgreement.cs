@@ -1,4 +1,4 @@
-namespace ActorBroker.Metadata.Health;
+namespace ActorBroker.Metadata;
 
 /// <summary>Finds the time on which the brokers agree.</summary>
 internal static class ClockAgreement

@@ -1,6 +1,7 @@
 using ActorBroker.Model.Options;
+using ActorBroker.Storage.Files;
 
-namespace ActorBroker.Storage.Files;
+namespace ActorBroker.Storage;
 
 /// <summary>Measures how long the disks of a broker take to sync. See docs/decisions/0037-measure-the-disk-with-a-probe.md.</summary>
 internal sealed class DiskMonitor : IDisposable
@@ -50,9 +51,8 @@ internal sealed class DiskMonitor : IDisposable
     /// <summary>Stops the probes without waiting for a sync that is in progress.</summary>
     public void Dispose()
     {
-        foreach (var (directory, probe) in directories)
+        foreach (var (_, probe) in directories)
         {
-            directory.State.Probe = null;
             probe.Dispose();
         }
     }

@@ -1,7 +1,8 @@
 using ActorBroker.Storage.Producers;
 using ActorBroker.Storage.Reading;
+using ActorBroker.Storage.Repair;
 
-namespace ActorBroker.Storage.Repair;
+namespace ActorBroker.Storage;
 
 /// <summary>The repairs that need no other replica. Used by the log's writer.</summary>
 internal sealed class LocalRepair(PartitionLog log, LogSegments segments, ProducerState producers)

@@ -1,7 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 
-namespace ActorBroker.Metadata.Health;
+namespace ActorBroker.Metadata;
 
 /// <summary>What the controller remembers of one broker's sync latency, and the rule that demotes and restores the broker.</summary>
 internal sealed record DiskHistory

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
-using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
 
-namespace ActorBroker.Replicas.Dispatch;
+namespace ActorBroker.Replicas.Partitions;
 
 /// <summary>
 /// Beside the replica's mailbox: what has to be answered or given back whatever becomes of the replica. That is appends, messages of other replicas with their buffers, and

@@ -29,5 +29,5 @@ internal enum ClockCondition
 /// <param name="Disk">The condition of its disks. It is also reported if all brokers are slow and none is demoted.</param>
 /// <param name="IsDemoted">Whether it is kept from leading and from the ISRs. This lasts for some time after the disk has recovered.</param>
 /// <param name="ClockOffsetMs">Its wall clock minus the majority's; 0 while the clock is unconfirmed.</param>
-internal sealed record NodeHealth(
+internal sealed record BrokerCondition(
     NodeId Node, int SyncLatencyMs, DiskCondition Disk, bool IsDemoted, long ClockOffsetMs, ClockCondition Clock);

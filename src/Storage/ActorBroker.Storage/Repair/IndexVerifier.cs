@@ -6,7 +6,7 @@ using ActorBroker.Storage.Segments;
 namespace ActorBroker.Storage.Repair;
 
 /// <summary>Compares a segment's offset and time indexes with its batches, which must be intact.</summary>
-internal static class IndexCheck
+internal static class IndexVerifier
 {
     public static bool IsIntact(LogContent content, int index, int indexIntervalBytes)
     {
