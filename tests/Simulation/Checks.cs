@@ -156,7 +156,8 @@ public sealed class Checks(World world)
     /// <summary>A replica that is known to have lost records is no candidate, so it cannot vouch for another log either.</summary>
     public void OnRegistered(SimNode node, ClusterImage after)
     {
-        foreach (var partition in node.Logs.Keys.Select(id => after.FindTopic(id.TopicId)?.Partitions[id.Partition]).OfType<PartitionImage>()
+        foreach (var partition in node.Logs.Keys.Select(id => after.FindTopic(id.TopicId)?.Partitions[id.Partition])
+            .OfType<PartitionImage>()
             .Concat(node.Logs.Count == 0 ? after.Topics.Values.SelectMany(static topic => topic.Partitions) : []))
         {
             Demand(
@@ -167,7 +168,8 @@ public sealed class Checks(World world)
 
     /// <summary>Writes do not wait while an in-sync replica copies records that it has lost.</summary>
     public void OnAligned(TopicIdPartition partition, LeaderCore leader, NodeId follower) => Demand(
-        world.Faults.HasBegun || leader.Proposal is not null || !leader.Isr.Contains(follower) || !(leader.LogEndOf(follower) < leader.HighWatermark),
+        world.Faults.HasBegun || leader.Proposal is not null || !leader.Isr.Contains(follower)
+            || !(leader.LogEndOf(follower) < leader.HighWatermark),
         () => $"{partition.Partition}@{follower} ends below the high watermark {leader.HighWatermark}, and stays in sync");
 
     /// <summary>A demotion never takes an ISR below its minimum.</summary>
@@ -218,7 +220,8 @@ public sealed class Checks(World world)
     }
 
     /// <summary>Whether every partition of the node's has that many other replicas in sync that run: its disk is not needed then.</summary>
-    public bool CanSpare(NodeId node, int others = 2) => image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node))
+    public bool CanSpare(NodeId node, int others = 2) =>
+        image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node))
         .All(partition => partition.Isr.Count(other => other != node && world[other].IsIn(image)) >= others);
 
     /// <summary>Who comes into the ISR holds what was acknowledged, if the process that is registered still runs.</summary>

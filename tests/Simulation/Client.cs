@@ -99,7 +99,8 @@ public sealed class Client(World world)
         }
 
         var partition = new TopicIdPartition(TopicId, world.Random.Next(world.Shape.Partitions));
-        if (!IsPaused && AnyNode() is { IsUp: true } node && node.ReplicaOf(partition) is { IsLeading: true } leader && leader.HighWatermark.Value > 0)
+        if (!IsPaused && AnyNode() is { IsUp: true } node && node.ReplicaOf(partition) is { IsLeading: true } leader
+            && leader.HighWatermark.Value > 0)
         {
             world.Network.Send(AnyNode().Id, node.Id, new DeleteRecords(partition, new Offset(world.Random.NextInt64(leader.HighWatermark.Value + 1))));
         }

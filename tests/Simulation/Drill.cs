@@ -162,7 +162,8 @@ public sealed class Drill(World world)
 
             AdvanceBy(ProbeIntervalMs - ((world.Now - since) % ProbeIntervalMs));
             var image = world[world.ControllerHint].Image;
-            if (world.Now > since + 5_000 && image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.Isr.Contains(node.Id))))
+            if (world.Now > since + 5_000
+                && image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.Isr.Contains(node.Id))))
             {
                 throw new LawBrokenException($"{Fault}: node {node.Id} is in sync {world.Now - since} ms after its disk became sick");
             }

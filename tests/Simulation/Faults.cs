@@ -321,7 +321,8 @@ public sealed class Faults(World world)
         Isolate(world[world.Voters.Where(id => id != node.Id).MinBy(id => id == world.ControllerHint)]);
         world.At(crashMs, () =>
         {
-            if (!IsActive || !world.Nodes.All(other => other.IsRegistered && !other.IsLeaving && !other.IsDiskSlow && other.Health.RemainingHangMs == 0)
+            if (!IsActive || !world.Nodes.All(other =>
+                other.IsRegistered && !other.IsLeaving && !other.IsDiskSlow && other.Health.RemainingHangMs == 0)
                 || !world.Checks.CanSpare(node.Id, others: 1) || node.Replicas.Values.Any(replica => replica.IsProposing))
             {
                 return;
@@ -339,7 +340,10 @@ public sealed class Faults(World world)
         });
     }
 
-    /// <summary>The sick node stops, and returns with older or damaged files. Often the others crash too, then or when it is back.</summary>
+    /// <summary>
+    /// The sick node stops, and returns with older or damaged files. Often the others crash too, then or when it is
+    /// back.
+    /// </summary>
     private void Injure(SimNode node)
     {
         lacksDisk = true;

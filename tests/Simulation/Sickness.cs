@@ -4,17 +4,33 @@ namespace Simulation;
 
 /// <summary>
 /// The faults of the one sick node of a run: damaged files, lost and misdirected writes, an older directory, hung syncs and a wrong
-/// wall clock. Files are modeled by what recovery makes of their damage.
+/// wall clock. Checkpoints are damaged byte by byte; the other files are modeled by what recovery makes of their damage.
 /// </summary>
 internal sealed class Sickness(World world)
 {
     private const int RetentionMs = 8_000;
 
-    /// <summary>How much too early a record may expire: twice the accepted clock offset, plus the age of the controller's readings.</summary>
+    /// <summary>
+    /// How much too early a record may expire: twice the accepted clock offset, plus the age of the controller's
+    /// readings.
+    /// </summary>
     private const int RetentionSlackMs = 4_000;
 
     private readonly Dictionary<long, (long TimestampMs, long TrueTimeMs)> appended = [];
     private Action? restore;
+
+    private enum DamageKind
+    {
+        /// <summary>Writes were lost or misdirected, or the commit log's last block is damaged. Nothing on the node shows it.</summary>
+        LostWrites,
+        HighWatermarks,
+        LogStarts,
+
+        /// <summary>The epochs are rebuilt from the batches, which drops those without records.</summary>
+        Epochs,
+        Ledger,
+        Journal,
+    }
 
     public SimNode Node => world.Nodes[world.Shape.Seed / 7 % world.Nodes.Length];
 
@@ -38,7 +54,8 @@ internal sealed class Sickness(World world)
 
     public void ShiftClock()
     {
-        Node.Health.SkewMs = world.Chance(0.2) ? 0 : (world.Chance(0.7) ? 1 : -1) * (world.Chance(0.5) ? 700_000_000 : world.Between(500, 20_000));
+        Node.Health.SkewMs =
+            world.Chance(0.2) ? 0 : (world.Chance(0.7) ? 1 : -1) * (world.Chance(0.5) ? 700_000_000 : world.Between(500, 20_000));
         world.Trace($"the wall clock of node {Node.Id} is off by {Node.Health.SkewMs} ms");
     }
 
@@ -58,38 +75,34 @@ internal sealed class Sickness(World world)
     public void DamageFiles()
     {
         Injuries++;
-        var kind = world.Random.Next(5);
-        world.Trace($"node {Node.Id} has damaged files of kind {kind}");
-        foreach (var log in Node.Logs.Values.Where(_ => world.Chance(0.7)))
+        var kind = (DamageKind)world.Random.Next(Enum.GetValues<DamageKind>().Length);
+        world.Trace($"node {Node.Id} has damaged files: {kind}");
+        var logs = Node.Logs.Values.Where(_ => world.Chance(0.7)).ToList();
+        switch (kind)
         {
-            switch (kind)
-            {
-                case 0:
-                    // Writes were lost or misdirected, or the commit log's last block is damaged. Nothing on the node shows it.
-                    log.TruncateTo(new Offset(world.Random.NextInt64(Math.Max(log.Start, log.End - 30), log.End + 1)));
-                    break;
-                case 1:
-                    // The checkpoint fails its checksum.
-                    log.HighWatermark = 0;
-                    break;
-                case 2:
-                    // The epochs are rebuilt from the batches.
-                    log.TruncateTo(new Offset(log.End));
-                    break;
-            }
-        }
-
-        if (kind == 3)
-        {
-            Node.ForgetIncarnations();
-        }
-        else if (kind == 4)
-        {
-            Node.Journal?.Damage();
+            case DamageKind.LostWrites:
+                logs.ForEach(log => log.TruncateTo(new Offset(world.Random.NextInt64(Math.Max(log.Start, log.End - 30), log.End + 1))));
+                break;
+            case DamageKind.HighWatermarks:
+                new SimCheckpoints(world, Node).DamageHighWatermarks();
+                break;
+            case DamageKind.LogStarts:
+                new SimCheckpoints(world, Node).DamageLogStarts();
+                break;
+            case DamageKind.Epochs:
+                logs.ForEach(static log => log.TruncateTo(new Offset(log.End)));
+                break;
+            case DamageKind.Ledger:
+                Node.ForgetIncarnations();
+                break;
+            case DamageKind.Journal:
+                Node.Journal?.Damage();
+                break;
         }
     }
 
-    public void OnAppended(SimNode leader, long recordId) => appended[recordId] = (leader.Health.NextTimestampMs(), leader.Health.TrueTimeMs);
+    public void OnAppended(SimNode leader, long recordId) =>
+        appended[recordId] = (leader.Health.NextTimestampMs(), leader.Health.TrueTimeMs);
 
     /// <summary>Deletes the records that have expired by the node's clock, and checks that they really have.</summary>
     public void ApplyRetention(SimNode node, SimReplica replica)
@@ -100,7 +113,8 @@ internal sealed class Sickness(World world)
         {
             if (node.Health.TrueTimeMs - appended[log[start].Id].TrueTimeMs is < RetentionMs - RetentionSlackMs and var ageMs)
             {
-                throw new LawBrokenException($"{replica.Partition.Partition}@{node.Id}: retention deletes offset {start} after only {ageMs} ms");
+                throw new LawBrokenException(
+                    $"{replica.Partition.Partition}@{node.Id}: retention deletes offset {start} after only {ageMs} ms");
             }
         }
 

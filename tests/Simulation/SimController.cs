@@ -128,7 +128,8 @@ public sealed class SimController
         }
 
         var decision = core.Decide(decided, command, node.Now);
-        if (command is BrokerHeartbeat { WantShutdown: false, Id: var id } && decided.Image.IsActive(id) && decision.After.Health.IsDemoted(id))
+        if (command is BrokerHeartbeat { WantShutdown: false, Id: var id } && decided.Image.IsActive(id)
+            && decision.After.Health.IsDemoted(id))
         {
             world.Checks.OnDemotion(id, decided.Image, decision.After.Image);
         }

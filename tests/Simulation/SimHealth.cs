@@ -40,10 +40,15 @@ internal sealed class SimHealth(World world, SimNode node) : TimeProvider
 
     public bool IsDemoted(NodeId id) => brokers.Any(broker => broker.Node == id && broker.IsDemoted);
 
-    /// <summary>Returns a record's timestamp: the broker's once the cluster has confirmed its clock, and otherwise the producer's.</summary>
-    public long NextTimestampMs() => Clock.Condition == ClockCondition.Unconfirmed ? TrueTimeMs : Clock.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>
+    /// Returns a record's timestamp: the broker's once the cluster has confirmed its clock, and otherwise the
+    /// producer's.
+    /// </summary>
+    public long NextTimestampMs() =>
+        Clock.Condition == ClockCondition.Unconfirmed ? TrueTimeMs : Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public HealthReport CreateReport() => new(RemainingHangMs > 0 ? (int)(world.Now - hang.Since) : node.IsDiskSlow ? 400 : 5, Clock.LocalMs)
+    public HealthReport CreateReport() =>
+        new(RemainingHangMs > 0 ? (int)(world.Now - hang.Since) : node.IsDiskSlow ? 400 : 5, Clock.LocalMs)
     {
         WasDemoted = IsDemoted(node.Id),
     };

@@ -179,5 +179,6 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private (bool IsDone, string Output) Raise(Nodes nodes, string feature, short level) =>
         Run(nodes, "features", "--upgrade", "--feature", $"{feature}={level}");
 
-    private (bool IsDone, string Output) Run(Nodes nodes, params string[] arguments) => CommandLine.Run(program, nodes.Bootstrap, arguments);
+    private (bool IsDone, string Output) Run(Nodes nodes, params string[] arguments) =>
+        CommandLine.Run(program, nodes.Bootstrap, arguments);
 }

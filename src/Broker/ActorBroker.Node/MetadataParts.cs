@@ -151,6 +151,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
 
     /// <summary>Only where there can be tokens.</summary>
     private static ImmutableArray<(Func<ControllerCommand> Command, TimeSpan Interval)> TokenSweeps(NodeStart start) => start.Options.DelegationTokens is { SecretKey: not null } tokens
-        ? [(() => new SweepTokens(start.Clocks.ExpiryNowMs), TimeSpan.FromMilliseconds(Math.Min(tokens.ExpiryCheckIntervalMs, int.MaxValue)))]
+        ? [(() => new SweepTokens(start.Clocks.ExpiryNowMs),
+            TimeSpan.FromMilliseconds(Math.Min(tokens.ExpiryCheckIntervalMs, int.MaxValue)))]
         : [];
 }

@@ -80,7 +80,8 @@ internal sealed class NodeParts
         var health = disks is null ? null : StartHealthReports(start, cluster, disks);
         Metrics.HealthMetrics.Declare(start.Meters, options.Node.Id, cluster, clocks, disks);
         var lifecycle = await start.StartPart(ActorProps.Of(() => new BrokerLifecycleActor(
-            identity, cluster, controller, heartbeats, () => StandingOf(logs), () => !cluster.Connectivity.IsQuorumLost && HasControllers(start))
+            identity, cluster, controller, heartbeats, () => StandingOf(logs),
+            () => !cluster.Connectivity.IsQuorumLost && HasControllers(start))
         {
             ControllerTimeout = controllerTimeout,
             Health = health,

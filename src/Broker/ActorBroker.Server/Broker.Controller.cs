@@ -82,7 +82,8 @@ public sealed partial class Broker
     public string? ProblemOfCluster(string? clusterId) => clusterId is null || clusterId == cluster.ClusterId ? null : $"This is cluster {cluster.ClusterId}, not {clusterId}.";
 
     /// <summary>Waits until this node knows what the controller has decided up to now.</summary>
-    public Task CatchUp() => AskController<VerdictReply>(new SweepTokens(clocks.ExpiryNowMs)); // which it does anyway, and which changes nothing else
+    public Task CatchUp() =>
+        AskController<VerdictReply>(new SweepTokens(clocks.ExpiryNowMs)); // which it does anyway, and which changes nothing else
 
     /// <summary>Waits for an image. Returns false when the timeout expires, or when no controller is left to send it.</summary>
     private async Task<bool> WhenPublished(Func<ClusterImage, bool> condition, TimeSpan wait)

@@ -62,7 +62,8 @@ internal sealed class BrokerHealth
 
     private sealed record Entry(HealthReport? Report, MonotonicTime At, DiskHistory Disk)
     {
-        public BrokerCondition? Describe(NodeId id) =>
-            Report is null ? null : new BrokerCondition(id, Disk.LatencyMs, Disk.Condition, Disk.IsDemoted, Report.ClockOffsetMs, Report.Clock);
+        public BrokerCondition? Describe(NodeId id) => Report is null
+            ? null
+            : new BrokerCondition(id, Disk.LatencyMs, Disk.Condition, Disk.IsDemoted, Report.ClockOffsetMs, Report.Clock);
     }
 }

@@ -9,7 +9,10 @@ internal sealed record DiskHistory
     /// <summary>How long syncs must be slow before a demotion, and how long a peak counts as a peer's latency.</summary>
     private const int WindowMs = 3_000;
 
-    /// <summary>How many times slower than its peers a broker must be. Below that, the load or shared storage is the likelier cause.</summary>
+    /// <summary>
+    /// How many times slower than its peers a broker must be. Below that, the load or shared storage is the likelier
+    /// cause.
+    /// </summary>
     private const int MinFactor = 4;
 
     public int LatencyMs { get; private init; }

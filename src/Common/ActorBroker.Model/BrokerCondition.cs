@@ -20,14 +20,19 @@ internal enum ClockCondition
 
     Confirmed = 1,
 
-    /// <summary>The clock differs from the majority's by more than <c>cluster.health.max-clock-offset</c>. Retention is suspended.</summary>
+    /// <summary>
+    /// The clock differs from the majority's by more than <c>cluster.health.max-clock-offset</c>. Retention is
+    /// suspended.
+    /// </summary>
     Wrong = 2,
 }
 
 /// <summary>The health of one broker, as the active controller knows it from heartbeats.</summary>
 /// <param name="SyncLatencyMs">The current sync latency of its slowest log directory, including a sync that has not returned.</param>
 /// <param name="Disk">The condition of its disks. It is also reported if all brokers are slow and none is demoted.</param>
-/// <param name="IsDemoted">Whether it is kept from leading and from the ISRs. This lasts for some time after the disk has recovered.</param>
+/// <param name="IsDemoted">
+/// Whether it is kept from leading and from the ISRs. This lasts for some time after the disk has recovered.
+/// </param>
 /// <param name="ClockOffsetMs">Its wall clock minus the majority's; 0 while the clock is unconfirmed.</param>
 internal sealed record BrokerCondition(
     NodeId Node, int SyncLatencyMs, DiskCondition Disk, bool IsDemoted, long ClockOffsetMs, ClockCondition Clock);

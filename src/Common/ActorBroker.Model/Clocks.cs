@@ -10,7 +10,10 @@ public sealed record Clocks(TimeProvider Waits, TimeProvider Policy)
     /// <summary>Both are the system's.</summary>
     public static Clocks System { get; } = new(TimeProvider.System, TimeProvider.System);
 
-    /// <summary>Gets whether the age of data may be judged by <see cref="Policy"/>. False while the clock is unconfirmed or wrong.</summary>
+    /// <summary>
+    /// Gets whether the age of data may be judged by <see cref="Policy"/>. False while the clock is unconfirmed or
+    /// wrong.
+    /// </summary>
     internal bool MayExpire => Policy is not ClusterClock { Condition: not ClockCondition.Confirmed };
 
     /// <summary>Gets the time, in milliseconds since 1970, by which data expires. It is 0 unless <see cref="MayExpire"/>.</summary>

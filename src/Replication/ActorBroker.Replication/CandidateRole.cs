@@ -115,7 +115,8 @@ internal abstract class CandidateRole(NodeId self, LeaderSettings settings, Lead
         }
 
         memory.IsLogConfirmed = true;
-        var candidates = State.Replicas.Select(static replica => replica.Node).Where(node => node != self && State.IsCandidate(node)).ToList();
+        var candidates =
+            State.Replicas.Select(static replica => replica.Node).Where(node => node != self && State.IsCandidate(node)).ToList();
         if (candidates.Count > 0 && !logs.Any(log => candidates.Contains(log.Replica.Node)))
         {
             OnUnverified(candidates);
@@ -160,7 +161,8 @@ internal abstract class CandidateRole(NodeId self, LeaderSettings settings, Lead
             return;
         }
 
-        var relation = divergence >= other.LogEndOffset ? LogRelation.Contained : divergence >= end ? LogRelation.Longer : LogRelation.Diverged;
+        var relation =
+            divergence >= other.LogEndOffset ? LogRelation.Contained : divergence >= end ? LogRelation.Longer : LogRelation.Diverged;
         probe.Result = new ComparedLog(
             default, relation, divergence, probe.LatestEpoch, other.LogStartOffset, other.LogEndOffset, other.HighWatermark);
     }

@@ -134,6 +134,7 @@ internal sealed class FollowerPushes(Leadership led, InSyncReplicas inSync, Lead
         var previous = follower.Next <= led.LogStart ? LeaderEpoch.Unknown
             : follower.Next > led.EpochStart ? led.State.LeaderEpoch : led.Epochs.At(follower.Next - 1);
         return new Push(
-            led.KeyOf(follower), follower.Next, end, previous, previous, follower.SentHighWatermark, follower.SentLogStart, bytes, wantsAck);
+            led.KeyOf(follower), follower.Next, end, previous, previous, follower.SentHighWatermark, follower.SentLogStart, bytes,
+            wantsAck);
     }
 }

@@ -5,7 +5,10 @@ namespace ActorBroker.Replication;
 /// <summary>Finds where another replica's log stops being the same as the local one, by leader epochs (KIP-101, KIP-279).</summary>
 internal static class LogDivergence
 {
-    /// <summary>Returns the offset of the divergence, or null if the replica must first report where <paramref name="next"/> ends.</summary>
+    /// <summary>
+    /// Returns the offset of the divergence, or null if the replica must first report where <paramref name="next"/>
+    /// ends.
+    /// </summary>
     public static Offset? Find(IEpochHistory epochs, Offset logStart, Offset logEnd, in FollowerState other, out LeaderEpoch next)
     {
         next = LeaderEpoch.Unknown;

@@ -65,7 +65,8 @@ internal sealed class QuorumClusterNode(NodeId id, DirectoryInfo directory, int 
         repair.CheckFiles();
         logs = LogManager.Open(new LogManagerOptions
         {
-            Directories = [directory.FullName], NodeId = id, ClusterId = "quorum-cluster", ConfigOf = _ => MetadataJournal.Config, FileSystem = Disk,
+            Directories = [directory.FullName], NodeId = id, ClusterId = "quorum-cluster", ConfigOf = _ =>
+                MetadataJournal.Config, FileSystem = Disk,
         });
         journal = repair.Open(logs, TimeProvider.System);
         Cluster = new ClusterState(logs.ClusterId, journal.SnapshotImage);

@@ -124,5 +124,6 @@ public sealed class SickBrokerTests
     }
 
     private HealthSummary Beat(int id, HealthReport report) => controller.Do<BrokerHeartbeatReply>(
-        new BrokerHeartbeat(new NodeId(id), controller.Broker(id).Epoch, controller.Image.Version, false, false, []) { Health = report }).Health!;
+        new BrokerHeartbeat(new NodeId(id), controller.Broker(id).Epoch, controller.Image.Version, false, false, []) { Health = report })
+            .Health!;
 }

@@ -308,7 +308,8 @@ public sealed class DamageSweepTests : IDisposable
         node.Log.LocalRepair.RebuildIndexes();
         Assert.Equal(0, CompareReads(node, ChecksumCheck.Always));
         Assert.All(
-            Enumerable.Range(0, node.View.SegmentCount), index => Assert.True(IndexVerifier.IsIntact(node.View.Content, index, int.MaxValue)));
+            Enumerable.Range(0, node.View.SegmentCount), index =>
+                Assert.True(IndexVerifier.IsIntact(node.View.Content, index, int.MaxValue)));
         if (isComplete)
         {
             CompareLookups(node);

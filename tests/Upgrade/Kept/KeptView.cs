@@ -94,7 +94,10 @@ internal static class KeptView
         return records;
     }
 
-    /// <summary>Committed records in their order; of a compacted topic the last one of each key, whether the cleaner was there or not.</summary>
+    /// <summary>
+    /// Committed records in their order; of a compacted topic the last one of each key, whether the cleaner was there
+    /// or not.
+    /// </summary>
     private static async Task<IEnumerable<string>> RecordsAsync(string bootstrap, string topic, CancellationToken cancellation)
     {
         var records = await ConsumeAllAsync(bootstrap, topic, cancellation);

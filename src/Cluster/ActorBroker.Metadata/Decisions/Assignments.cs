@@ -110,7 +110,8 @@ internal static class Assignments
     {
         ImmutableArray<NodeId> isr = [.. replicas.Where(id => draft.Image.IsActive(id))];
         var modes = draft.Image.Modes;
-        var leader = isr.MinBy(id => (draft.Health.IsDemoted(id), modes.Of(id) != BrokerMode.Normal, !draft.Steadiness.IsSteady(id, draft.Now)));
+        var leader = isr.MinBy(id =>
+            (draft.Health.IsDemoted(id), modes.Of(id) != BrokerMode.Normal, !draft.Steadiness.IsSteady(id, draft.Now)));
         return new(topic, new PartitionImage(index, replicas, isr, leader, new LeaderEpoch(0), new PartitionEpoch(0)));
     }
 }

@@ -115,7 +115,10 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             partitions.MoveToWhereRoomIs(draft, command.Id);
         }
 
-        return new BrokerHeartbeatReply(Verdict.Ok, isCaughtUp, draft.Image.Brokers[command.Id].Fenced, shouldShutdown) { Health = summary };
+        return new BrokerHeartbeatReply(Verdict.Ok, isCaughtUp, draft.Image.Brokers[command.Id].Fenced, shouldShutdown)
+        {
+            Health = summary,
+        };
     }
 
     /// <summary>A controller whose image went through a snapshot of version 0.1.0 does not know any more what the registration said.</summary>

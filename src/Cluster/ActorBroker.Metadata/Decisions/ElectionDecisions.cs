@@ -61,15 +61,16 @@ internal sealed class ElectionDecisions(ControllerOptions options, PartitionRule
         var elected = change.Build();
         draft.Add(elected);
         return elected?.Leader is { } leader && leader != NodeId.None ? Verdict.Ok
-            : isPreferred ? new Verdict(MetadataError.PreferredLeaderNotAvailable, $"The preferred leader {partition.Replicas[0]} of {id} is not in sync, or its disk is full or slow.")
+            : isPreferred ? new Verdict(MetadataError.PreferredLeaderNotAvailable,
+                $"The preferred leader {partition.Replicas[0]} of {id} is not in sync, or its disk is full or slow.")
             : new Verdict(MetadataError.EligibleLeadersNotAvailable, $"No replica of {id} ([{string.Join(',', partition.Replicas)}]) is alive.");
     }
 
     /// <summary>Elects a broker wherever it is the preferred leader and in sync.</summary>
     public void ReturnLeaders(Draft draft, NodeId id)
     {
-        var due = PartitionRules.Where(
-            draft.Image, partition => partition.Replicas[0] == id && partition.Leader != id && partition.Isr.Contains(id) && !partition.IsReassigning);
+        var due = PartitionRules.Where(draft.Image, partition =>
+            partition.Replicas[0] == id && partition.Leader != id && partition.Isr.Contains(id) && !partition.IsReassigning);
         foreach (var (topic, partition) in due.Take(draft.Steadiness.IsSteady(id, draft.Now) ? options.MaxMovesOfRound : 0))
         {
             TryElect(draft, new TopicPartition(topic.Name, partition.Index), ElectionType.Preferred);

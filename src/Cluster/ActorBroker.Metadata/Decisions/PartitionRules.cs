@@ -117,7 +117,8 @@ internal sealed class PartitionRules(ControllerOptions options)
     public void MoveToWhereRoomIs(Draft draft, NodeId full)
     {
         foreach (var (topic, partition) in Where(draft.Image, partition => partition.Leader == full
-            && partition.Isr.Any(id => id != full && draft.Image.IsActive(id) && draft.Sessions.HasRoom(id) && !draft.Health.IsDemoted(id))))
+            && partition.Isr.Any(id =>
+                id != full && draft.Image.IsActive(id) && draft.Sessions.HasRoom(id) && !draft.Health.IsDemoted(id))))
         {
             var change = Change(draft, topic, partition);
             if (partition.Isr.Length > MinIsrOf(draft.Image, topic.Name))

@@ -28,7 +28,8 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
     }
 
     /// <summary>Where a group is in partitions; null for those that it has not begun.</summary>
-    public async Task<IReadOnlyDictionary<TopicIdPartition, ShareState?>> SummarizeAsync(string groupId, IEnumerable<TopicIdPartition> partitions) =>
+    public async Task<IReadOnlyDictionary<TopicIdPartition, ShareState?>> SummarizeAsync(
+        string groupId, IEnumerable<TopicIdPartition> partitions) =>
         (await ReadSummariesAsync(groupId, partitions).ConfigureAwait(false)).ToDictionary(found => found.Key, found => found.Value.State);
 
     /// <summary>Returns each partition's state, or the error that kept its coordinator from reading it.</summary>

@@ -8,7 +8,8 @@ namespace ActorBroker.Replicas.Hosting;
 internal static class PartitionStates
 {
     public static PartitionState From(ClusterImage image, PartitionImage partition) => new(
-        partition.LeaderEpoch, partition.Epoch, partition.Leader, [.. partition.Replicas.Select(node => InfoOf(image, node))], partition.Isr)
+        partition.LeaderEpoch, partition.Epoch, partition.Leader, [.. partition.Replicas.Select(node => InfoOf(image, node))],
+        partition.Isr)
     {
         Eligible = partition.Elr,
         IsUnclean = partition.LeaderRecoveryState == LeaderRecoveryState.Recovering,

@@ -18,8 +18,8 @@ internal sealed class CandidateShell(ReplicaContext replica)
     protected override void Send(NodeId node, in FetchState request) =>
         replica.Send(node, new FetchStateMessage(replica.WirePartition, request));
 
-    protected override void Send(Withdrawal withdrawal) => replica.Send(
-        new ReplicaWithdrawal(withdrawal.Epoch, new IsrMember(withdrawal.Successor.Node, withdrawal.Successor.BrokerEpoch), withdrawal.LeavesIsr));
+    protected override void Send(Withdrawal withdrawal) => replica.Send(new ReplicaWithdrawal(
+        withdrawal.Epoch, new IsrMember(withdrawal.Successor.Node, withdrawal.Successor.BrokerEpoch), withdrawal.LeavesIsr));
 
     protected override void OnWithdrawn(Withdrawal withdrawal)
     {

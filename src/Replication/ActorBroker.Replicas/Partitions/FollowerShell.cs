@@ -157,9 +157,11 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
     {
         var view = replica.Log.View;
         ReplicaTrace.CommittedLost(replica.Logger, replica.Partition.Id, at, view.HighWatermark);
-        if (!replica.Partition.Config.UncleanLeaderElectionEnable && Offset.Max(at, view.LocalStartOffset) is var from && from < view.HighWatermark)
+        if (!replica.Partition.Config.UncleanLeaderElectionEnable && Offset.Max(at, view.LocalStartOffset) is var from
+            && from < view.HighWatermark)
         {
-            ElectionTrace.Saved(replica.Logger, replica.Partition.Id, from, view.HighWatermark - 1, ReplacedRecords.Save(replica.Log, from));
+            ElectionTrace.Saved(replica.Logger, replica.Partition.Id, from, view.HighWatermark - 1,
+                ReplacedRecords.Save(replica.Log, from));
         }
     }
 

@@ -20,10 +20,12 @@ internal static class ReplacedRecords
         files.CreateDirectory(directory);
         try
         {
-            Offset[] bounds = [from, .. view.SegmentBaseOffsets.Where(start => start > from && start < view.HighWatermark), view.HighWatermark];
+            Offset[] bounds =
+                [from, .. view.SegmentBaseOffsets.Where(start => start > from && start < view.HighWatermark), view.HighWatermark];
             foreach (var (start, end) in bounds.Zip(bounds.Skip(1)))
             {
-                using var file = files.Open(Path.Combine(directory, LogFileNames.Segment(start, LogFileNames.LogSuffix)), FileOpenMode.CreateEmpty);
+                using var file =
+                    files.Open(Path.Combine(directory, LogFileNames.Segment(start, LogFileNames.LogSuffix)), FileOpenMode.CreateEmpty);
                 Copy(view, start, end, file);
                 file.Sync();
             }
@@ -48,7 +50,8 @@ internal static class ReplacedRecords
             var bytes = read.Slice.ToArray();
             read.Slice.Release();
             var length = 0;
-            while (BatchHeader.TryRead(bytes.AsSpan(length), out var header) && header.Size <= bytes.Length - length && header.NextOffset > next)
+            while (BatchHeader.TryRead(bytes.AsSpan(length), out var header) && header.Size <= bytes.Length - length
+                && header.NextOffset > next)
             {
                 (next, length) = (header.NextOffset, length + header.Size);
             }

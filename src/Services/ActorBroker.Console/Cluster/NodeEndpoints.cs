@@ -64,7 +64,8 @@ internal static class NodeEndpoints
         var leaders = topics.SelectMany(static topic => topic.Partitions).CountBy(static partition => partition.Leader).ToDictionary();
         var replicas = topics.SelectMany(static topic => topic.Partitions).SelectMany(static partition => partition.Replicas).CountBy(static node => node).ToDictionary();
         return [.. services.Node.Nodes.Where(node => only is null || node.Id == only)
-            .Select(node => Of(node, answers.GetValueOrDefault(node.Id), leaders.GetValueOrDefault(node.Id), replicas.GetValueOrDefault(node.Id), disks))
+            .Select(node => Of(node, answers.GetValueOrDefault(node.Id), leaders.GetValueOrDefault(node.Id),
+            replicas.GetValueOrDefault(node.Id), disks))
             .Select(node => node with { Health = conditions.GetValueOrDefault(node.Id) })];
     }
 

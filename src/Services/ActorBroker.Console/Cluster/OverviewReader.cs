@@ -126,7 +126,8 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
 
     private static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
-    private static OverviewProblem Of(Finding finding) => new(LevelOf(finding), $"{Capital(finding.What)}.", $"{finding.Advice}.", finding switch
+    private static OverviewProblem Of(Finding finding) =>
+        new(LevelOf(finding), $"{Capital(finding.What)}.", $"{finding.Advice}.", finding switch
     {
         { Topic: { } topic } => $"/topics/{Uri.EscapeDataString(topic)}",
         { Broker: { } broker } => LinkToNode(broker),

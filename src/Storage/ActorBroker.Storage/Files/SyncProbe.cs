@@ -25,7 +25,10 @@ internal sealed class SyncProbe(DirectoryState directory, TimeProvider time, Tim
     private long startedAt = NotRunning;
     private long settledTicks;
 
-    /// <summary>Gets the shorter of the last two probes, which hides a single outlier, or the running probe's age if that is longer.</summary>
+    /// <summary>
+    /// Gets the shorter of the last two probes, which hides a single outlier, or the running probe's age if that is
+    /// longer.
+    /// </summary>
     public TimeSpan Latency
     {
         get

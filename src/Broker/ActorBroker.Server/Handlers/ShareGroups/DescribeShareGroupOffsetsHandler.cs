@@ -70,7 +70,8 @@ public sealed class DescribeShareGroupOffsetsHandler(Broker broker, GroupCoordin
         };
     }
 
-    private async Task<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> ToPartitionAsync(string topic, TopicIdPartition partition, ShareStateReply? summary, ErrorCode refusal)
+    private async Task<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> ToPartitionAsync(string topic,
+        TopicIdPartition partition, ShareStateReply? summary, ErrorCode refusal)
     {
         // Without an error, an unknown start offset would mean that the group has not consumed the partition.
         var state = summary?.State;
