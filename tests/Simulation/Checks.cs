@@ -166,6 +166,20 @@ public sealed class Checks(World world)
         }
     }
 
+    /// <summary>An in-sync follower that would lead without comparing logs holds every acknowledged record.</summary>
+    public void OnConfirmed(SimReplica replica, NodeId node)
+    {
+        var id = replica.Partition;
+        if (!world.Client.IsPaused && IsNewest(id, replica.LeaderEpoch)
+            && image.FindTopic(id.TopicId)!.Partitions[id.Partition].Isr.Contains(node))
+        {
+            var end = acknowledgedEnds.GetValueOrDefault(id);
+            Demand(
+                replica.Log.End >= end,
+                () => $"{id.Partition}@{node} is confirmed at {replica.Log.End}, but {end} records were acknowledged");
+        }
+    }
+
     /// <summary>Writes do not wait while an in-sync replica copies records that it has lost.</summary>
     public void OnAligned(TopicIdPartition partition, LeaderCore leader, NodeId follower) => Demand(
         world.Faults.HasBegun || leader.Proposal is not null || !leader.Isr.Contains(follower)

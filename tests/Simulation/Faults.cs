@@ -1,5 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Replication;
 
 namespace Simulation;
 
@@ -223,6 +224,16 @@ public sealed class Faults(World world)
                 Kill(leader);
             }
         });
+    }
+
+    /// <summary>Sometimes a successor crashes, and is fenced before the controller receives the withdrawal that names it.</summary>
+    public void OnWithdrawal(SimNode sender, ReplicaInfo successor)
+    {
+        if (IsActive && world.Chance(0.1))
+        {
+            sender.AskController(new FenceBroker(successor.Node, successor.BrokerEpoch, "it has crashed"), static _ => { });
+            world.At(0, () => Kill(world[successor.Node]));
+        }
     }
 
     /// <summary>Sometimes a node loses all that it leads about when it writes what one of its coordinators has decided.</summary>

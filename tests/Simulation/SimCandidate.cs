@@ -30,6 +30,7 @@ internal sealed class SimCandidate(World world, SimNode node, SimReplica replica
     {
         world.Sickness.Withdrawals++;
         world.Trace($"replica {replica.Partition.Partition}@{node.Id} ends at {replica.Log.End} and withdraws: {withdrawal}");
+        world.Faults.OnWithdrawal(node, withdrawal.Successor);
     }
 
     protected override void OnUnverified(IReadOnlyList<NodeId> missing) =>

@@ -55,7 +55,11 @@ public sealed class SimFollower(World world, SimNode node, SimReplica replica) :
     protected override void CarryOut()
     {
         base.CarryOut();
-        replica.Memory.IsLogConfirmed |= Core.HasCaughtUp;
+        if (Core.HasCaughtUp && !replica.Memory.IsLogConfirmed)
+        {
+            replica.Memory.IsLogConfirmed = true;
+            world.Checks.OnConfirmed(replica, node.Id);
+        }
     }
 
     protected override void Send(in PushAck ack) => replica.Send(ack.Stream.Leader, ack, ack.Stream);
