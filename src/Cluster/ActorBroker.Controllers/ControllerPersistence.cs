@@ -38,9 +38,9 @@ public sealed class ControllerPersistence : IExtension
             replay-filter.mode = off
           }
           writer-dispatcher {
-            type = PinnedDispatcher
+            type = Dispatcher
+            executor = "ActorBroker.Controllers.JournalWriterExecutor, ActorBroker.Controllers"
             throughput = 100
-            shutdown-timeout = 0s
           }
           known-image {
             class = "ActorBroker.Controllers.KnownImageStore, ActorBroker.Controllers"
