@@ -13,6 +13,9 @@ internal interface IServiceNode
 
     string ClusterId { get; }
 
+    /// <summary>Gets the clock of the node's services.</summary>
+    TimeProvider Time { get; }
+
     /// <summary>Gets whether the node serves clients, and a description of its state.</summary>
     (bool IsReady, string Text) Health { get; }
 

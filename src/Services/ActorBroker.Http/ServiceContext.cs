@@ -22,6 +22,9 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
     /// <inheritdoc cref="IServiceNode.LiveBrokers"/>
     public IReadOnlyList<int> LiveBrokers => node.LiveBrokers;
 
+    /// <inheritdoc cref="IServiceNode.Time"/>
+    public TimeProvider Time => node.Time;
+
     public ILoggerFactory Loggers => loggers;
 
     public IServiceDirectory Services => services;

@@ -15,6 +15,8 @@ internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find)
 
     public string ClusterId => find()?.ClusterId ?? "";
 
+    public TimeProvider Time => TimeProvider.System;
+
     public (bool IsReady, string Text) Health => HealthOf(find());
 
     public IReadOnlyList<int> LiveBrokers => find()?.Image is { } image

@@ -36,9 +36,10 @@ public sealed class RoomReferencesTests
         ["Streams"] = ["Client", "Model", "Records", "Protocol"],
         ["Streams.RocksDb"] = ["Streams", "Records"],
         ["Streams.Hosting"] = ["Streams", "Client", "Model"],
-        ["Http"] = ["Schemas", "Client", "Model", "Protocol"],
-        ["Rest"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
-        ["SchemaRegistry"] = ["Http", "Schemas", "Client", "Model", "Records", "Protocol"],
+        ["Services.Runtime"] = ["Client", "Model", "Records", "Protocol"],
+        ["Http"] = ["Services.Runtime", "Schemas", "Client", "Model", "Protocol"],
+        ["Rest"] = ["Services.Runtime", "Http", "Schemas", "Client", "Model", "Records", "Protocol"],
+        ["SchemaRegistry"] = ["Services.Runtime", "Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["Connect.Abstractions"] = [],
         ["Connect.Data"] = ["Connect.Abstractions", "Model"],
         ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Records"],
@@ -50,7 +51,7 @@ public sealed class RoomReferencesTests
         ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connect"] =
         [
-            "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
+            "Services.Runtime", "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
             "Http", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
         ["Sql.Language"] = ["Connect.Abstractions", "Connect.Data"],
@@ -61,12 +62,12 @@ public sealed class RoomReferencesTests
         ],
         ["Sql"] =
         [
-            "Sql.Language", "Sql.Engine", "Http", "Connect", "Connect.Abstractions", "Connect.Data", "Connect.Serdes",
+            "Services.Runtime", "Sql.Language", "Sql.Engine", "Http", "Connect", "Connect.Abstractions", "Connect.Data", "Connect.Serdes",
             "Streams", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
-        ["Services"] = ["Sql",
+        ["Services"] = ["Services.Runtime", "Sql",
             "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
-        ["Console"] = ["Http", "Balancing", "Metadata", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
+        ["Console"] = ["Services.Runtime", "Http", "Balancing", "Metadata", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Client", "Model", "Protocol"],
         ["Balancing"] = ["Client", "Metadata", "Model", "Protocol"],
         ["Configuration"] = ["Hocon", "Model"],

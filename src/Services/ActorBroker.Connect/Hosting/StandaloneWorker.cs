@@ -25,6 +25,8 @@ internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILogger
 
     public string ClusterId { get; private set; } = "";
 
+    public TimeProvider Time => TimeProvider.System;
+
     public (bool IsReady, string Text) Health => (true, "the worker is ready");
 
     public IReadOnlyList<int> LiveBrokers => [];

@@ -13,6 +13,8 @@ internal sealed class ExternalNode(ConsoleOptions options, IConsoleNode node) : 
 
     public string ClusterId => node.ClusterId;
 
+    public TimeProvider Time => TimeProvider.System;
+
     public (bool IsReady, string Text) Health => node.Health;
 
     public IReadOnlyList<int> LiveBrokers => [.. node.Nodes.Where(static known => known.IsAlive).Select(static known => known.Id)];
