@@ -14,7 +14,7 @@ from .clusters import LOAD_TOPIC, ComparedCluster
 from .producing import LIGHT_RATE
 from .results import Figures
 
-READS = runpy.run_path(str(Path(__file__).parents[1] / "reads-beside-kafka"))["MEASURES"]
+READS = runpy.run_path(str(Path(__file__).parents[1] / "broker" / "reads-beside-kafka"))["MEASURES"]
 BACKLOG_TOPIC = "backlog"
 
 

@@ -1,4 +1,4 @@
-# Alerting rules. tests/Metrics/cases.py has a firing and a non-firing case for each rule.
+# Alerting rules. tests/Suites/Metrics/cases.py has a firing and a non-firing case for each rule.
 groups:
   - name: actorbroker
     rules:

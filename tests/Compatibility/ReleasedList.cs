@@ -34,7 +34,7 @@ internal sealed class ReleasedList(string name)
     }
 
     /// <summary>Returns the list as of its first commit and of each release, so that deleting a line hides nothing.</summary>
-    private IEnumerable<string> ReadHistory() => File.ReadLines(Path.Combine(Checkout.Root, "tests/Upgrade/versions"))
+    private IEnumerable<string> ReadHistory() => File.ReadLines(Path.Combine(Checkout.Root, "tests/Suites/Upgrade/versions"))
         .Where(static line => !line.StartsWith('#')).Select(static line => line.Split(' ')[1])
         .Concat(Git("log", "--diff-filter=A", "--format=%H", "--", relativePath))
         .SelectMany(commit => Git("show", $"{commit}:{relativePath}"));

@@ -8,6 +8,15 @@ from typing import TypedDict
 LOCAL_CLUSTER = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "deploy", "local-cluster"))
 
 
+def is_running(pid: int) -> bool:
+    """A process whose first thread is a zombie may still have other threads, and its files, for a moment."""
+    try:
+        with open(f"/proc/{pid}/stat") as stat:
+            return stat.read().rsplit(")", 1)[1].split()[0] != "Z" or len(os.listdir(f"/proc/{pid}/task")) > 1
+    except OSError:
+        return False
+
+
 class NodeProcess(TypedDict):
     id: int
     pid: int
@@ -39,9 +48,11 @@ class Launcher:
 
     def start(self) -> None:
         """Spawns the nodes, without waiting until they serve clients."""
-        settings = [f"{key}={value}" for key, value in self.settings.items()] if isinstance(self.settings, Mapping) else self.settings
-        sets = [word for setting in settings for word in ("--set", setting)]
-        self._spawn("start", "--nodes", str(self.nodes), "--port", str(self.port), *sets)
+        self._spawn("start", "--nodes", str(self.nodes), "--port", str(self.port), *self._sets())
+
+    def add(self, node: int, config: str) -> None:
+        """Spawns one node on this launcher's port, with only its settings and the configuration file."""
+        self._spawn("add", "--node", str(node), "--port", str(self.port), "--config", config, *self._sets())
 
     def restart(self, node: int = 1) -> None:
         self._spawn("restart", "--node", str(node))
@@ -52,6 +63,10 @@ class Launcher:
     def stop(self) -> None:
         """Stops all nodes and keeps their data."""
         self._run("stop")
+
+    def _sets(self) -> list[str]:
+        settings = [f"{key}={value}" for key, value in self.settings.items()] if isinstance(self.settings, Mapping) else self.settings
+        return [word for setting in settings for word in ("--set", setting)]
 
     def _spawn(self, verb: str, *arguments: str) -> None:
         self.processes = json.loads(self._run(verb, *arguments).splitlines()[-1])["nodes"]

@@ -44,7 +44,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>Returns the path of one of PostgreSQL's programs, such as <c>pgbench</c>.</summary>
     public static string Tool(string name) => Directory.Exists(Installations)
         ? Path.Combine(Directory.GetDirectories(Installations).Max()!, "bin", name)
-        : throw new InvalidOperationException("PostgreSQL is not installed. Run tests/Connectors/run, which installs it.");
+        : throw new InvalidOperationException("PostgreSQL is not installed. Run tests/Suites/Connectors/run, which installs it.");
 
     /// <summary>Returns a connection string for Npgsql.</summary>
     public string ConnectionString(string database) => $"Host=127.0.0.1;Port={Port};Username={User};Database={database};Pooling=false";

@@ -3,7 +3,7 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace ActorBroker.AspireHosting.Tests;
 
-/// <summary>What an application host makes of a cluster of containers. tests/Packages runs one where there is Docker.</summary>
+/// <summary>What an application host makes of a cluster of containers. tests/Suites/Packages runs one where there is Docker.</summary>
 public sealed class ActorBrokerContainerTests
 {
     private readonly IDistributedApplicationBuilder application = DistributedApplication.CreateBuilder();

@@ -6,7 +6,7 @@ using static ActorBroker.AspireHosting.Tests.Resources;
 
 namespace ActorBroker.AspireHosting.Tests;
 
-/// <summary>What an application host makes of a cluster. tests/Packages runs one.</summary>
+/// <summary>What an application host makes of a cluster. tests/Suites/Packages runs one.</summary>
 public sealed class ActorBrokerResourceTests : IDisposable
 {
     private readonly DirectoryInfo scratch = Directory.CreateTempSubdirectory("aspire");

@@ -3,7 +3,7 @@ using ActorBroker.Sasl.Gss;
 
 namespace ActorBroker.Sasl.Tests;
 
-/// <summary>The order of a login by Kerberos; with a realm and other people's clients tests/Interop tries it.</summary>
+/// <summary>The order of a login by Kerberos; with a realm and other people's clients tests/Suites/Interop tries it.</summary>
 public sealed class GssapiTests
 {
     private static readonly byte[] Ticket = "ticket of alice@R"u8.ToArray();

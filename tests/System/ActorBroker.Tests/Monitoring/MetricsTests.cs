@@ -78,7 +78,7 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
         // This node runs no connector. ConnectMetricsTests compares that page with a scrape of one that does.
         var connect = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "connect-metrics.md"));
         known.UnionWith(Metric().Matches(connect).Select(static name => name.Value));
-        // It has no cluster link either. tests/Metrics fires the link alerts on a cluster that has one.
+        // It has no cluster link either. tests/Suites/Metrics fires the link alerts on a cluster that has one.
         var mirroring = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "mirroring.md"));
         known.UnionWith(Metric().Matches(mirroring).Select(static name => name.Value));
         // Nor has it a remote store. StoreHealthTests reads those metrics on a node that has one.

@@ -1,0 +1,15 @@
+using StreamsSuite;
+
+switch (args)
+{
+    case ["faults", .. var options]:
+        return await FaultRun.RunAsync(options);
+    case ["fault-instance", var bootstrap, var number, var directory]:
+        await FaultTopology.RunAsync(bootstrap, int.Parse(number), directory);
+        return 0;
+    case ["takeover", var bootstrap, var platform, var directory]:
+        return await new JavaTakeover(bootstrap, platform, directory).RunAsync();
+    default:
+        Console.Error.WriteLine("Start this program with one of the scripts in tests/Suites/Streams.");
+        return 2;
+}

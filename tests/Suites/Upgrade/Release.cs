@@ -1,0 +1,23 @@
+using System.Globalization;
+
+namespace ActorBroker.Upgrade;
+
+/// <summary>A released version: one line of <c>tests/Suites/Upgrade/versions</c>.</summary>
+/// <param name="Level">The <c>metadata.version</c> of its new clusters.</param>
+/// <param name="HasCommitLog">Whether it writes a commit log. Its fixture then has an unreplayed one.</param>
+/// <param name="HasLinks">Whether its new clusters have <c>mirror.version</c> and <c>tiering.version</c> 1. Its fixture then
+/// also has the state of links, tiering, the registry, Connect, SQL and Streams.</param>
+internal sealed record Release(string Name, short Level, bool HasCommitLog, bool HasLinks)
+{
+    public static IReadOnlyList<Release> All { get; } =
+    [
+        .. File.ReadLines("tests/Suites/Upgrade/versions").Where(static line => !line.StartsWith('#')).Select(static line => line.Split(' '))
+            .Select(static words => new Release(
+                words[0], short.Parse(words[2], CultureInfo.InvariantCulture), words.Contains("commit-log"), words.Contains("links"))),
+    ];
+
+    public string Fixture => $"tests/Suites/Upgrade/kept/{Name}.tar.gz";
+
+    public static Release Find(string name) =>
+        All.FirstOrDefault(release => release.Name == name) ?? throw new ArgumentException($"tests/Suites/Upgrade/versions does not list {name}.");
+}
