@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Backups;
 using ActorBroker.Cli.Certificates;
 using ActorBroker.Cli.Cluster;
@@ -65,7 +66,7 @@ internal static class CommandLine
             Complain(context, error.Message);
             return error.ExitCode;
         }
-        catch (Exception error) when (error is KafkaException or IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is KafkaException or BackupException or IOException or UnauthorizedAccessException)
         {
             Complain(context, error.Message);
             return ExitCode.Failed;

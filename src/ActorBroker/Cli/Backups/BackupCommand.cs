@@ -1,6 +1,8 @@
 using System.CommandLine;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Model.Security;
 using ActorBroker.Node.Status;
 using ActorBroker.Protocol;
 using ActorBroker.Storage.Checkpoints;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Options;
 
 namespace ActorBroker.Cli.Backups;

@@ -1,7 +1,9 @@
+using ActorBroker.Backup;
+
 namespace ActorBroker.Cli.Backups;
 
 /// <summary>Reports the progress and warnings of a backup or restore on standard error. Thread-safe.</summary>
-internal sealed class TransferProgress(CommandContext context) : IDisposable
+internal sealed class TransferProgress(CommandContext context) : ITransferProgress, IDisposable
 {
     private readonly Lock gate = new();
     private (string Name, long Total, string Unit) phase = ("", 0, "");
@@ -10,7 +12,6 @@ internal sealed class TransferProgress(CommandContext context) : IDisposable
 
     public List<string> Warnings { get; } = [];
 
-    /// <summary>Starts a phase that processes a few partitions at a time, which bounds memory use.</summary>
     public async Task RunAsync<T>(
         (string Name, long Total, string Unit) next, IEnumerable<T> partitions, Func<T, CancellationToken, ValueTask> process,
         CancellationToken cancellation)

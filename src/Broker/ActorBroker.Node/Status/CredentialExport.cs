@@ -7,8 +7,5 @@ namespace ActorBroker.Node.Status;
 /// <param name="Credentials">Null in the response of an earlier release, which reads the query as a group id.</param>
 internal sealed record CredentialExport(IReadOnlyList<ExportedCredential>? Credentials);
 
-/// <summary>A user's credential for one mechanism. Property names are part of the backup format.</summary>
-internal sealed record ExportedCredential(string Name, ScramMechanism Mechanism, ScramCredential Credential);
-
 [JsonSerializable(typeof(CredentialExport))]
 internal sealed partial class CredentialExportJson : JsonSerializerContext;

@@ -3,6 +3,7 @@ using ActorBroker.Coordination;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Node.Status;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Files;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Cli.Backups;
+using ActorBroker.Backup;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Tests.Cli;

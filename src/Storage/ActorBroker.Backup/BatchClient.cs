@@ -3,7 +3,7 @@ using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>Reads and writes whole record batches, which the consumer and producer do not expose.</summary>
 internal sealed class BatchClient(ClientOptions options) : IDisposable

@@ -4,10 +4,10 @@ using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>Writes the committed records of one partition at consecutive offsets from 0, and translates group offsets.</summary>
-internal sealed class PartitionRestore(BatchClient client, TransferProgress progress, TopicPartition partition, SavedLog log)
+internal sealed class PartitionRestore(BatchClient client, ITransferProgress progress, TopicPartition partition, SavedLog log)
 {
     private readonly Dictionary<long, long> translated = [];
 
@@ -128,13 +128,13 @@ internal sealed class PartitionRestore(BatchClient client, TransferProgress prog
             }
             catch (KafkaException error) when (error.Error is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.DuplicateSequenceNumber)
             {
-                throw new CommandException($"Another restore is writing to {partition}. If it does not finish, run this command again.");
+                throw new BackupException($"Another restore is writing to {partition}. If it does not finish, run this command again.");
             }
 
             progress.Advance(batch.Count);
         }
     }
 
-    private CommandException ForeignRecords() =>
+    private BackupException ForeignRecords() =>
         new($"{partition} has records that do not match this backup. Stop its producers, delete the topic and restore again.");
 }

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.Storage.Files;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>A locked backup directory. Replacing the manifest is the only step that changes what a restore reads.</summary>
 internal sealed class BackupDirectory : IDisposable
@@ -26,7 +26,7 @@ internal sealed class BackupDirectory : IDisposable
         }
         catch (IOException error) when (File.Exists(Path.Combine(root, LockName)))
         {
-            throw new CommandException($"Failed to lock {root}. If another backup or restore is using it, retry later. {error.Message}");
+            throw new BackupException($"Failed to lock {root}. If another backup or restore is using it, retry later. {error.Message}");
         }
     }
 
@@ -38,7 +38,7 @@ internal sealed class BackupDirectory : IDisposable
     {
         if (File.Exists(root))
         {
-            throw new CommandException($"{root} is a file. Set --dir to a directory.");
+            throw new BackupException($"{root} is a file. Set --dir to a directory.");
         }
 
         CreatePrivateDirectory(root);
@@ -46,7 +46,7 @@ internal sealed class BackupDirectory : IDisposable
         if (!names.Contains(ManifestName) && !names.Contains(LockName)
             && names.Exists(static name => name is not ("lost+found" or ['.', ..])))
         {
-            throw new CommandException($"{root} is not empty and does not contain a backup. Choose a new or empty directory.");
+            throw new BackupException($"{root} is not empty and does not contain a backup. Choose a new or empty directory.");
         }
 
         return new BackupDirectory(root, static path => OpenPrivate(path, FileMode.OpenOrCreate));
@@ -55,10 +55,10 @@ internal sealed class BackupDirectory : IDisposable
     /// <summary>Opens a backup without writing to it, so that it can be on read-only storage.</summary>
     public static BackupDirectory OpenForReading(string root) => new(root, static path => File.Exists(path) ? File.OpenRead(path) : null);
 
-    public static CommandException Damaged(string path, string reason) =>
+    public static BackupException Damaged(string path, string reason) =>
         new($"The backup is damaged: {path} {reason}. Replace the file from another copy, or back up to a new directory.");
 
-    public BackupManifest RequireManifest() => Read(ManifestName) ?? throw new CommandException(
+    public BackupManifest RequireManifest() => Read(ManifestName) ?? throw new BackupException(
         $"{Root} has no readable {ManifestName}. Check --dir and its permissions. If the first backup was interrupted, run it again.");
 
     /// <summary>Reads the last completed run and the run that was interrupted after it. Either can be null.</summary>
@@ -140,7 +140,7 @@ internal sealed class BackupDirectory : IDisposable
             using var document = JsonDocument.Parse(File.ReadAllText(path).Replace("\r\n", "\n", StringComparison.Ordinal));
             if (document.RootElement.GetProperty("format").GetInt32() is not Format and var format)
             {
-                throw new CommandException($"{path} has format {format}, but this release reads format {Format}. Use a newer release.");
+                throw new BackupException($"{path} has format {format}, but this release reads format {Format}. Use a newer release.");
             }
 
             var body = document.RootElement.GetProperty("backup");

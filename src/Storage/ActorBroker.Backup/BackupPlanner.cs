@@ -3,10 +3,10 @@ using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>Captures settings and offsets at the start of a backup, and decides which earlier files are still valid.</summary>
-internal sealed class BackupPlanner(BatchClient client, TransferProgress progress, BackupManifest? completed, BackupManifest? interrupted)
+internal sealed class BackupPlanner(BatchClient client, ITransferProgress progress, BackupManifest? completed, BackupManifest? interrupted)
 {
     private static readonly string[] InheritedSettings =
     [

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using ActorBroker.Records;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>Reads the committed records of one partition from a backup, one batch at a time.</summary>
 /// <param name="startOffset">Records below this offset are skipped.</param>
@@ -26,7 +26,7 @@ internal sealed class SavedLog(BackupDirectory directory, SavedPartition saved, 
 
     /// <summary>Checks all checksums, decodes all records and finds the outcome of each transaction.</summary>
     public static Task VerifyAsync(
-        IReadOnlyList<SavedLog> logs, TransferProgress progress, CancellationToken cancellation) => progress.RunAsync(
+        IReadOnlyList<SavedLog> logs, ITransferProgress progress, CancellationToken cancellation) => progress.RunAsync(
         ("Verifying", logs.SelectMany(static log => log.Files).Sum(static file => file.Bytes), "bytes"), logs,
         (log, token) =>
         {
@@ -69,7 +69,7 @@ internal sealed class SavedLog(BackupDirectory directory, SavedPartition saved, 
         }
     }
 
-    private void Verify(TransferProgress progress, CancellationToken cancellation)
+    private void Verify(ITransferProgress progress, CancellationToken cancellation)
     {
         var pending = new Dictionary<long, long>();
         var count = 0L;
@@ -184,7 +184,7 @@ internal sealed class SavedLog(BackupDirectory directory, SavedPartition saved, 
         }
     }
 
-    private CommandException Damaged(SavedFile file, string reason) => BackupDirectory.Damaged(directory.PathOf(file.Id), reason);
+    private BackupException Damaged(SavedFile file, string reason) => BackupDirectory.Damaged(directory.PathOf(file.Id), reason);
 }
 
 /// <summary>A batch in a backup. <paramref name="Transaction"/> is the first offset of the transaction it belongs to or ends.</summary>

@@ -1,10 +1,10 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>One full or incremental backup into a directory.</summary>
-internal sealed class BackupRun(BatchClient client, BackupDirectory directory, TransferProgress progress)
+internal sealed class BackupRun(BatchClient client, BackupDirectory directory, ITransferProgress progress)
 {
     private const int CheckpointIntervalMs = 5000;
 
@@ -20,7 +20,7 @@ internal sealed class BackupRun(BatchClient client, BackupDirectory directory, T
         (Previous, var interrupted) = directory.ReadRuns();
         if ((Previous ?? interrupted) is { } earlier && earlier.ClusterId != clusterId)
         {
-            throw new CommandException(
+            throw new BackupException(
                 $"{directory.Root} is a backup of cluster {earlier.ClusterId}, not {clusterId}. Choose a new directory.");
         }
 
@@ -43,7 +43,7 @@ internal sealed class BackupRun(BatchClient client, BackupDirectory directory, T
             .ToDictionary(static one => one.Name, static one => one.TopicId);
         if (topics.FirstOrDefault(topic => ids.GetValueOrDefault(topic.Name, topic.TopicId) != topic.TopicId) is { } recreated)
         {
-            throw new CommandException($"Topic {recreated.Name} was recreated during the backup. Run the backup again.");
+            throw new BackupException($"Topic {recreated.Name} was recreated during the backup. Run the backup again.");
         }
 
         return manifest with

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Client;
-using ActorBroker.Node.Status;
+using ActorBroker.Model.Security;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>The contents of a backup. Property names are part of the format in docs/formats/backup.md.</summary>
 /// <param name="Run">The number of completed runs, including the run that wrote this manifest.</param>

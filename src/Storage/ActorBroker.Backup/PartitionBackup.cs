@@ -4,11 +4,11 @@ using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>Copies the new batches of one partition to files, unchanged.</summary>
 internal sealed class PartitionBackup(
-    BatchClient client, BackupDirectory directory, TransferProgress progress, SavedTopic topic, int index, long end)
+    BatchClient client, BackupDirectory directory, ITransferProgress progress, SavedTopic topic, int index, long end)
 {
     private const long MaxFileBytes = 128 * 1024 * 1024;
 
@@ -109,7 +109,7 @@ internal sealed class PartitionBackup(
         }
 
         progress.Advance(position - from);
-        return position > from ? fetched[..length] : throw new CommandException(
+        return position > from ? fetched[..length] : throw new BackupException(
             $"The batch at offset {from} of {partition} is corrupt on its leader. Repair the replica, or skip the topic with --exclude.");
     }
 
@@ -118,7 +118,7 @@ internal sealed class PartitionBackup(
         var start = (await client.OffsetsAsync([partition], OffsetSpec.Earliest, cancellation))[partition];
         if (start <= position)
         {
-            throw new CommandException($"{partition} was truncated during the backup. Run the backup again.");
+            throw new BackupException($"{partition} was truncated during the backup. Run the backup again.");
         }
 
         progress.Warn(Missed(partition, position, start));

@@ -1,13 +1,12 @@
 using ActorBroker.Client;
 using ActorBroker.Model.Security;
-using ActorBroker.Node.Status;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>The steps of a restore. All of them can be repeated until the topics get their final settings.</summary>
-internal sealed class RestoreRun(BatchClient client, TransferProgress progress, IReadOnlyList<TopicRestore> topics, bool includeGroups)
+internal sealed class RestoreRun(BatchClient client, ITransferProgress progress, IReadOnlyList<TopicRestore> topics, bool includeGroups)
 {
     private readonly List<(TopicRestore Topic, PartitionRestore Partition)> partitions =
         [.. topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic, partition)))];
@@ -29,12 +28,12 @@ internal sealed class RestoreRun(BatchClient client, TransferProgress progress, 
             var isShare = group.Type.Equals("share", StringComparison.OrdinalIgnoreCase);
             if (Groups.Contains((group.GroupId, !isShare)))
             {
-                throw new CommandException($"Group {group.GroupId} already exists as a {group.Type} group. Delete it, or use --no-groups.");
+                throw new BackupException($"Group {group.GroupId} already exists as a {group.Type} group. Delete it, or use --no-groups.");
             }
 
             if (Groups.Contains((group.GroupId, isShare)) && group.State is not ("Empty" or GroupDescription.Dead))
             {
-                throw new CommandException($"Group {group.GroupId} has active members. Stop them, or use --no-groups.");
+                throw new BackupException($"Group {group.GroupId} has active members. Stop them, or use --no-groups.");
             }
         }
 
@@ -67,7 +66,7 @@ internal sealed class RestoreRun(BatchClient client, TransferProgress progress, 
         }
         catch (Exception error) when (error is KafkaException or IOException or OperationCanceledException)
         {
-            throw new CommandException($"{error.Message.TrimEnd('.', ' ')}. The restore is incomplete. Run the same command to resume it.");
+            throw new BackupException($"{error.Message.TrimEnd('.', ' ')}. The restore is incomplete. Run the same command to resume it.");
         }
 
         // ACLs come last, because they can revoke the permissions that the other steps need.
@@ -100,7 +99,7 @@ internal sealed class RestoreRun(BatchClient client, TransferProgress progress, 
         }
         catch (KafkaException error) when (error.Error == ErrorCode.SecurityDisabled)
         {
-            throw new CommandException("The backup has ACLs, but the cluster has no authorizer. Enable the authorizer, or use --no-acls.");
+            throw new BackupException("The backup has ACLs, but the cluster has no authorizer. Enable the authorizer, or use --no-acls.");
         }
     }
 
@@ -146,7 +145,7 @@ internal sealed class RestoreRun(BatchClient client, TransferProgress progress, 
                 static response => response.Results.Select(static result => result.ErrorCode), cancellation);
             if (response.Results[0].ErrorCode == ErrorCode.UnsupportedSaslMechanism)
             {
-                throw new CommandException("The cluster cannot import password hashes. Upgrade it, or resume the restore with --no-users.");
+                throw new BackupException("The cluster cannot import password hashes. Upgrade it, or resume the restore with --no-users.");
             }
 
             KafkaException.ThrowIf(

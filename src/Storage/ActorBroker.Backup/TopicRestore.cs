@@ -5,13 +5,13 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
 
-namespace ActorBroker.Cli.Backups;
+namespace ActorBroker.Backup;
 
 /// <summary>
 /// Manages a target topic. While it loads, temporary settings make it accept and retain every record. They also mark the
 /// restore as unfinished, so that any machine can resume it without writing to the backup.
 /// </summary>
-internal sealed class TopicRestore(BatchClient client, TransferProgress progress, SavedTopic saved, string name, IEnumerable<SavedLog> logs)
+internal sealed class TopicRestore(BatchClient client, ITransferProgress progress, SavedTopic saved, string name, IEnumerable<SavedLog> logs)
 {
     private const int MaxBatchBytes = 512 * 1024;
 
@@ -40,7 +40,7 @@ internal sealed class TopicRestore(BatchClient client, TransferProgress progress
         var found = (await client.Admin.DescribeTopicsAsync([name], cancellation))[0];
         if (found.Error == ErrorCode.InvalidTopicException)
         {
-            throw new CommandException($"'{name}' is not a valid topic name. Use up to 249 ASCII letters, digits, '.', '_' and '-'.");
+            throw new BackupException($"'{name}' is not a valid topic name. Use up to 249 ASCII letters, digits, '.', '_' and '-'.");
         }
 
         var defaults = found.Error == ErrorCode.UnknownTopicOrPartition
@@ -182,7 +182,7 @@ internal sealed class TopicRestore(BatchClient client, TransferProgress progress
         KafkaException.ThrowIf(topic.Error, $"Failed to describe topic {name}.");
         if (topic.Partitions.Count != Partitions.Count)
         {
-            throw new CommandException(
+            throw new BackupException(
                 $"Topic {name} exists with a partition count of {topic.Partitions.Count}, not {Partitions.Count}. {advice}");
         }
 
@@ -198,7 +198,7 @@ internal sealed class TopicRestore(BatchClient client, TransferProgress progress
         var ends = await client.OffsetsAsync(Partitions.Select(static one => one.Partition), OffsetSpec.Latest, cancellation);
         if (producerId is null && ends.Values.Any(static end => end > 0))
         {
-            throw new CommandException($"Topic {name} already exists and has been written to. {advice}");
+            throw new BackupException($"Topic {name} already exists and has been written to. {advice}");
         }
 
         foreach (var partition in Partitions)
