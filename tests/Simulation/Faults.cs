@@ -321,15 +321,18 @@ public sealed class Faults(World world)
         && world.Nodes.Any(other => other.Controller is { HasAllVoters: true });
 
     /// <summary>
-    /// Records and metadata are committed while one voter is cut off. Then all nodes crash, and the sick one loses all of that. They
-    /// return within the quorum's grace period, because only one node has that metadata.
+    /// Records and metadata are committed while one voter is cut off. Then all nodes crash, and the sick one loses that metadata.
+    /// After a restored snapshot, which it cannot notice, all return within the quorum's grace period. After damage to the journal,
+    /// the voters that have the metadata return later than that.
     /// </summary>
     private void RollBackVoter(SimNode node)
     {
         var (restoreJournal, crashMs) = (node.Journal.TakeSnapshot(), world.Between(2_000, 4_000));
         (lacksDisk, calmUntil) = (true, world.Now + crashMs + 5_000);
         world.Sickness.TakeSnapshot();
-        Isolate(world[world.Voters.Where(id => id != node.Id).MinBy(id => id == world.ControllerHint)]);
+        var (lagging, sharedBatches) =
+            (world[world.Voters.Where(id => id != node.Id).MinBy(id => id == world.ControllerHint)], node.Journal.Written.Count);
+        Isolate(lagging);
         world.At(crashMs, () =>
         {
             if (!IsActive || !world.Nodes.All(other =>
@@ -340,10 +343,18 @@ public sealed class Faults(World world)
             }
 
             world.Network.Heal();
+            var isDamaged = world.Chance(0.4);
             foreach (var other in world.Nodes)
             {
                 other.Kill(other.Syncs);
-                world.At(world.Between(1_000, 1_900), other.Start);
+                var isLate = isDamaged && other != node && other != lagging;
+                world.At(isLate ? world.Between(4_000, 4_900) : world.Between(1_000, 1_900), other.Start);
+            }
+
+            if (isDamaged)
+            {
+                node.Journal.LoseBatchesFrom(sharedBatches);
+                return;
             }
 
             world.Sickness.Restore();

@@ -65,7 +65,7 @@ public sealed class SimJournal(World world, SimNode node)
         {
             case 0 or 1 when at < written.Count:
                 // A flipped bit, a zeroed range, or a lost or misdirected write: the valid batches end there.
-                written.RemoveRange(at, written.Count - at);
+                LoseBatchesFrom(at);
                 break;
             case 2 when written.Count > 0:
                 // The last write of the promise is lost.
@@ -78,6 +78,14 @@ public sealed class SimJournal(World world, SimNode node)
         }
 
         flushed = Math.Min(flushed, written.Count);
+    }
+
+    /// <summary>Damages a batch of a node that is down, so that its valid batches end there.</summary>
+    public void LoseBatchesFrom(int index)
+    {
+        index = Math.Min(index, written.Count);
+        written.RemoveRange(index, written.Count - index);
+        flushed = Math.Min(flushed, index);
     }
 
     /// <summary>Copies what is on disk. The returned action restores that copy while the node is down, which it cannot notice.</summary>
