@@ -25,7 +25,12 @@ foreach (var release in Release.All)
 
 if (options.Text("earlier", "") is { Length: > 0 } earlier)
 {
-    await suite.RollAsync(Release.Find(options.Text("from", "")), earlier, options.Text("config", ""));
+    var (from, config) = (Release.Find(options.Text("from", "")), options.Text("config", ""));
+    await suite.RollAsync(from, earlier, config);
+    if (from.HasLinks)
+    {
+        await ServiceRoll.RunAsync(program, earlier, config, work, report);
+    }
 }
 
 report.Close();

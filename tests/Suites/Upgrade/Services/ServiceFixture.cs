@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Net.NetworkInformation;
-using ActorBroker.Client;
 using ActorBroker.Harness;
 using ActorBroker.Upgrade.Kept;
 
@@ -14,8 +12,6 @@ internal sealed class ServiceFixture : IDisposable
 
     /// <summary>The stored link names this port, so it cannot vary. It is below the range of <see cref="FreePorts"/>.</summary>
     private const int SourcePort = 9792;
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly string program;
     private readonly Nodes nodes;
@@ -49,7 +45,7 @@ internal sealed class ServiceFixture : IDisposable
         {
             await service.CreateAsync();
             await service.WriteAsync(1);
-            if (await FindDifferenceAsync(service, service.Expect(1)) is { } difference)
+            if (await service.FindDifferenceAsync(service.Expect(1)) is { } difference)
             {
                 throw new InvalidOperationException($"Failed to prepare the state of '{service.Name}': {difference}");
             }
@@ -92,7 +88,7 @@ internal sealed class ServiceFixture : IDisposable
 
         async Task AddAsync(IKeptService service, string check, IEnumerable<string> expected)
         {
-            var difference = await FindDifferenceAsync(service, expected);
+            var difference = await service.FindDifferenceAsync(expected);
             report.Add($"{release.Name} {service.Name}: {check}", difference is null, difference ?? $"{expected.Count()} lines");
         }
     }
@@ -101,34 +97,6 @@ internal sealed class ServiceFixture : IDisposable
     {
         client.Dispose();
         sourceClient.Dispose();
-    }
-
-    /// <summary>Waits until the service shows the expected lines, and then returns null. Returns the difference at the deadline.</summary>
-    private static async Task<string?> FindDifferenceAsync(IKeptService service, IEnumerable<string> expected)
-    {
-        var clock = Stopwatch.StartNew();
-        while (true)
-        {
-            string? difference;
-            try
-            {
-                List<string> found = [.. await service.ReadAsync().WaitAsync(Nodes.Limit)];
-                difference = found.SequenceEqual(expected)
-                    ? null
-                    : $"expected {string.Join(" | ", expected)}; found {string.Join(" | ", found)}";
-            }
-            catch (Exception error) when (error is KafkaException or HttpRequestException or TimeoutException)
-            {
-                difference = error.Message;
-            }
-
-            if (difference is null || clock.Elapsed > Eventually.Deadline)
-            {
-                return difference;
-            }
-
-            await Task.Delay(PollInterval);
-        }
     }
 
     private async Task StartAsync()
