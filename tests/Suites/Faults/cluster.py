@@ -95,6 +95,9 @@ class Cluster:
         shutil.rmtree(self.data(node))
         snapshot.rename(self.data(node))
 
+    def output(self, node: int) -> str:
+        return self._log(node).read_text(errors="replace")
+
     def broker(self, node: int) -> Broker:
         return Broker(node, self._launcher.address(node))
 

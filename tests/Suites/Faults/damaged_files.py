@@ -11,6 +11,7 @@ from cluster import METADATA_JOURNAL, NODES, led_by, peers_of
 from ledger import ONE_BATCH, WHOLE_LOG, Ledger, append_to_all, create_ledgers, verify_all, wait_for_retention
 from records import HEADER, PREFIX
 from trial import Scenario, Trial
+from waiting import require, retry
 
 SMALL_SEGMENTS = {"segment.bytes": 4096, "index.interval.bytes": 512}
 TIME_INDEX_ENTRY = struct.Struct(">qi")
@@ -85,6 +86,29 @@ def lead_with_damage(trial: Trial, injections: dict[str, Injection], deletes_rec
     verify_all(ledgers)
 
 
+def compacted_elsewhere(trial: Trial) -> None:
+    """The peers have compacted the damaged batch away, so no copy fits in its place, and the replica must copy the log again."""
+    cluster, node = trial.cluster, trial.random.choice(NODES)
+    compaction = {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": 0}
+    [ledger] = create_ledgers(cluster, "compacted", [led_by(node)], SMALL_SEGMENTS | compaction)
+    keys = [b"key-%d" % number for number in range(100)]
+    for key in keys:
+        ledger.append(keys=[key])
+    cluster.stop(node)
+    replaced = ledger.value_at(9)
+    change_value(replicas.segments(cluster, node, ledger.partition)[0], ledger)
+    for key in keys[5:] * 2:
+        ledger.append(keys=[key])
+    for peer in peers_of(node):
+        retry(lambda peer=peer: require(replaced not in replicas.read_log(cluster, peer, ledger.partition), "no compaction yet"))
+
+    cluster.start(node)
+    cluster.lead_everything(node)
+    ledger.verify(ONE_BATCH)
+    replicas.wait_until_equal(cluster, [ledger])
+    retry(lambda: require("copies it from the leader" in cluster.output(node), "the replica has not copied its log"))
+
+
 def damaged_journal(trial: Trial) -> None:
     """The node must return, and then form a majority with either peer."""
     cluster, node = trial.cluster, trial.random.choice(NODES)
@@ -108,5 +132,6 @@ SCENARIOS = [
     Scenario("offset-index", partial(lead_with_damage, injections={"lowered": lower_index_offset})),
     Scenario("base-offset", partial(lead_with_damage, injections={"raised": raise_base_offset})),
     Scenario("record-value", partial(lead_with_damage, injections={"changed": change_value})),
+    Scenario("compacted-elsewhere", compacted_elsewhere),
     Scenario("journal", damaged_journal),
 ]

@@ -25,7 +25,7 @@ def wait_until_equal(cluster: Cluster, ledgers: Iterable[Ledger]) -> None:
 
 
 def _compare_bytes(cluster: Cluster, partition: Partition, ledger: Ledger | None) -> None:
-    logs = [_read_log(cluster, node, partition) for node in NODES]
+    logs = [read_log(cluster, node, partition) for node in NODES]
     if ledger and ledger.start_offset > 0:
         # Replicas may retain different amounts of deleted records, and need not repair them.
         first_value = ledger.value_at(ledger.start_offset)
@@ -38,7 +38,7 @@ def _compare_bytes(cluster: Cluster, partition: Partition, ledger: Ledger | None
 def _compare_records(cluster: Cluster, ledger: Ledger) -> None:
     for node in NODES:
         try:
-            batches = list(records.decode(_read_log(cluster, node, ledger.partition)))
+            batches = list(records.decode(read_log(cluster, node, ledger.partition)))
             ledger.compare({offset: record for batch in batches for offset, record in batch.records.items()}, f"node {node}'s log")
         except records.CorruptBatch as error:
             raise NotYet(f"{ledger.partition} on node {node}: {error}") from None
@@ -46,7 +46,7 @@ def _compare_records(cluster: Cluster, ledger: Ledger) -> None:
             raise NotYet(str(failure)) from None  # The cleaner may be swapping segments.
 
 
-def _read_log(cluster: Cluster, node: int, partition: Partition) -> bytes:
+def read_log(cluster: Cluster, node: int, partition: Partition) -> bytes:
     require(cluster.data(node, partition).is_dir(), f"node {node} has no directory for {partition}")
     try:
         return b"".join(segment.read_bytes() for segment in segments(cluster, node, partition))
