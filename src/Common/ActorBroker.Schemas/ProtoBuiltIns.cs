@@ -1,6 +1,5 @@
 extern alias ProtobufNet;
 
-using Google.Protobuf.Reflection;
 using ProtoParser = ProtobufNet::Google.Protobuf.Reflection.FileDescriptorSet;
 
 namespace ActorBroker.Schemas;
@@ -17,7 +16,25 @@ internal static class ProtoBuiltIns
     /// <summary>Returns the file as text or as a base64 descriptor, or null if it is not built in.</summary>
     public static string? Find(string path) => path switch
     {
-        "google/protobuf/descriptor.proto" => DescriptorReflection.Descriptor.SerializedData.ToBase64(),
+        "google/protobuf/descriptor.proto" => ProtoStandardOptions.Descriptor,
+        "google/protobuf/cpp_features.proto" => Features("CppFeatures cpp = 1000", """
+            enum StringType { STRING_TYPE_UNKNOWN = 0; VIEW = 1; CORD = 2; STRING = 3; }
+            optional bool legacy_closed_enum = 1; optional StringType string_type = 2; optional bool enum_name_uses_string_view = 3;
+            """),
+        "google/protobuf/java_features.proto" => Features("JavaFeatures java = 1001", """
+            enum Utf8Validation { UTF8_VALIDATION_UNKNOWN = 0; DEFAULT = 1; VERIFY = 2; }
+            message NestInFileClassFeature { enum NestInFileClass { NEST_IN_FILE_CLASS_UNKNOWN = 0; NO = 1; YES = 2; LEGACY = 3; } }
+            optional bool legacy_closed_enum = 1; optional Utf8Validation utf8_validation = 2; optional bool large_enum = 3;
+            optional bool use_old_outer_classname_default = 4; optional NestInFileClassFeature.NestInFileClass nest_in_file_class = 5;
+            """),
+        "google/protobuf/go_features.proto" => Features("GoFeatures go = 1002", """
+            enum APILevel { API_LEVEL_UNSPECIFIED = 0; API_OPEN = 1; API_HYBRID = 2; API_OPAQUE = 3; }
+            enum StripEnumPrefix {
+              STRIP_ENUM_PREFIX_UNSPECIFIED = 0; STRIP_ENUM_PREFIX_KEEP = 1; STRIP_ENUM_PREFIX_GENERATE_BOTH = 2;
+              STRIP_ENUM_PREFIX_STRIP = 3;
+            }
+            optional bool legacy_unmarshal_json_enum = 1; optional APILevel api_level = 2; optional StripEnumPrefix strip_enum_prefix = 3;
+            """),
         "google/type/decimal.proto" => Proto3("google.type", "message Decimal { string value = 1; }"),
         "google/type/interval.proto" => Proto3("google.type", """
             import "google/protobuf/timestamp.proto";
@@ -52,6 +69,11 @@ internal static class ProtoBuiltIns
     };
 
     private static string Proto3(string package, string body) => $"syntax = 'proto3'; package {package}; {body}";
+
+    /// <summary>Returns a file that adds the features of one language's code generator.</summary>
+    private static string Features(string extension, string members) =>
+        $"package pb; import 'google/protobuf/descriptor.proto'; extend google.protobuf.FeatureSet {{ optional {extension}; }} "
+        + $"message {extension.Split(' ')[0]} {{ {members} }}";
 
     private static string? ReadEmbedded(string path)
     {

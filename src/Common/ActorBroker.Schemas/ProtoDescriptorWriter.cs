@@ -10,7 +10,7 @@ internal static class ProtoDescriptorWriter
         var options = new ProtoOptionResolver(file, symbols, budget);
         var result = file.Descriptor.Clone();
         result.SourceCodeInfo = null;
-        if (!file.IsProto3)
+        if (!file.IsProto3 && !file.UsesEditions)
         {
             result.ClearSyntax();
         }

@@ -12,6 +12,8 @@ internal sealed class ProtoFile(string path, FileDescriptorProto descriptor)
 
     public bool IsProto3 => descriptor.Syntax == "proto3";
 
+    public bool UsesEditions => descriptor.Syntax == ProtoEditions.Syntax;
+
     /// <summary>The prefix of the full names in this file: a dot and the package, or empty.</summary>
     public string Scope { get; } = descriptor.Package.Length == 0 ? "" : "." + descriptor.Package;
 

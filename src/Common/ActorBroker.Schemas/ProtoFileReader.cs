@@ -93,13 +93,38 @@ internal sealed class ProtoFileReader(ProtoTokenizer tokens, bool lenient, WorkB
                 return "";
             case "syntax" or "edition" when depth == 0 && lenient:
                 return SkipPast(";");
+            case "export" or "local" when lenient && tokens.Next is "message" or "enum":
+                return "";
             case "edition" when depth == 0:
-                throw tokens.Error("editions are not supported; use proto2 or proto3");
+                return ReadEdition();
+            case "export" or "local" when header.Edition >= Edition._2024 && tokens.Next is "message" or "enum":
+                return ReadVisibility(keyword);
+            case "optional" or "required" when header.HasEdition:
+                throw tokens.Error($"editions have no label '{keyword}'; set features.field_presence instead");
             case "option" or "reserved" or "extensions" when tokens.Next != "=":
-                return lenient ? SkipPast(";") : statements.ReadStatement(keyword);
+                return lenient ? SkipPast(";") : statements.ReadStatement(keyword, header.HasEdition);
             default:
                 return null;
         }
+    }
+
+    /// <summary>The declarations of an edition have the grammar of proto3.</summary>
+    private string ReadEdition()
+    {
+        var isFirst = offsets.Count == 1;
+        tokens.Expect("=");
+        var name = new ProtoOptionParser(tokens, budget).ReadString().ToStringUtf8();
+        tokens.Expect(";");
+        header.Syntax = isFirst ? ProtoEditions.Syntax : throw tokens.Error("the edition must be the first statement");
+        header.Edition = ProtoEditions.Parse(name) ?? throw tokens.Error(ProtoEditions.Unsupported);
+        return "syntax = \"proto3\";";
+    }
+
+    private string ReadVisibility(string keyword)
+    {
+        var declaration = $"{Emit(tokens.Take())} {Emit(tokens.Take())}";
+        tokens.Expect("{");
+        return $"{declaration} {Emit("{")} option {statements.DeferVisibility(keyword)};";
     }
 
     private string ReadBracketed()
@@ -189,9 +214,17 @@ internal sealed class ProtoFileReader(ProtoTokenizer tokens, bool lenient, WorkB
 
     private void ReadImport()
     {
-        var indexes = tokens.TryTake("public") ? header.PublicDependency : tokens.TryTake("weak") ? header.WeakDependency : null;
-        indexes?.Add(header.Dependency.Count);
-        header.Dependency.Add(new ProtoOptionParser(tokens, budget).ReadString().ToStringUtf8());
+        if ((lenient || header.Edition >= Edition._2024) && tokens.TryTake("option"))
+        {
+            ProtoEditions.AddOptionImport(header, new ProtoOptionParser(tokens, budget).ReadString());
+        }
+        else
+        {
+            var indexes = tokens.TryTake("public") ? header.PublicDependency : tokens.TryTake("weak") ? header.WeakDependency : null;
+            indexes?.Add(header.Dependency.Count);
+            header.Dependency.Add(new ProtoOptionParser(tokens, budget).ReadString().ToStringUtf8());
+        }
+
         tokens.Expect(";");
     }
 

@@ -17,7 +17,9 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtobufSymbols symbols, bool
     {
         var (descriptor, scope) = (file.Descriptor, file.Scope);
         var messages = InlineTypes(descriptor.MessageType, descriptor.Extension, scope);
-        output.WriteLine($"syntax = \"{(file.IsProto3 ? "proto3" : "proto2")}\";");
+        output.WriteLine(file.UsesEditions
+            ? $"edition = \"{ProtoEditions.NameOf(descriptor.Edition)}\";"
+            : $"syntax = \"{(file.IsProto3 ? "proto3" : "proto2")}\";");
         if (descriptor.Package.Length > 0)
         {
             output.WriteLine($"package {descriptor.Package};");
@@ -79,13 +81,17 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtobufSymbols symbols, bool
     {
         var (exported, weak) = (descriptor.PublicDependency.ToHashSet(), descriptor.WeakDependency.ToHashSet());
         var imports = descriptor.Dependency
-            .Select((path, index) => (Path: path, Modifier: exported.Contains(index) ? "public " : weak.Contains(index) ? "weak " : ""));
+            .Select((path, index) => (Path: path, Modifier: exported.Contains(index) ? "public " : weak.Contains(index) ? "weak " : ""))
+            .Concat(ProtoEditions.OptionImportsOf(file).Select(static path => (Path: path, Modifier: "option ")));
         output.WriteSection(
-            Sorted(imports.Distinct(), static import => import.Path).OrderBy(static import => import.Modifier, StringComparer.Ordinal),
+            Sorted(imports.Distinct(), static import => import.Path)
+                .OrderBy(static import => import.Modifier == "option ").ThenBy(static import => import.Modifier, StringComparer.Ordinal),
             import => output.WriteLine($"import {import.Modifier}{ProtoLiterals.Quote(import.Path)};"));
     }
 
     private void PrintOption(ProtoOption option) => output.Write("option ").Write(option).WriteLine(";");
+
+    private string VisibilityOf(IMessage type) => ProtoEditions.VisibilityOf(file, type) is { } keyword ? keyword + " " : "";
 
     private void PrintTypes(List<DescriptorProto> messages, IList<EnumDescriptorProto> enums, string scope)
     {
@@ -96,12 +102,12 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtobufSymbols symbols, bool
 
         foreach (var message in messages)
         {
-            output.Write($"message {message.Name}").WriteBlock(() => PrintMessageBody(message, scope)).WriteLine();
+            output.Write($"{VisibilityOf(message)}message {message.Name}").WriteBlock(() => PrintMessageBody(message, scope)).WriteLine();
         }
 
         foreach (var type in enums)
         {
-            output.Write($"enum {type.Name}").WriteBlock(() => PrintEnumBody(type, scope)).WriteLine();
+            output.Write($"{VisibilityOf(type)}enum {type.Name}").WriteBlock(() => PrintEnumBody(type, scope)).WriteLine();
         }
     }
 
@@ -135,12 +141,14 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtobufSymbols symbols, bool
 
     private void PrintReserved(IEnumerable<(int First, int Last)> ranges, IEnumerable<string> names, int max) => output.WriteSection(
         Sorted(ranges, static range => range.First).Select(range => FormatRange(range.First, range.Last, max))
-            .Concat(Sorted(names, static name => name).Select(ProtoLiterals.Quote)),
+            .Concat(Sorted(names, static name => name).Select(name => file.UsesEditions ? name : ProtoLiterals.Quote(name))),
         item => output.WriteLine($"reserved {item};"));
 
     private void PrintFields(IEnumerable<FieldDescriptorProto> fields, string scope) => output.WriteSection(fields, field =>
     {
-        var label = ProtobufField.WrittenLabelOf(field, file.IsProto3) is { } written ? ProtoLiterals.Keyword(written) + " " : "";
+        var label = ProtobufField.WrittenLabelOf(field, file.IsProto3 || file.UsesEditions) is { } written
+            ? ProtoLiterals.Keyword(written) + " "
+            : "";
         var inline = inlineTypes.GetValueOrDefault(field);
         var declaration = inline switch
         {

@@ -15,12 +15,15 @@ internal sealed class ProtoStatements(ProtoTokenizer tokens, WorkBudget budget)
     private readonly Dictionary<string, List<ProtoOption>> groupOptions = [];
 
     /// <summary>Reads the rest of an <c>option</c>, <c>reserved</c> or <c>extensions</c> statement and returns its placeholder.</summary>
-    public string ReadStatement(string keyword)
+    public string ReadStatement(string keyword, bool usesEditions)
     {
         var placeholder = keyword switch
         {
             "option" => DeferOptions([parser.ReadOption()]),
-            "reserved" when ProtoTokenizer.IsString(tokens.Next) => ReadReservedNames(),
+            "reserved" when ProtoTokenizer.IsString(tokens.Next) => usesEditions
+                ? throw tokens.Error("editions reserve names without quotes")
+                : ReadReservedNames(() => parser.ReadString().ToStringUtf8()),
+            "reserved" when usesEditions && ProtoLiterals.IsIdentifier(tokens.Next) => ReadReservedNames(tokens.Take),
             "reserved" => ReadReservedRanges(),
             _ => ReadExtensionRanges(),
         };
@@ -34,6 +37,9 @@ internal sealed class ProtoStatements(ProtoTokenizer tokens, WorkBudget budget)
         var options = parser.ReadBracketed();
         return tokens.Next == "{" ? Defer((_, group) => groupOptions[group.FullName] = options) : DeferOptions(options);
     }
+
+    /// <summary>Returns the placeholder for <c>export</c> or <c>local</c>, which belongs in the declaration's body.</summary>
+    public string DeferVisibility(string keyword) => Defer((_, element) => ProtoEditions.SetVisibility(element.Node, keyword));
 
     /// <summary>Replaces the placeholders in the parsed file.</summary>
     public void Restore(ProtoFile file)
@@ -103,9 +109,9 @@ internal sealed class ProtoStatements(ProtoTokenizer tokens, WorkBudget budget)
 
     private string DeferOptions(List<ProtoOption> options) => Defer((file, element) => AddOptions(file, element, options));
 
-    private string ReadReservedNames()
+    private string ReadReservedNames(Func<string> readName)
     {
-        var names = parser.ReadList(() => parser.ReadString().ToStringUtf8());
+        var names = parser.ReadList(readName);
         return Defer((_, element) =>
             ((element.Node as EnumDescriptorProto)?.ReservedName ?? AsMessage(element, "reserved").ReservedName).AddRange(names));
     }

@@ -14,12 +14,15 @@ internal static class ProtoStructure
             var error = element.Node switch
             {
                 _ when element.Name is { } name && !ProtoLiterals.IsIdentifier(name) => InvalidName(name),
+                FieldDescriptorProto { Label: Label.Required } or FieldDescriptorProto { Type: FieldKind.Group }
+                    or FieldDescriptorProto { Proto3Optional: true } when file.UsesEditions =>
+                    "editions have no groups and no label but repeated; set features instead",
                 FileDescriptorProto descriptor => CheckFile(descriptor, file.Scope),
                 DescriptorProto message => CheckMessage(message),
                 FieldDescriptorProto field => CheckField(field, file.IsProto3),
                 MethodDescriptorProto method => CheckName(method.InputType) ?? CheckName(method.OutputType),
                 _ => null,
-            };
+            } ?? (file.UsesEditions ? CheckReservedNames(element) : null);
             if (error is not null)
             {
                 throw element.Error(error);
@@ -31,6 +34,11 @@ internal static class ProtoStructure
         $"'{name}' is not a valid name; use up to {ProtoTokenizer.MaxNameLength} ASCII letters, underscores and non-leading digits";
 
     private static string? CheckName(string name) => ProtoLiterals.IsTypeName(name) ? null : InvalidName(name);
+
+    /// <summary>Editions write reserved names without quotes.</summary>
+    private static string? CheckReservedNames(ProtoElement element) =>
+        ((element.Node as DescriptorProto)?.ReservedName ?? (element.Node as EnumDescriptorProto)?.ReservedName)
+            ?.FirstOrDefault(static name => !ProtoLiterals.IsIdentifier(name)) is { } invalid ? InvalidName(invalid) : null;
 
     private static string? CheckExtensions(IEnumerable<FieldDescriptorProto> fields) =>
         fields.Select(static field => field.HasOneofIndex ? "an extension cannot be in a oneof" : CheckName(field.Extendee))

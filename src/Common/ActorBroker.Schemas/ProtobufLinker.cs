@@ -13,6 +13,7 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
     private readonly List<ProtobufType> unlinked = [];
     private readonly Dictionary<string, ProtoFile?> imported = [];
     private readonly Stack<string> importing = [];
+    private readonly Dictionary<ProtoFile, ProtoFeatures> features = [];
 
     public (ProtoFile File, IReadOnlyList<ProtobufType> Messages, ProtobufSymbols Symbols) Link()
     {
@@ -32,9 +33,13 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
     private ProtoFile Load(string name, string text)
     {
         var file = ProtoFileReader.Parse(name, text, source.Lenient, budget);
-        if (file.Descriptor.Syntax is not ("" or "proto2" or "proto3"))
+        if (file.UsesEditions && ProtoEditions.NameOf(file.Descriptor.Edition) is null)
         {
-            Reject($"{name}: only proto2 and proto3 are supported");
+            Reject($"{name}: {ProtoEditions.Unsupported}");
+        }
+        else if (file.Descriptor.Syntax is not ("" or "proto2" or "proto3" or ProtoEditions.Syntax))
+        {
+            Reject($"{name}: only proto2, proto3 and editions are supported");
         }
 
         if (!source.Lenient)
@@ -44,6 +49,12 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
 
         importing.Push(name);
         foreach (var path in file.Descriptor.Dependency)
+        {
+            Import(path);
+        }
+
+        // These define only custom options, which may stay undefined.
+        foreach (var path in ProtoEditions.OptionImportsOf(file).Where(path => Find(path) is not null))
         {
             Import(path);
         }
@@ -61,7 +72,7 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
         }
         else if (imported.TryAdd(path, null))
         {
-            if ((source.References.FirstOrDefault(reference => reference.Name == path)?.Text ?? ProtoBuiltIns.Find(path)) is { } text)
+            if (Find(path) is { } text)
             {
                 var file = Load(path, text);
                 imported[path] = file;
@@ -74,6 +85,9 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
             }
         }
     }
+
+    private string? Find(string path) =>
+        source.References.FirstOrDefault(reference => reference.Name == path)?.Text ?? ProtoBuiltIns.Find(path);
 
     private void MarkVisible(ProtoFile file, IEnumerable<string?> imports)
     {
@@ -171,7 +185,13 @@ internal sealed class ProtobufLinker(SchemaSource source, WorkBudget budget)
             descriptor.JsonName = ProtoLiterals.JsonName(descriptor.Name);
         }
 
-        return new(descriptor, type, file.IsProto3);
+        if (!file.UsesEditions)
+        {
+            return new(descriptor, type, file.IsProto3);
+        }
+
+        features.TryAdd(file, new(file, symbols, budget));
+        return features[file].Resolve(descriptor, scope, type);
     }
 
     private void AddField(ProtobufType owner, ProtobufField field)

@@ -57,6 +57,7 @@ internal sealed class ProtobufType(string fullName, ProtoFile file)
 }
 
 /// <param name="Type">Null for a scalar, and for an unresolved type in a lenient schema.</param>
+/// <param name="IsProto3">Whether the defaults of proto3 apply. See <see cref="ProtoFeatures.Resolve"/> for editions.</param>
 internal sealed record ProtobufField(FieldDescriptorProto Descriptor, ProtobufType? Type, bool IsProto3)
 {
     public const int MaxNumber = (1 << 29) - 1;
@@ -64,7 +65,8 @@ internal sealed record ProtobufField(FieldDescriptorProto Descriptor, ProtobufTy
     public string Name => Descriptor.Name;
 
     /// <summary>The text format names a group by its type.</summary>
-    public string TextFormatName => Kind == FieldKind.Group ? Type!.Message!.Name : Name;
+    public string TextFormatName =>
+        Kind == FieldKind.Group && Type!.Message!.Name.Equals(Name, StringComparison.OrdinalIgnoreCase) ? Type.Message.Name : Name;
 
     public string TypeName => Type?.FullName[1..] ?? ProtoLiterals.Keyword(Kind);
 

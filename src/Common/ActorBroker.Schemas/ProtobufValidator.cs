@@ -6,6 +6,7 @@ namespace ActorBroker.Schemas;
 internal sealed class ProtobufValidator(ProtoFile file, ProtobufSymbols symbols, WorkBudget budget)
 {
     private readonly ProtoOptionResolver options = new(file, symbols, budget);
+    private readonly ProtoFeatures features = new(file, symbols, budget);
 
     public void Validate()
     {
@@ -16,13 +17,14 @@ internal sealed class ProtobufValidator(ProtoFile file, ProtobufSymbols symbols,
             {
                 _ when element.Name is not null && !names.Add(element.FullName) => "the name is defined twice; rename one declaration",
                 FileDescriptorProto descriptor => CheckFile(descriptor),
-                DescriptorProto message => CheckNumbers(message) ?? CheckMembers(message) ?? CheckMapEntry(symbols.Types[element.FullName]),
+                DescriptorProto message =>
+                    CheckNumbers(message) ?? CheckMembers(message, element.Scope) ?? CheckMapEntry(symbols.Types[element.FullName]),
                 EnumDescriptorProto type => CheckEnum(type, element),
                 FieldDescriptorProto field => CheckField(field, element.Scope) ?? CheckExtension(field, element),
                 MethodDescriptorProto method =>
                     CheckMessageName(method.InputType, element.Scope) ?? CheckMessageName(method.OutputType, element.Scope),
                 _ => null,
-            } ?? options.FindError(element);
+            } ?? options.FindError(element) ?? (file.UsesEditions ? features.FindError(element) : null);
             if (error is not null)
             {
                 throw element.Error(error);
@@ -82,7 +84,7 @@ internal sealed class ProtobufValidator(ProtoFile file, ProtobufSymbols symbols,
         return null;
     }
 
-    private string? CheckMembers(DescriptorProto message)
+    private string? CheckMembers(DescriptorProto message, string scope)
     {
         var used = message.Field.Where(static field => field.HasOneofIndex).Select(static field => field.OneofIndex).ToHashSet();
         if (message.OneofDecl.Where((_, index) => !used.Contains(index)).FirstOrDefault() is { } empty)
@@ -95,16 +97,18 @@ internal sealed class ProtobufValidator(ProtoFile file, ProtobufSymbols symbols,
             return "proto3 has no extension ranges; remove them or use proto2";
         }
 
-        return file.IsProto3 && FirstDuplicate(message.Field.Select(static field => field.JsonName)) is { } jsonName
+        return features.RequiresUniqueJsonNames(new(message, scope))
+            && FirstDuplicate(message.Field.Select(static field => field.JsonName)) is { } jsonName
             ? $"two fields have the JSON name '{jsonName}'; rename one"
             : CheckReservedNames(message.ReservedName, message.Field.Select(static field => field.Name));
     }
 
     private string? CheckEnum(EnumDescriptorProto type, ProtoElement element)
     {
-        if (type.Value.Count == 0 || (file.IsProto3 && type.Value[0].Number != 0))
+        var isOpen = !features.IsClosed(symbols.Types[element.FullName]);
+        if (type.Value.Count == 0 || (isOpen && type.Value[0].Number != 0))
         {
-            return file.IsProto3 ? "a proto3 enum must start with a value numbered 0" : "an enum needs at least one value";
+            return isOpen ? "an open or proto3 enum must start with a value numbered 0" : "an enum needs at least one value";
         }
 
         var distinct = type.Value.DistinctBy(static value => value.Number).ToList();
@@ -131,8 +135,8 @@ internal sealed class ProtobufValidator(ProtoFile file, ProtobufSymbols symbols,
             { HasDefaultValue: true } when field.IsRepeated || type?.Message is not null => "only a singular scalar or enum has a default",
             { HasDefaultValue: true } when type?.Enum?.Value.All(value => value.Name != descriptor.DefaultValue) == true =>
                 $"the default '{descriptor.DefaultValue}' is not a value of {field.TypeName}",
-            { Extendee: "" } when file.IsProto3 && type is { Enum: not null, File.IsProto3: false } =>
-                $"a proto3 message cannot use the proto2 enum {field.TypeName}",
+            { Extendee: "" } when file.IsProto3 && type?.Enum is not null && features.IsClosed(type) =>
+                $"a proto3 message cannot use the closed or proto2 enum {field.TypeName}",
             _ when type is { IsMapEntry: true } && !field.IsRepeated => $"{field.TypeName} is a map entry; use map<key, value>",
             _ => type is null ? null : CheckVisible(type),
         };

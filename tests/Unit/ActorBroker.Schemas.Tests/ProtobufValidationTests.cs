@@ -9,7 +9,7 @@ public sealed class ProtobufValidationTests
     [Theory]
     [InlineData(" ", "declares nothing")]
     [InlineData("nonsense", "base64")]
-    [InlineData("edition = '2023';", "editions")]
+    [InlineData("edition = '2022';", "editions")]
     [InlineData("message M {} /* open", "not closed")]
     [InlineData("message M {} #", "unexpected character")]
     [InlineData("package a; package b;", "twice")]
