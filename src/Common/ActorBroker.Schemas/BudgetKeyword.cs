@@ -1,19 +1,18 @@
 using System.Text.Json.Nodes;
-using Json.More;
 using Json.Pointer;
 using Json.Schema;
 
 namespace ActorBroker.Schemas;
 
 /// <summary>Added to every subschema, because JsonSchema.Net has no limits and cannot be cancelled.</summary>
-/// <param name="uniqueItems">Whether to check <c>uniqueItems</c>, for which the library compares every pair of items.</param>
+/// <param name="assertions">The subschema's <see cref="JsonValueAssertions"/>, which need the budget.</param>
 /// <param name="namePatterns">
 /// The <c>patternProperties</c>. They are tried here first, because the library matches all names without a pause.
 /// </param>
-/// <param name="textPattern">The <c>pattern</c>, which the library would match without a memory limit.</param>
 [SchemaKeyword(Name)]
 [SchemaSpecVersion(SpecVersion.Draft202012)]
-internal sealed class BudgetKeyword(bool uniqueItems, JsonSchemaPattern[] namePatterns, JsonSchemaPattern? textPattern) : IJsonSchemaKeyword
+internal sealed class BudgetKeyword((string Keyword, JsonAssertion Check)[] assertions, JsonSchemaPattern[] namePatterns)
+    : IJsonSchemaKeyword
 {
     private const string Name = "actorbroker.budget";
 
@@ -66,24 +65,12 @@ internal sealed class BudgetKeyword(bool uniqueItems, JsonSchemaPattern[] namePa
     private void WhileEvaluating(KeywordEvaluation evaluation, EvaluationContext context)
     {
         Check();
-        if (uniqueItems && evaluation.LocalInstance is JsonArray items && HasDuplicates(items))
+        foreach (var (keyword, check) in assertions)
         {
-            evaluation.Results.Fail(UniqueItemsKeyword.Name, "Items should be unique");
+            if (check(evaluation.LocalInstance, current!) is { } violation)
+            {
+                evaluation.Results.Fail(keyword, violation);
+            }
         }
-
-        if (textPattern is not null && SchemaJson.TextOf(evaluation.LocalInstance) is { } text && !textPattern.IsMatch(text))
-        {
-            evaluation.Results.Fail(PatternKeyword.Name, $"Value should match the pattern {textPattern.Regex}");
-        }
-    }
-
-    private static bool HasDuplicates(JsonArray items)
-    {
-        var seen = new HashSet<JsonNode?>(JsonNodeEqualityComparer.Instance);
-        return items.Any(item =>
-        {
-            Check();
-            return !seen.Add(item);
-        });
     }
 }

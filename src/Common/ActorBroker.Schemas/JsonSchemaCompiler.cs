@@ -10,8 +10,10 @@ namespace ActorBroker.Schemas;
 /// </summary>
 internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudget budget)
 {
-    private readonly OrderedDictionary<JsonNode, string> definitions = [];
+    /// <summary>A target is compiled once for each dynamic scope in which it is used, which makes dynamic references static.</summary>
+    private readonly OrderedDictionary<(JsonNode Target, JsonDynamicScope Scope), string> definitions = [];
     private readonly Dictionary<string, JsonSchema> compiled = [];
+    private JsonDynamicScope scope = new([]);
 
     static JsonSchemaCompiler()
     {
@@ -24,7 +26,7 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         var root = Reference(documents.Root);
         for (var i = 0; i < definitions.Count; i++)
         {
-            var (node, name) = definitions.GetAt(i);
+            ((var node, scope), var name) = definitions.GetAt(i);
             compiled[name] = Build(node);
         }
 
@@ -33,9 +35,10 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
 
     private JsonSchemaBuilder Reference(JsonNode target)
     {
-        definitions.TryAdd(target, $"d{definitions.Count}");
+        var key = (target, documents.Enter(target, scope));
+        definitions.TryAdd(key, $"d{definitions.Count}");
         var builder = new JsonSchemaBuilder();
-        builder.Add(new ResolvedRefKeyword(() => compiled[definitions[target]]));
+        builder.Add(new ResolvedRefKeyword(() => compiled[definitions[key]]));
         return builder;
     }
 
@@ -48,7 +51,15 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
             return (bool)node! ? Start() : Start().Not(Start());
         }
 
-        var draft = documents.DraftOf(schema);
+        var outer = scope;
+        scope = documents.Enter(schema, outer);
+        var built = BuildKeywords(schema, documents.DraftOf(schema));
+        scope = outer;
+        return built;
+    }
+
+    private JsonSchema BuildKeywords(JsonObject schema, int draft)
+    {
         if (draft <= 7 && schema.ContainsKey("$ref"))
         {
             return Start().AllOf(Conjuncts(schema, "$ref", schema["$ref"], draft));
@@ -57,8 +68,11 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         var patterns = schema["patternProperties"] is { } given
             ? Members(given).ToDictionary(one => Pattern(one.Key), one => Build(one.Value))
             : [];
-        var pattern = schema["pattern"] is { } text ? Pattern(Text(text)) : null;
-        var builder = Start((bool?)schema["uniqueItems"] == true, [.. patterns.Keys], pattern);
+        var assertions = from member in budget.Each(schema)
+                         let assertion = JsonValueAssertions.For(schema, member.Key, member.Value, draft, budget)
+                         where assertion is not null
+                         select (member.Key, assertion);
+        var builder = Start([.. assertions], [.. patterns.Keys]);
         if (patterns.Count > 0)
         {
             builder.Add(new PatternPropertiesKeyword(patterns.ToDictionary(static one => one.Key.Regex, static one => one.Value)));
@@ -68,7 +82,7 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         foreach (var (name, value) in schema)
         {
             conjuncts.AddRange(Conjuncts(schema, name, value, draft));
-            if ((Applicator(schema, name, value, draft) ?? Assertion(schema, name, value, draft)) is { } keyword)
+            if ((Applicator(schema, name, value, draft) ?? Assertion(name, value, draft)) is { } keyword)
             {
                 builder.Add(keyword);
             }
@@ -77,11 +91,10 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         return conjuncts.Count == 0 ? builder : builder.AllOf(conjuncts);
     }
 
-    private static JsonSchemaBuilder Start(
-        bool uniqueItems = false, JsonSchemaPattern[]? namePatterns = null, JsonSchemaPattern? pattern = null)
+    private static JsonSchemaBuilder Start((string, JsonAssertion)[]? assertions = null, JsonSchemaPattern[]? namePatterns = null)
     {
         var builder = new JsonSchemaBuilder();
-        builder.Add(new BudgetKeyword(uniqueItems, namePatterns ?? [], pattern));
+        builder.Add(new BudgetKeyword(assertions ?? [], namePatterns ?? []));
         return builder;
     }
 
@@ -91,7 +104,7 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
     {
         ("allOf", _) => Branches(value),
         ("$ref", _) => [Reference(documents.Resolve(schema, Text(value)))],
-        ("$recursiveRef", 2019) or ("$dynamicRef", 2020) => [Reference(documents.ResolveDynamic(schema, Text(value)))],
+        ("$recursiveRef", 2019) or ("$dynamicRef", 2020) => [Reference(documents.ResolveDynamic(schema, Text(value), scope))],
         ("dependencies", <= 7) or ("dependentSchemas" or "dependentRequired", >= 2019) =>
         [
             .. Members(value).Select(dependency => Start().DependentSchemas((
@@ -125,40 +138,25 @@ internal sealed class JsonSchemaCompiler(JsonSchemaDocuments documents, WorkBudg
         _ => null,
     };
 
-    private IJsonSchemaKeyword? Assertion(JsonObject schema, string name, JsonNode? value, int draft) => (name, draft) switch
+    private static IJsonSchemaKeyword? Assertion(string name, JsonNode? value, int draft) => (name, draft) switch
     {
-        ("minimum", 4) when (bool?)schema["exclusiveMinimum"] == true => new ExclusiveMinimumKeyword(Bound(value)),
-        ("maximum", 4) when (bool?)schema["exclusiveMaximum"] == true => new ExclusiveMaximumKeyword(Bound(value)),
-        ("minimum", _) => new MinimumKeyword(Bound(value)),
-        ("maximum", _) => new MaximumKeyword(Bound(value)),
-        ("exclusiveMinimum", >= 6) => new ExclusiveMinimumKeyword(Bound(value)),
-        ("exclusiveMaximum", >= 6) => new ExclusiveMaximumKeyword(Bound(value)),
-        ("multipleOf", _) => new MultipleOfKeyword(Bound(value)),
-        ("minLength", _) => new MinLengthKeyword(Count(value)),
-        ("maxLength", _) => new MaxLengthKeyword(Count(value)),
         ("minItems", _) => new MinItemsKeyword(Count(value)),
         ("maxItems", _) => new MaxItemsKeyword(Count(value)),
         ("minProperties", _) => new MinPropertiesKeyword(Count(value)),
         ("maxProperties", _) => new MaxPropertiesKeyword(Count(value)),
         ("minContains", >= 2019) => new MinContainsKeyword(Count(value)),
         ("maxContains", >= 2019) => new MaxContainsKeyword(Count(value)),
-        ("enum", _) => new EnumKeyword(value!.AsArray().DistinctBy(item => CanonicalJsonWriter.IdentityOf(item, budget))),
-        ("type" or "required", _) or ("const", >= 6) =>
-            JsonSchema.FromText($"{{\"{name}\":{value?.ToJsonString() ?? "null"}}}").Keywords!.Single(),
+        ("required", _) => new RequiredKeyword(value!.AsArray().Select(Text).Distinct()),
         _ => null,
     };
 
     private JsonSchemaPattern Pattern(string pattern)
     {
         budget.Check();
-        return new JsonSchemaPattern(pattern, timeoutMs: 1_000);
+        return new JsonSchemaPattern(pattern, JsonSchemaPattern.ValidationTimeoutMs);
     }
 
-    /// <summary>The library compares decimals, but generated schemas often state the range of a double.</summary>
-    private static decimal Bound(JsonNode? value) =>
-        value!.AsValue().TryGetValue(out decimal exact) ? exact : decimal.CreateSaturating((double)value);
-
-    private static uint Count(JsonNode? value) => uint.CreateSaturating(Bound(value));
+    private static uint Count(JsonNode? value) => JsonValueAssertions.Count(value);
 
     private static string Text(JsonNode? value) => (string)value!;
 

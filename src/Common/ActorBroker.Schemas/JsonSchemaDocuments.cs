@@ -16,6 +16,9 @@ internal sealed class JsonSchemaDocuments
     private readonly Dictionary<string, JsonNode> references = [];
     private readonly Dictionary<JsonNode, (Uri Base, int Draft)> scopes = [];
 
+    /// <summary>For each dynamic anchor, its declaration in each resource. <c>$recursiveAnchor</c> has the empty name.</summary>
+    private readonly Dictionary<string, Dictionary<string, JsonNode>> dynamicAnchors = [];
+
     public JsonSchemaDocuments(SchemaSource source, WorkBudget budget)
     {
         source.CheckSize();
@@ -37,7 +40,7 @@ internal sealed class JsonSchemaDocuments
         var parts = Limited(reference).Split('#', 2);
         var fragment = parts.Length == 2 ? Uri.UnescapeDataString(parts[1]) : "";
         var address = parts[0].Length == 0 ? ScopeOf(from).Base : new Uri(ScopeOf(from).Base, parts[0]);
-        var document = targets.GetValueOrDefault(Key(address)) ?? references.GetValueOrDefault(parts[0])
+        var document = targets.GetValueOrDefault(Key(address)) ?? references.GetValueOrDefault(parts[0]) ?? LoadMetaschema(address)
             ?? throw new FormatException($"$ref '{reference}' is not among the references; add it, because schemas are never downloaded");
         var target = fragment is not ("" or ['/', ..]) ? targets.GetValueOrDefault(Key(ScopeOf(document).Base, fragment))
             : JsonPointer.Parse(fragment).TryEvaluate(document, out var found) ? found
@@ -45,26 +48,44 @@ internal sealed class JsonSchemaDocuments
         return target ?? throw new FormatException($"$ref '{reference}' at {from.GetPath()} has no target");
     }
 
-    /// <summary>Resolves <c>$dynamicRef</c> or <c>$recursiveRef</c>, provided that the target does not depend on the value.</summary>
-    public JsonNode ResolveDynamic(JsonNode from, string reference)
+    /// <summary>Resolves <c>$dynamicRef</c> or <c>$recursiveRef</c> on one path through the schema.</summary>
+    public JsonNode ResolveDynamic(JsonNode from, string reference, JsonDynamicScope scope) => Resolve(from, reference) is var target
+        && DeclarationsOf(reference, target) is not null ? scope.Find(AnchorOf(reference)) ?? target : target;
+
+    /// <summary>Returns what <see cref="ResolveDynamic"/> may return on any path. Every path starts in the root's resource.</summary>
+    public JsonNode[] DynamicTargets(JsonNode from, string reference) => Resolve(from, reference) is var target
+        && DeclarationsOf(reference, target) is { } declarations
+            ? declarations.TryGetValue(Key(ScopeOf(Root).Base), out var outermost) ? [outermost] : [.. declarations.Values]
+            : [target];
+
+    /// <summary>Adds the dynamic anchors of a subschema's resource. An anchor with a single declaration needs no scope.</summary>
+    public JsonDynamicScope Enter(JsonNode schema, JsonDynamicScope scope)
     {
-        var target = Resolve(from, reference);
-        var anchor = reference[(reference.IndexOf('#') + 1)..];
-        bool IsAnchor(JsonNode node) => node is JsonObject && (anchor.Length == 0
-            ? node["$recursiveAnchor"]?.GetValueKind() == JsonValueKind.True
-            : TextOf(node["$dynamicAnchor"]) == anchor);
-        return !IsAnchor(target) ? target
-            : targets.GetValueOrDefault(Key(ScopeOf(Root).Base, anchor)) is { } outermost && IsAnchor(outermost) ? outermost
-            : targets.Values.All(other => other == target || !IsAnchor(other)) ? target
-            : throw new FormatException($"the dynamic reference '{reference}' has several targets; declare its anchor in the root schema");
+        foreach (var (name, declarations) in dynamicAnchors.Where(static anchor => anchor.Value.Count > 1))
+        {
+            scope = declarations.TryGetValue(Key(ScopeOf(schema).Base), out var declaration) ? scope.With(name, declaration) : scope;
+        }
+
+        return scope;
     }
 
     private static string Limited(string uri) =>
         uri.Length <= MaxUriLength ? uri : throw new FormatException($"the URI '{Excerpt(uri)}' exceeds {MaxUriLength} characters");
 
+    private static string AnchorOf(string reference) => reference[(reference.IndexOf('#') + 1)..];
+
     private static string Key(Uri address, string anchor = "") => $"{address.AbsoluteUri.Split('#')[0]}#{anchor}";
 
     private (Uri Base, int Draft) ScopeOf(JsonNode node) => scopes.TryGetValue(node, out var scope) ? scope : ScopeOf(node.Parent!);
+
+    private Dictionary<string, JsonNode>? DeclarationsOf(string reference, JsonNode target) =>
+        dynamicAnchors.GetValueOrDefault(AnchorOf(reference)) is { } declarations && declarations.ContainsValue(target)
+            ? declarations
+            : null;
+
+    /// <summary>Every metaschema in use is loaded while the schema is parsed, before other threads can see it.</summary>
+    private JsonNode? LoadMetaschema(Uri address) =>
+        JsonMetaschemas.Find(address) is { } text ? Load(text, address, 7, new WorkBudget()) : null;
 
     private JsonNode Load(string text, Uri address, int draft, WorkBudget budget)
     {
@@ -87,7 +108,8 @@ internal sealed class JsonSchemaDocuments
         var children = node as JsonArray ?? (node as JsonObject)?.SelectMany(static keyword => keyword switch
         {
             { Key: "const" or "enum" or "default" or "examples" } => [],
-            { Key: "properties" or "definitions" or "$defs", Value: JsonObject named } => named.Select(static entry => entry.Value),
+            { Key: "properties" or "patternProperties" or "definitions" or "$defs" or "dependencies" or "dependentSchemas",
+                Value: JsonObject named } => named.Select(static entry => entry.Value),
             _ => [keyword.Value],
         });
         foreach (var child in children ?? [])
@@ -118,6 +140,14 @@ internal sealed class JsonSchemaDocuments
         foreach (var anchor in new[] { TextOf(schema["$anchor"]), TextOf(schema["$dynamicAnchor"]) }.OfType<string>())
         {
             targets.TryAdd(Key(address, anchor), schema);
+        }
+
+        var isRecursiveAnchor = draft == 2019 && schema["$recursiveAnchor"]?.GetValueKind() == JsonValueKind.True
+            && (schema.Parent is null || schema.ContainsKey("$id"));
+        if ((isRecursiveAnchor ? "" : TextOf(schema["$dynamicAnchor"])) is { } dynamicAnchor)
+        {
+            dynamicAnchors.TryAdd(dynamicAnchor, []);
+            dynamicAnchors[dynamicAnchor].TryAdd(Key(address), schema);
         }
 
         return (address, draft);

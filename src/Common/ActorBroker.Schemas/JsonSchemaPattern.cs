@@ -1,39 +1,66 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace ActorBroker.Schemas;
 
-/// <summary>A regular expression from an untrusted schema.</summary>
+/// <summary>A regular expression from an untrusted schema. An unusable one fails only when it is matched.</summary>
 /// <remarks>
 /// The engine checks its timeout when it backtracks, but not while a loop advances and saves backtracking states. So the
 /// number of states is estimated before a match.
 /// </remarks>
 internal sealed partial class JsonSchemaPattern
 {
+    public const int ValidationTimeoutMs = 1_000;
+
     private const int MaxLength = 4_096;
     private const int MaxMandatoryStates = 100_000;
     private const int MaxStates = 4_000_000;
     private const int StatesPerCapture = 3;
 
+    private readonly string source;
     private readonly double statesPerCharacter;
+    private readonly string? failure;
 
-    /// <exception cref="ArgumentException">The pattern is invalid or exceeds a limit.</exception>
     public JsonSchemaPattern(string text, int timeoutMs)
     {
-        statesPerCharacter = text.Length <= MaxLength ? Weigh(text) : throw new ArgumentException($"it exceeds {MaxLength} characters");
-        Regex = new Regex(text, RegexOptions.ECMAScript, TimeSpan.FromMilliseconds(timeoutMs));
+        source = text;
+
+        // JsonSchema.Net identifies a pattern by its text, and two patterns may have one translation.
+        var label = $"(?#{Convert.ToHexString(Encoding.UTF8.GetBytes(text))})";
+        try
+        {
+            var (pattern, outline) = text.Length <= MaxLength
+                ? EcmaPatternTranslator.Translate(text)
+                : throw new ArgumentException($"it exceeds {MaxLength} characters");
+            statesPerCharacter = Weigh(outline);
+            Regex = new Regex(label + pattern, RegexOptions.ECMAScript, TimeSpan.FromMilliseconds(timeoutMs));
+        }
+        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        {
+            failure = error is RegexParseException syntax ? $"it is not valid ECMA-262 ({syntax.Error})" : error.Message;
+            SyntaxError = error is ArgumentException ? failure : null;
+            Regex = new Regex(label + "(?!)");
+        }
     }
+
+    /// <summary>Gets why a new schema must not have the pattern; null if it may.</summary>
+    public string? SyntaxError { get; }
 
     /// <summary>Safe only for text that has passed <see cref="IsMatch(string)"/>.</summary>
     public Regex Regex { get; }
 
-    [GeneratedRegex(@"\\c?.|\[\^?\]?(?>\\c?.|[^\]])*\]|\{[0-9]+|\(\?(?:[:#]|[-+A-Za-z]*[xX])|.", RegexOptions.Singleline)]
+    [GeneratedRegex(@"\\c?.|\[\^\]|\[\^?\]?(?>\\c?.|[^\]])*\]|\{[0-9]+|\(\?(?:[:#]|[-+A-Za-z]*[xX])|.", RegexOptions.Singleline)]
     private static partial Regex Tokens { get; }
 
-    public bool IsMatch(string text) => statesPerCharacter * (text.Length + 1) <= MaxStates
-        ? Regex.IsMatch(text)
-        : throw new FormatException($"a string of {text.Length} characters is too long for the pattern "
-            + $"'{SchemaJson.Excerpt(Regex.ToString())}'; simplify its repeated groups");
+    public override string ToString() => SchemaJson.Excerpt(source);
+
+    /// <exception cref="FormatException">The pattern is unusable, or the text is too long for it.</exception>
+    public bool IsMatch(string text) =>
+        failure is not null ? throw new FormatException($"the pattern '{this}' cannot be matched, because {failure}")
+        : statesPerCharacter * (text.Length + 1) <= MaxStates ? Regex.IsMatch(text)
+        : throw new FormatException(
+            $"a string of {text.Length} characters is too long for the pattern '{this}'; simplify its repeated groups");
 
     public bool IsMatch(string text, WorkBudget budget)
     {

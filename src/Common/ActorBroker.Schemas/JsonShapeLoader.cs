@@ -14,10 +14,11 @@ internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, WorkBudget 
     private readonly Dictionary<string, JsonSchemaPattern> patterns = [];
     private readonly Dictionary<JsonShape, int> heights = [];
     private readonly Queue<JsonSubschemaReader> mainDocument = [];
+    private string? patternError;
     private int depth;
     private int loaded;
 
-    /// <returns>The root, and the first mistake in an annotation or an unused definition of the main document.</returns>
+    /// <returns>The root, and a mistake in a pattern, an annotation or an unused definition of the main document.</returns>
     public (JsonShape Root, string? ToleratedError) Load()
     {
         var root = ShapeOf(documents.Root);
@@ -31,7 +32,7 @@ internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, WorkBudget 
                 LoadPending();
             }
 
-            return (root, null);
+            return (root, patternError);
         }
         catch (Exception error) when (error is FormatException or PointerParseException)
         {
@@ -61,14 +62,15 @@ internal sealed class JsonShapeLoader(JsonSchemaDocuments documents, WorkBudget 
 
     public JsonSchemaPattern PatternOf(string text, JsonObject schema, string keyword)
     {
-        try
+        budget.Check();
+        var pattern = patterns.TryGetValue(text, out var known) ? known : patterns[text] = new JsonSchemaPattern(text, timeoutMs: 100);
+        if (pattern.SyntaxError is { } error && schema.Root == documents.Root)
         {
-            return patterns.TryGetValue(text, out var known) ? known : patterns[text] = new JsonSchemaPattern(text, timeoutMs: 100);
+            // Other registries accept other dialects, and their schemas must be importable.
+            patternError ??= SchemaJson.Expected(schema, keyword, $"a regular expression: {error}").Message;
         }
-        catch (ArgumentException error)
-        {
-            throw SchemaJson.Expected(schema, keyword, $"a regular expression: {error.Message}");
-        }
+
+        return pattern;
     }
 
     private static int Limited(int levels) => levels <= SchemaJson.MaxDepth

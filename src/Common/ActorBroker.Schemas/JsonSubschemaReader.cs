@@ -54,7 +54,7 @@ internal sealed class JsonSubschemaReader(JsonObject schema, JsonShapeLoader loa
     private JsonShape? ReadConstraint(string keyword) => !IsInDraft(keyword) ? null : keyword switch
     {
         "$ref" => loader.ShapeOf(documents.Resolve(schema, Text(keyword))),
-        "$recursiveRef" or "$dynamicRef" => loader.ShapeOf(documents.ResolveDynamic(schema, Text(keyword))),
+        "$recursiveRef" or "$dynamicRef" => AnyOf([.. documents.DynamicTargets(schema, Text(keyword)).Select(loader.ShapeOf)]),
         "allOf" => Combine(JsonShapeKind.AllOf, keyword),
         "anyOf" => Combine(JsonShapeKind.AnyOf, keyword),
         "oneOf" => Combine(JsonShapeKind.OneOf, keyword),
@@ -67,6 +67,9 @@ internal sealed class JsonSubschemaReader(JsonObject schema, JsonShapeLoader loa
         "enum" => Enumeration(schema[keyword] as JsonArray ?? throw Expected(schema, keyword, "an array")),
         _ => null,
     };
+
+    private static JsonShape AnyOf(JsonShape[] targets) =>
+        targets is [var only] ? only : new(JsonShapeKind.AnyOf) { IsImplicit = true, Branches = targets };
 
     private JsonShape Enumeration(IEnumerable<JsonNode?> values) =>
         new(JsonShapeKind.Enum) { Values = values.Select(value => CanonicalJsonWriter.IdentityOf(value, budget)).ToHashSet() };

@@ -14,6 +14,9 @@ internal sealed class JsonValueSchema : ParsedSchema
     /// <summary>An array or object is expanded into nodes in one step, during which the budget cannot be checked.</summary>
     private const int MaxTokens = 250_000;
 
+    /// <summary>Exact arithmetic takes more than linear time, and cannot be interrupted either.</summary>
+    private const int MaxNumberLength = 10_000;
+
     private readonly JsonSchemaDocuments documents;
     private readonly JsonShape root;
     private readonly string? toleratedError;
@@ -57,9 +60,9 @@ internal sealed class JsonValueSchema : ParsedSchema
             }
 
             budget.Check(outputBytes: payload.Length);
-            CheckTokenCount(payload.Span);
+            CheckTokens(payload.Span);
             var value = JsonNode.Parse(payload.Span, documentOptions: new() { AllowDuplicateProperties = false });
-            var results = Evaluate(schema, value, payload, budget);
+            var results = BudgetKeyword.Evaluate(schema, value, budget);
             return results.IsValid ? payload : throw new FormatException(string.Join("; ", Violations(results).Take(5)));
         });
     }
@@ -76,32 +79,7 @@ internal sealed class JsonValueSchema : ParsedSchema
         return schema;
     }
 
-    private static EvaluationResults Evaluate(JsonSchema schema, JsonNode? value, ReadOnlyMemory<byte> json, WorkBudget budget)
-    {
-        try
-        {
-            return BudgetKeyword.Evaluate(schema, value, budget);
-        }
-        catch (Exception error) when (error is FormatException or OverflowException && FindHugeNumber(json.Span) is { } position)
-        {
-            throw new FormatException($"the number at byte {position} cannot be validated, because its magnitude exceeds 7.9e28", error);
-        }
-    }
-
-    private static long? FindHugeNumber(ReadOnlySpan<byte> json)
-    {
-        for (var reader = new Utf8JsonReader(json); reader.Read();)
-        {
-            if (reader.TokenType == JsonTokenType.Number && !reader.TryGetDecimal(out _))
-            {
-                return reader.TokenStartIndex;
-            }
-        }
-
-        return null;
-    }
-
-    private static void CheckTokenCount(ReadOnlySpan<byte> json)
+    private static void CheckTokens(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);
         for (var count = 1; reader.Read(); count++)
@@ -109,6 +87,11 @@ internal sealed class JsonValueSchema : ParsedSchema
             if (count > MaxTokens)
             {
                 throw new FormatException($"it has more than {MaxTokens} tokens");
+            }
+
+            if (reader.TokenType == JsonTokenType.Number && reader.ValueSpan.Length > MaxNumberLength)
+            {
+                throw new FormatException($"the number at byte {reader.TokenStartIndex} exceeds {MaxNumberLength} characters");
             }
         }
     }

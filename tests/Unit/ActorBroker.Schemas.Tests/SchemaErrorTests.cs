@@ -32,13 +32,13 @@ public sealed class SchemaErrorTests
     [InlineData("{'multipleOf':0}", "positive")]
     [InlineData("{'maximum':1e999999999}", "exponent")]
     [InlineData("{'oneOf':[null]}", "array of schemas")]
-    [InlineData("{'pattern':'('}", "$.pattern: expected a regular expression")]
-    [InlineData("{'pattern':'(((|[)]){999}){999}){999}'}", "repetitions")]
     [InlineData("{'dependencies':{'a':{'$ref':'#'}}}", "cycle")]
     public void Invalid_Json_is_explained(string text, string reason) => Rejects(reason, () => Json(text));
 
     [Theory]
     [InlineData("{'title':1}", "$.title")]
+    [InlineData("{'pattern':'('}", "$.pattern: expected a regular expression")]
+    [InlineData("{'pattern':'(((|[)]){999}){999}){999}'}", "repetitions")]
     [InlineData("{'definitions':{'unused':{'$ref':'other.json'}}}", "never downloaded")]
     public void Stored_Json_may_have_mistakes_that_new_Json_may_not(string text, string reason) =>
         Assert.Contains(reason, Assert.Throws<FormatException>(Json(text).ValidateStrictly).Message, StringComparison.Ordinal);
