@@ -11,7 +11,7 @@ internal static class AuthorizerBinder
     /// <summary>Kafka's class that does the same.</summary>
     private const string KafkasStandard = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-    public static AuthorizerOptions Bind(SettingsReader read)
+    public static AuthorizerOptions Bind(SettingsReader read, AuthorizerOptions options)
     {
         var type = read.OptionalText(Type);
         if (type is not (null or "off" or "standard" or KafkasStandard))
@@ -20,34 +20,19 @@ internal static class AuthorizerBinder
                 $"expected off or standard, found \"{type}\". The only supported Kafka class is {KafkasStandard}, an alias for standard.");
         }
 
-        var superUsers = read.List("authorizer.super-users");
-        if (superUsers.FirstOrDefault(static user => !user.Contains(':')) is { } wrong)
+        if (options.SuperUsers.FirstOrDefault(static user => !user.Contains(':')) is { } wrong)
         {
             read.Add("authorizer.super-users", $"expected principals such as User:admin, found \"{wrong}\".");
         }
 
-        return new AuthorizerOptions
-        {
-            Enabled = type is "standard" or KafkasStandard,
-            SuperUsers = superUsers,
-            AllowEveryoneIfNoAclFound = read.Bool("authorizer.allow-everyone-if-no-acl-found"),
-        };
+        return options with { Enabled = type is "standard" or KafkasStandard };
     }
 
-    public static AuditOptions BindAudit(SettingsReader read)
+    public static void Check(SettingsReader read, AuditOptions options)
     {
-        var topic = read.OptionalText("audit.topic");
-        if (topic is not null && (TopicName.Problem(topic) is not null || TopicName.IsInternal(topic)))
+        if (options.Topic is { } topic && (TopicName.Problem(topic) is not null || TopicName.IsInternal(topic)))
         {
             read.Add("audit.topic", $"\"{topic}\" is invalid or reserved. Choose another name for the audit topic.");
         }
-
-        return new AuditOptions
-        {
-            Topic = topic,
-            File = read.OptionalText("audit.file") is { } file ? Path.GetFullPath(file) : null,
-            FileMaxBytes = read.Number("audit.file-max-bytes"),
-            QueueEntries = read.Int("audit.queue-entries"),
-        };
     }
 }

@@ -39,89 +39,30 @@ internal static class ClusterBinder
         return roles;
     }
 
-    public static ClusterOptions Bind(SettingsReader read)
+    public static ClusterOptions Bind(SettingsReader read, ClusterOptions options, NodeId node)
     {
         var voters = Voters(read);
-        var own = voters.FirstOrDefault(voter => voter.Id.Value == read.Int("node.id"))?.Address;
+        var own = voters.Find(voter => voter.Id == node)?.Address;
         var listener = Address(read, ListenerKey);
-        var options = new ClusterOptions();
-        options = options with { Listener = listener ?? own ?? options.Listener, Advertised = Address(read, AdvertisedKey) ?? own ?? listener ?? options.Advertised };
-        var (encryption, tls) = TlsBinder.BindNodes(read);
-        return options with
+        options = options with
         {
             Voters = voters,
-            Links = Links(read, options),
-            Encryption = encryption,
-            Tls = tls,
-            Cookie = read.OptionalText("cluster.cookie") ?? "",
-            BrokerSessionTimeoutMs = read.Int("cluster.broker-session-timeout"),
-            BrokerHeartbeatIntervalMs = read.Int("cluster.broker-heartbeat-interval"),
-            ControllerTimeoutMs = read.Int("cluster.controller-timeout"),
-            AddressTimeoutMs = read.Int("cluster.address-timeout"),
-            ImageStoreIntervalMs = read.Int("cluster.image-store-interval"),
-            ControlledShutdown = read.Bool("cluster.controlled-shutdown"),
-            PromptDowning = read.Bool("cluster.prompt-downing"),
-            AutoLeaderRebalance = read.Bool("cluster.auto-leader-rebalance"),
-            LeaderImbalanceCheckIntervalMs = read.Number("cluster.leader-imbalance-check-interval"),
-            LeaderImbalancePerBrokerPercentage = read.Int("cluster.leader-imbalance-per-broker-percentage"),
-            LeaderRebalanceMaxMoves = read.Int("cluster.leader-rebalance-max-moves"),
-            Membership = new MembershipOptions
-            {
-                ConnectTimeoutMs = read.Int("cluster.membership.connect-timeout"),
-                AnswerTimeoutMs = read.Int("cluster.membership.answer-timeout"),
-                AbsenceTimeoutMs = read.Int("cluster.membership.absence-timeout"),
-                IsolatedConnectionTimeoutMs = read.Int("cluster.membership.isolated-connection-timeout"),
-                MaxMetadataAgeMs = read.Int("cluster.membership.max-metadata-age"),
-            },
-            Health = new HealthOptions
-            {
-                SlowSyncThresholdMs = read.Int("cluster.health.slow-sync-threshold"),
-                HungSyncThresholdMs = read.Int("cluster.health.hung-sync-threshold"),
-                RecoveryTimeMs = read.Int("cluster.health.recovery-time"),
-                MaxClockOffsetMs = read.Int("cluster.health.max-clock-offset"),
-            },
-            Flapping = new FlappingOptions
-            {
-                Limit = read.Int("cluster.flapping.limit"),
-                WindowMs = read.Number("cluster.flapping.window"),
-                PauseMs = read.Number("cluster.flapping.pause"),
-                MaxPauseMs = read.Number("cluster.flapping.max-pause"),
-            },
-            Quorum = new QuorumOptions
-            {
-                SnapshotMaxBytes = read.Number("cluster.quorum.snapshot-max-bytes"),
-                SnapshotMaxRecords = read.Number("cluster.quorum.snapshot-max-records"),
-                TickMs = read.Int("cluster.quorum.tick"),
-                MaxWaiting = read.Int("cluster.quorum.max-waiting"),
-                MaxBatchesInFlight = read.Int("cluster.quorum.max-batches-in-flight"),
-                MaxEventsOfBatch = read.Int("cluster.quorum.max-events-of-batch"),
-                RestartMaxPauseMs = read.Int("cluster.quorum.restart-max-pause"),
-            },
-            Replication = new ReplicationOptions
-            {
-                LagTimeMaxMs = read.Number("cluster.replication.lag-time-max"),
-                CandidateTimeoutMs = read.Number("cluster.replication.candidate-timeout"),
-                ReplicaSelector = Selector(read),
-                WindowBytes = read.Int("cluster.replication.window-bytes"),
-                PushMaxBytes = read.Int("cluster.replication.push-max-bytes"),
-                CatchUpBytesPerSecond = read.Number("cluster.replication.catch-up-bytes-per-second"),
-                CatchUpLatencyIncreasePercent = read.Int("cluster.replication.catch-up-latency-increase-percent"),
-                CatchUpMinBytesPerSecond = read.Number("cluster.replication.catch-up-min-bytes-per-second"),
-            },
+            Listener = listener ?? own ?? options.Listener,
+            Advertised = Address(read, AdvertisedKey) ?? own ?? listener ?? options.Advertised,
+            Tls = options.Encryption == PeerEncryption.Off ? null : TlsBinder.BindNodes(read),
+            Replication = options.Replication with { ReplicaSelector = Selector(read) },
         };
+        return options with { Links = Links(read, options) };
     }
 
     private static LinkSettings Links(SettingsReader read, ClusterOptions cluster)
     {
         var listener = Address(read, LinksListenerKey, leastPort: 0) ?? cluster.Listener with { Port = Math.Min(cluster.Listener.Port + 1, ushort.MaxValue) };
-        return new LinkSettings
+        return cluster.Links with
         {
             Listener = listener,
             Advertised = Address(read, LinksAdvertisedKey) ?? cluster.Advertised with { Port = listener.Port },
             IsPortAutomatic = read.OptionalText(LinksListenerKey) is null && read.OptionalText(LinksAdvertisedKey) is null,
-            CreditBytes = read.Int("cluster.links.credit-bytes"),
-            QueueBytes = read.Number("cluster.links.queue-bytes"),
-            KeepAliveMs = read.Int("cluster.links.keep-alive"),
         };
     }
 

@@ -9,7 +9,7 @@ internal static class ConsoleBinder
     private const string Masking = "console.masking";
     private const string SchemaRegistry = "console.schema-registry";
 
-    public static ConsoleOptions Bind(SettingsReader read)
+    public static ConsoleOptions Bind(SettingsReader read, ConsoleOptions options)
     {
         var text = read.OptionalText(Listener) ?? "";
         var address = HostPort.TryParse(text);
@@ -18,20 +18,11 @@ internal static class ConsoleBinder
             read.Add(Listener, $"expected host:port, found \"{text}\".");
         }
 
-        return new ConsoleOptions
+        return options with
         {
-            Enabled = read.Bool("console.enabled"),
-            Listener = address ?? new HostPort("127.0.0.1", 0),
-            AllowRemoteAnonymous = read.Bool("console.allow-remote-anonymous"),
-            ClientListener = read.OptionalText("console.client-listener")?.ToUpperInvariant(),
+            Listener = address ?? options.Listener,
+            ClientListener = options.ClientListener?.ToUpperInvariant(),
             Tls = read.Bool("console.tls") ? TlsBinder.Bind(read, "of the console", SecurityProtocol.Ssl) : null,
-            Hosts = read.List("console.hosts"),
-            ReadOnly = read.Bool("console.read-only"),
-            MaxSessions = read.Int("console.max-sessions"),
-            SessionMaxMs = read.Number("console.session-max"),
-            SessionIdleMs = read.Number("console.session-idle"),
-            HistoryMaxSeries = read.Int("console.history-max-series"),
-            ClientMetrics = read.Bool("console.client-metrics"),
             Masking = [.. read.List(Masking).Select(rule => Rule(read, rule)).OfType<MaskingRule>()],
             SchemaRegistry = Address(read),
         };

@@ -1,4 +1,5 @@
 using ActorBroker.Hocon;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Configuration;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Hocon;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Configuration;
 

@@ -10,15 +10,16 @@ internal static class KerberosBinder
     private const string JaasKey = "sasl.kerberos.jaas-config";
     private const string RulesKey = "sasl.kerberos.principal-to-local-rules";
 
-    public static KerberosOptions Bind(SettingsReader read)
+    public static KerberosOptions Bind(SettingsReader read, KerberosOptions options)
     {
         var module = Module(read);
-        return new KerberosOptions
+        CheckRules(read, options.PrincipalToLocalRules);
+        return options with
         {
-            ServiceName = module.GetValueOrDefault("serviceName") ?? read.OptionalText("sasl.kerberos.service-name") ?? "kafka",
+            ServiceName = module.GetValueOrDefault("serviceName")
+                ?? (options.ServiceName.Length > 0 ? options.ServiceName : new KerberosOptions().ServiceName),
             Principal = module.GetValueOrDefault("principal"),
-            KeyTab = read.OptionalText("sasl.kerberos.keytab") ?? module.GetValueOrDefault("keyTab"),
-            PrincipalToLocalRules = Rules(read),
+            KeyTab = options.KeyTab ?? module.GetValueOrDefault("keyTab"),
         };
     }
 
@@ -36,9 +37,8 @@ internal static class KerberosBinder
         }
     }
 
-    private static IReadOnlyList<string> Rules(SettingsReader read)
+    private static void CheckRules(SettingsReader read, IReadOnlyList<string> rules)
     {
-        var rules = read.List(RulesKey);
         try
         {
             _ = KerberosRules.Parse(rules);
@@ -47,7 +47,5 @@ internal static class KerberosBinder
         {
             read.Add(RulesKey, $"{error.Message}.");
         }
-
-        return rules;
     }
 }

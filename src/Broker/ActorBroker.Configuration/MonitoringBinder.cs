@@ -3,34 +3,16 @@ using ActorBroker.Model.Security;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>The settings below <c>metrics</c> and <c>otlp</c>.</summary>
+/// <summary>The settings below <c>otlp</c> and <c>client-metrics</c>.</summary>
 internal static class MonitoringBinder
 {
-    private const string Listener = "metrics.listener";
-    private const string Endpoint = "otlp.endpoint";
     private const string Protocol = "otlp.protocol";
+    private const string Headers = "client-metrics.otlp-headers";
 
-    public static MetricsOptions BindMetrics(SettingsReader read)
+    public static OtlpOptions Bind(SettingsReader read, OtlpOptions options)
     {
-        var text = read.OptionalText(Listener);
-        var address = text is null ? null : HostPort.TryParse(text);
-        if (text is not null && address is null)
-        {
-            read.Add(Listener, $"expected host:port or null, found \"{text}\".");
-        }
-
-        return new MetricsOptions { Listener = address, MaxPartitions = read.Int("metrics.max-partitions") };
-    }
-
-    public static OtlpOptions BindOtlp(SettingsReader read)
-    {
-        var (text, protocol) = (read.OptionalText(Endpoint), read.OptionalText(Protocol));
-        Uri? endpoint = null;
-        if (text is not null && !(Uri.TryCreate(text, UriKind.Absolute, out endpoint) && endpoint.Scheme is "http" or "https"))
-        {
-            read.Add(Endpoint, $"expected a URL such as http://collector:4318, or null, found \"{text}\".");
-        }
-
+        var endpoint = Url(read, "otlp.endpoint", "http://collector:4318,");
+        var protocol = read.OptionalText(Protocol);
         if (protocol is not ("http/protobuf" or "grpc"))
         {
             read.Add(Protocol, $"expected http/protobuf or grpc, found \"{protocol}\".");
@@ -42,14 +24,46 @@ internal static class MonitoringBinder
             read.Add("otlp.headers", "expected name=value.");
         }
 
-        return new OtlpOptions
+        return options with
         {
             Endpoint = endpoint,
             UsesGrpc = protocol == "grpc",
             Headers = [.. headers.Select(static header => new Secret(header))],
-            MetricsIntervalMs = read.Int("otlp.metrics-interval"),
-            TimeoutMs = read.Int("otlp.timeout"),
-            TraceOneOf = read.Int("otlp.trace-one-of"),
         };
+    }
+
+    public static ClientMetricsOptions Bind(SettingsReader read, ClientMetricsOptions options) => options with
+    {
+        OtlpEndpoint = Url(read, "client-metrics.otlp-endpoint", "http://localhost:4318/v1/metrics"),
+        OtlpHeaders = HeadersOf(read),
+    };
+
+    private static Uri? Url(SettingsReader read, string key, string example)
+    {
+        Uri? url = null;
+        if (read.OptionalText(key) is { } text && !(Uri.TryCreate(text, UriKind.Absolute, out url) && url.Scheme is "http" or "https"))
+        {
+            read.Add(key, $"expected a URL such as {example} or null, found \"{text}\".");
+        }
+
+        return url;
+    }
+
+    private static Dictionary<string, Secret> HeadersOf(SettingsReader read)
+    {
+        var headers = new Dictionary<string, Secret>(StringComparer.OrdinalIgnoreCase);
+        foreach (var header in read.List(Headers))
+        {
+            if (header.Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var value])
+            {
+                headers[name] = new Secret(value);
+            }
+            else
+            {
+                read.Add(Headers, $"expected name=value in entry {headers.Count + 1}.");
+            }
+        }
+
+        return headers;
     }
 }

@@ -18,29 +18,19 @@ internal static class SaslBinder
 
     public static SaslOptions Bind(SettingsReader read)
     {
-        var options = new SaslOptions
+        var options = DeclaredOptions.ReadSasl(read);
+        var bearer = options.OAuthBearer;
+        options = options with
         {
-            EnabledMechanisms = Mechanisms(read),
-            MaxReceiveBytes = read.Int("sasl.max-receive-bytes"),
-            SessionMaxMs = read.Number("sasl.session-max"),
+            EnabledMechanisms = Mechanisms(read, options.EnabledMechanisms),
             SessionMaxMsByMechanism = SessionsOfMechanisms(read),
-            FailureDelayMs = read.Int("sasl.failure-delay"),
-            LoginTimeoutMs = read.Int("sasl.login-timeout"),
             PlainUsers = PlainUsers(read),
-            OAuthBearer = new OAuthBearerOptions
+            OAuthBearer = bearer with
             {
-                JwksUrl = Url(read),
-                JwksRefreshMs = read.Number("sasl.oauthbearer.jwks-refresh-interval"),
-                JwksTimeoutMs = read.Int("sasl.oauthbearer.jwks-timeout"),
-                ExpectedIssuer = read.OptionalText("sasl.oauthbearer.expected-issuer"),
-                ExpectedAudience = read.List("sasl.oauthbearer.expected-audience"),
-                AllowsUnverifiedIssuer = read.Bool("sasl.oauthbearer.allow-unverified-issuer"),
-                AllowsUnverifiedAudience = read.Bool("sasl.oauthbearer.allow-unverified-audience"),
-                ClockSkewMs = read.Int("sasl.oauthbearer.clock-skew"),
-                SubClaim = read.OptionalText("sasl.oauthbearer.sub-claim") ?? "sub",
-                AllowsUnsecured = read.Bool("sasl.oauthbearer.allow-unsecured-tokens"),
+                JwksUrl = Url(read, bearer.JwksUrl),
+                SubClaim = bearer.SubClaim.Length > 0 ? bearer.SubClaim : new OAuthBearerOptions().SubClaim,
             },
-            Kerberos = KerberosBinder.Bind(read),
+            Kerberos = KerberosBinder.Bind(read, options.Kerberos),
         };
         if (options.EnabledMechanisms.Contains(Plain) && options.PlainUsers.Count == 0)
         {
@@ -75,9 +65,9 @@ internal static class SaslBinder
         return users;
     }
 
-    private static IReadOnlyList<string> Mechanisms(SettingsReader read)
+    private static IReadOnlyList<string> Mechanisms(SettingsReader read, IReadOnlyList<string> names)
     {
-        var mechanisms = read.List(EnabledMechanisms).Select(static name => name.ToUpperInvariant()).Distinct().ToArray();
+        var mechanisms = names.Select(static name => name.ToUpperInvariant()).Distinct().ToArray();
         if (mechanisms.Length == 0 || mechanisms.Except(Known).Any())
         {
             read.Add(EnabledMechanisms, $"expected one or more of {string.Join(", ", Known)}, found \"{string.Join(", ", mechanisms)}\".");
@@ -89,9 +79,9 @@ internal static class SaslBinder
     private static Dictionary<string, long> SessionsOfMechanisms(SettingsReader read)
     {
         var sessions = new Dictionary<string, long>();
-        foreach (var (mechanism, key) in SettingKeys.SessionsOfMechanisms)
+        foreach (var mechanism in Known)
         {
-            if (read.OptionalNumber(key) is { } ms)
+            if (read.OptionalNumber($"sasl.{(mechanism == "GSSAPI" ? "kerberos" : mechanism.ToLowerInvariant())}.session-max") is { } ms)
             {
                 sessions.Add(mechanism, ms);
             }
@@ -122,9 +112,8 @@ internal static class SaslBinder
         return users;
     }
 
-    private static string? Url(SettingsReader read)
+    private static string? Url(SettingsReader read, string? text)
     {
-        var text = read.OptionalText(JwksUrl);
         if (text is null)
         {
             return null;

@@ -1,24 +1,6 @@
+using ActorBroker.Model.Options;
+
 namespace ActorBroker.Configuration;
-
-/// <summary>The type of a setting in HOCON.</summary>
-internal enum SettingKind
-{
-    Integer,
-    Boolean,
-
-    /// <summary>Read as milliseconds.</summary>
-    Duration,
-
-    /// <summary>Read as bytes.</summary>
-    Size,
-
-    /// <summary>Text or null.</summary>
-    Text,
-    List,
-
-    /// <summary>A topic setting, checked by <see cref="ActorBroker.Model.Configs.TopicConfigs"/>.</summary>
-    Topic,
-}
 
 /// <summary>A Kafka property that sets the same.</summary>
 /// <param name="Factor">What its value is multiplied with to be in milliseconds or bytes.</param>

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Text;
 using ActorBroker.Hocon;
+using ActorBroker.Model.Options;
 using ActorBroker.Model.Text;
 
 namespace ActorBroker.Configuration;
@@ -305,7 +306,7 @@ internal sealed class SettingsDocument
         return unique;
     }
 
-    private static string ReadReference()
+    internal static string ReadReference()
     {
         using var stream = typeof(SettingsDocument).Assembly.GetManifestResourceStream(ReferenceName)!;
         using var reader = new StreamReader(stream);

@@ -1,6 +1,8 @@
 using System.Globalization;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Configuration;
 
@@ -141,6 +143,35 @@ internal sealed class SettingsReader
 
         Add(name, value, $"expected a string, found {Found(value)}.");
         return null;
+    }
+
+    public string? OptionalPath(string name) => OptionalText(name) is { } path ? Path.GetFullPath(path) : null;
+
+    public Secret? OptionalSecret(string name) => OptionalText(name) is { } text ? new Secret(text) : null;
+
+    public HostPort? OptionalAddress(string name, string expected = "host:port")
+    {
+        var text = OptionalText(name);
+        var address = text is null ? null : HostPort.TryParse(text);
+        if (text is not null && address is null)
+        {
+            Add(name, $"expected {expected}, found \"{text}\".");
+        }
+
+        return address;
+    }
+
+    /// <summary>Returns the index of the value among the choices, ignoring case.</summary>
+    public int Choice(string name, params string[] choices)
+    {
+        var text = OptionalText(name);
+        var index = Array.FindIndex(choices, choice => choice.Equals(text, StringComparison.OrdinalIgnoreCase));
+        if (index < 0)
+        {
+            Add(name, $"expected {string.Join(", ", choices[..^1])} or {choices[^1]}, found \"{text}\".");
+        }
+
+        return Math.Max(index, 0);
     }
 
     /// <summary>A list; a single text is one separated by commas.</summary>

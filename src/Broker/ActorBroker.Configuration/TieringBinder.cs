@@ -12,9 +12,9 @@ internal static class TieringBinder
     private const string SecretKey = "tiering.s3.secret-key";
     private const string S3Scheme = "s3://";
 
-    public static TieringOptions Bind(SettingsReader read)
+    public static TieringOptions Bind(SettingsReader read, TieringOptions options)
     {
-        var store = TextOf(read, Store);
+        var store = options.Store;
         var isBucket = store?.StartsWith(S3Scheme, StringComparison.Ordinal) == true;
         var s3 = BindS3(read, isBucket ? store![S3Scheme.Length..] : null);
         if (store is not null && !isBucket && !Path.IsPathFullyQualified(store))
@@ -22,29 +22,18 @@ internal static class TieringBinder
             read.Add(Store, "expected s3://BUCKET/PREFIX or the absolute path of a directory.");
         }
 
-        return new TieringOptions
+        return options with
         {
-            Store = store,
             S3 = s3,
-            TaskIntervalMs = read.Int("tiering.task-interval"),
-            MaxConcurrentCopies = read.Int("tiering.max-concurrent-copies"),
-            DeleteGraceMs = read.Int("tiering.delete-grace"),
-            MaxSegments = read.Int("tiering.max-segments"),
-            RequestTimeoutMs = read.Int("tiering.request-timeout"),
-            ChunkBytes = read.Int("tiering.chunk-size"),
-            CacheBytes = read.Number("tiering.cache-size"),
-            ReadAheadBytes = read.Int("tiering.read-ahead"),
-            MaxConcurrentReads = read.Int("tiering.max-concurrent-reads"),
-            FetchMaxWaitMs = read.Int("tiering.fetch-max-wait"),
-            MaxCopyBytesPerSecond = RateOf(read, "tiering.max-copy-bytes-per-second"),
-            MaxFetchBytesPerSecond = RateOf(read, "tiering.max-fetch-bytes-per-second"),
+            MaxCopyBytesPerSecond = RateOf(options.MaxCopyBytesPerSecond),
+            MaxFetchBytesPerSecond = RateOf(options.MaxFetchBytesPerSecond),
         };
     }
 
     private static S3StoreOptions? BindS3(SettingsReader read, string? location)
     {
-        var (url, region, pathStyle) = (TextOf(read, Endpoint), TextOf(read, Region), read.Bool("tiering.s3.path-style"));
-        var (accessKey, secretKey) = (TextOf(read, AccessKey), TextOf(read, SecretKey));
+        var (url, region, pathStyle) = (read.OptionalText(Endpoint), read.OptionalText(Region), read.Bool("tiering.s3.path-style"));
+        var (accessKey, secretKey) = (read.OptionalText(AccessKey), read.OptionalText(SecretKey));
         if (location is null)
         {
             if ((url ?? accessKey) is not null)
@@ -93,7 +82,5 @@ internal static class TieringBinder
     private static bool IsName(string? text) => text is not (null or "" or "." or "..")
         && text.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-' or '=');
 
-    private static long RateOf(SettingsReader read, string name) => read.Number(name) is > 0 and var rate ? rate : long.MaxValue;
-
-    private static string? TextOf(SettingsReader read, string name) => read.OptionalText(name) is { Length: > 0 } text ? text : null;
+    private static long RateOf(long setting) => setting > 0 ? setting : long.MaxValue;
 }

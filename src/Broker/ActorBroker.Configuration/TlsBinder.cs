@@ -13,24 +13,21 @@ internal static class TlsBinder
     /// <param name="read">The settings as they are for the listener.</param>
     public static TlsOptions Bind(SettingsReader read, string listener, SecurityProtocol protocol)
     {
-        var options = new TlsOptions
+        var options = DeclaredOptions.ReadTls(read);
+        CheckProtocols(read, options.Protocols);
+        options = options with
         {
             KeyStore = KeyStore(read, Listeners),
             TrustStore = TrustStore(read, Listeners),
-            RevocationList = File(read, "tls.revocation-list"),
-            ClientAuthentication = ClientAuthentication(read, protocol),
-            Protocols = Protocols(read),
-            CipherSuites = read.List("tls.cipher-suites"),
-            PrincipalMappingRules = MappingRules(read),
-            HandshakeTimeoutMs = read.Int("tls.handshake-timeout"),
-            AllowsDnChanges = read.Bool("tls.allow-dn-changes"),
-            AllowsSanChanges = read.Bool("tls.allow-san-changes"),
-            ReloadIntervalMs = read.Int("tls.reload-interval"),
+
+            // As in Kafka, a SASL listener requires certificates only if its own setting says so.
+            ClientAuthentication = protocol.UsesSasl() && !read.IsOwn(ClientAuth) ? default : options.ClientAuthentication,
+            PrincipalMappingRules = MappingRules(read, options.PrincipalMappingRules),
         };
         CheckStores(options, read, Listeners,
             $"the listener {listener} needs a key and a certificate: specify a PEM or PKCS#12 file that contains both "
             + "(Kafka: ssl.keystore.location).");
-        if (options.ClientAuthentication != Model.Options.ClientAuthentication.None && !options.TrustStore.IsGiven)
+        if (options.ClientAuthentication != ClientAuthentication.None && !options.TrustStore.IsGiven)
         {
             read.Add(ClientAuth,
                 $"the listener {listener} needs a truststore to verify client certificates: set tls.truststore.location "
@@ -40,28 +37,15 @@ internal static class TlsBinder
         return options;
     }
 
-    /// <summary>Whether connections between nodes are encrypted, and how: the settings of <c>cluster.tls</c>.</summary>
-    /// <returns>No options when they are not.</returns>
-    public static (PeerEncryption Mode, TlsOptions? Options) BindNodes(SettingsReader read)
+    /// <summary>Reads the settings of <c>cluster.tls</c>.</summary>
+    public static TlsOptions BindNodes(SettingsReader read)
     {
-        const string Key = $"{Nodes}.mode";
-        var text = read.OptionalText(Key);
-        if (!Enum.TryParse<PeerEncryption>(text, ignoreCase: true, out var mode) || !text.Equals($"{mode}", StringComparison.OrdinalIgnoreCase))
-        {
-            read.Add(Key, $"expected off, accept, prefer or required, found \"{text}\".");
-        }
-
-        if (mode == PeerEncryption.Off)
-        {
-            return (mode, null);
-        }
-
         var options = new TlsOptions
         {
             KeyStore = KeyStore(read, Nodes),
             TrustStore = TrustStore(read, Nodes),
-            RevocationList = File(read, $"{Nodes}.revocation-list"),
-            ClientAuthentication = Model.Options.ClientAuthentication.Required,
+            RevocationList = read.OptionalPath($"{Nodes}.revocation-list"),
+            ClientAuthentication = ClientAuthentication.Required,
             ReloadIntervalMs = read.Int($"{Nodes}.reload-interval"),
         };
         CheckStores(options, read, Nodes,
@@ -72,12 +56,12 @@ internal static class TlsBinder
                 "TLS between nodes needs a truststore: specify the certificate file of the CA that issues node certificates.");
         }
 
-        return (mode, options);
+        return options;
     }
 
     private static CertificateStoreOptions KeyStore(SettingsReader read, string section) => new()
     {
-        Location = File(read, $"{section}.keystore.location"),
+        Location = read.OptionalPath($"{section}.keystore.location"),
         Password = read.OptionalText($"{section}.keystore.password"),
         Certificates = PemOrFile(read, $"{section}.keystore.certificate-chain"),
         Key = PemOrFile(read, $"{section}.keystore.key"),
@@ -86,51 +70,27 @@ internal static class TlsBinder
 
     private static CertificateStoreOptions TrustStore(SettingsReader read, string section) => new()
     {
-        Location = File(read, $"{section}.truststore.location"),
+        Location = read.OptionalPath($"{section}.truststore.location"),
         Password = read.OptionalText($"{section}.truststore.password"),
         Certificates = PemOrFile(read, $"{section}.truststore.certificates"),
     };
 
-    private static string? File(SettingsReader read, string key) => read.OptionalText(key) is { } file ? Path.GetFullPath(file) : null;
-
     private static string? PemOrFile(SettingsReader read, string key) =>
         read.OptionalText(key) is not { } text ? null : text.StartsWith("-----", StringComparison.Ordinal) ? text : Path.GetFullPath(text);
 
-    private static ClientAuthentication ClientAuthentication(SettingsReader read, SecurityProtocol protocol)
-    {
-        var text = read.OptionalText(ClientAuth);
-        ClientAuthentication? authentication = text?.ToLowerInvariant() switch
-        {
-            "none" => Model.Options.ClientAuthentication.None,
-            "requested" => Model.Options.ClientAuthentication.Requested,
-            "required" => Model.Options.ClientAuthentication.Required,
-            _ => null,
-        };
-        if (authentication is null)
-        {
-            read.Add(ClientAuth, $"expected none, requested or required, found \"{text}\".");
-        }
-
-        // As in Kafka: who logs in needs no certificate as well, unless this very listener says so.
-        return protocol.UsesSasl() && !read.IsOwn(ClientAuth) ? default : authentication ?? default;
-    }
-
-    private static IReadOnlyList<string> Protocols(SettingsReader read)
+    private static void CheckProtocols(SettingsReader read, IReadOnlyList<string> protocols)
     {
         const string Key = "tls.protocols";
-        var protocols = read.List(Key);
         if (protocols.Count == 0 || protocols.Any(protocol => protocol is not ("TLSv1.2" or "TLSv1.3")))
         {
             read.Add(Key, $"expected TLSv1.2, TLSv1.3 or both, found \"{string.Join(", ", protocols)}\"; older versions are insecure.");
         }
-
-        return protocols;
     }
 
-    private static string MappingRules(SettingsReader read)
+    private static string MappingRules(SettingsReader read, string text)
     {
         const string Key = "tls.principal-mapping-rules";
-        var rules = read.OptionalText(Key) ?? "DEFAULT";
+        var rules = text.Length > 0 ? text : new TlsOptions().PrincipalMappingRules;
         try
         {
             _ = PrincipalMapping.Parse(rules);

@@ -36,7 +36,7 @@ internal static partial class SettingsPage
     {
         List<string> path = [];
         var comment = "";
-        foreach (var line in File.ReadLines(Path.Combine(Checkout.Root, "hocon", "reference.conf")).Select(static line => line.Trim()))
+        foreach (var line in SettingsDocument.ReadReference().Split('\n').Select(static line => line.Trim()))
         {
             if (line.StartsWith('#'))
             {

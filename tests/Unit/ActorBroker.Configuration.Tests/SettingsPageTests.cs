@@ -2,8 +2,8 @@ namespace ActorBroker.Configuration.Tests;
 
 public sealed class SettingsPageTests
 {
-    private const string Marker =
-        "<!-- Generated: ACTORBROKER_WRITE_DOCS=1 dotnet test tests/Unit/ActorBroker.Configuration.Tests --filter SettingsPage -->\n";
+    private const string Command = "ACTORBROKER_WRITE_DOCS=1 dotnet test tests/Unit/ActorBroker.Configuration.Tests --filter SettingsPage";
+    private const string Marker = $"<!-- Generated: {Command} -->\n";
 
     [Fact]
     public void The_settings_reference_is_up_to_date()
@@ -11,15 +11,12 @@ public sealed class SettingsPageTests
         var path = Path.Combine(Checkout.Root, "docs", "reference", "settings.md");
         var text = File.ReadAllText(path).ReplaceLineEndings("\n");
         Assert.Contains(Marker, text, StringComparison.Ordinal);
-        var expected = text[..text.IndexOf(Marker, StringComparison.Ordinal)] + Marker + SettingsPage.RenderTables();
-        if (Environment.GetEnvironmentVariable("ACTORBROKER_WRITE_DOCS") is not null)
-        {
-            File.WriteAllText(path, expected);
-            return;
-        }
-
-        Assert.True(expected == text, $"{path} is out of date. Run the command in its comment: {Marker}");
+        AssertCurrent(path, text[..text.IndexOf(Marker, StringComparison.Ordinal)] + Marker + SettingsPage.RenderTables());
     }
+
+    [Fact]
+    public void The_committed_reference_conf_is_the_generated_one() =>
+        AssertCurrent(Path.Combine(Checkout.Root, "hocon", "reference.conf"), SettingsDocument.ReadReference());
 
     [Fact]
     public void Every_key_is_listed_once_with_a_description()
@@ -28,5 +25,15 @@ public sealed class SettingsPageTests
 
         Assert.Equal(SettingKeys.ByName.Keys.Order(), listed.Select(static setting => setting.Key.Name).Order());
         Assert.All(listed, static setting => Assert.NotEmpty(setting.Description));
+    }
+
+    private static void AssertCurrent(string path, string expected)
+    {
+        if (Environment.GetEnvironmentVariable("ACTORBROKER_WRITE_DOCS") is not null)
+        {
+            File.WriteAllText(path, expected);
+        }
+
+        Assert.True(expected == File.ReadAllText(path).ReplaceLineEndings("\n"), $"{path} is out of date. Run: {Command}");
     }
 }

@@ -16,14 +16,15 @@ public static class TopicConfigs
     /// <summary>All definitions, by name in alphabetical order.</summary>
     public static IReadOnlyList<ConfigDefinition> All { get; } =
     [
-        new(N.CleanupPolicy, ConfigType.List, "delete", "What happens to old segments: delete removes them by age and size, compact keeps the last record of each key; both together do both.")
+        new(N.CleanupPolicy, ConfigType.List, "delete",
+            "The cleanup policy: delete removes old segments by age and size, and compact keeps each key's last record. Both can be set.")
             { Allowed = ["compact", "delete"], Synonyms = [new("log.cleanup.policy")] },
         new(N.CompressionGzipLevel, ConfigType.Int, "-1",
             "The compression level when compression.type is gzip; -1 uses the library's default.")
             { Min = 1, Max = 9, Exception = -1, Synonyms = [new("compression.gzip.level")] },
         new(N.CompressionLz4Level, ConfigType.Int, "9", "The compression level when compression.type is lz4.")
             { Min = 1, Max = 17, Synonyms = [new("compression.lz4.level")] },
-        new(N.CompressionType, ConfigType.String, "producer", "Codec of the stored batches; producer keeps what the producer chose.")
+        new(N.CompressionType, ConfigType.String, "producer", "The codec of stored batches; producer stores them as sent.")
             { Allowed = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"], Synonyms = [new("compression.type")] },
         new(N.CompressionZstdLevel, ConfigType.Int, "3", "The compression level when compression.type is zstd.")
             { Min = -131072, Max = 22, Synonyms = [new("compression.zstd.level")] },
@@ -32,7 +33,8 @@ public static class TopicConfigs
         new(SchemaValidation.KeyStrategySetting, ConfigType.String, SchemaValidation.TopicNameStrategy,
             "How schema validation derives the subject of a key.") { Allowed = SchemaValidation.Strategies },
         new(SchemaValidation.ContextSetting, ConfigType.String, "default",
-            "The registry context in which schema validation looks for subjects.") { Rule = SchemaValidation.ContextProblem },
+            "The registry context in which schema validation looks for subjects, such as .sales.")
+            { Rule = SchemaValidation.ContextProblem },
         new(SchemaValidation.ValueSetting, ConfigType.Boolean, "false",
             "Whether a record is rejected unless its value's schema is registered for the topic. Null values are accepted."),
         new(SchemaValidation.ValueStrategySetting, ConfigType.String, SchemaValidation.TopicNameStrategy,
@@ -42,7 +44,8 @@ public static class TopicConfigs
             { Min = 0, Synonyms = [new("log.cleaner.delete.retention.ms")] },
         new(N.DeadLetterQueueGroupEnable, ConfigType.Boolean, "false",
             "Whether share groups may use this topic as a dead-letter topic (KIP-1191)."),
-        new(N.FileDeleteDelayMs, ConfigType.Long, "60000", "Milliseconds between renaming a removed file and deleting it.")
+        new(N.FileDeleteDelayMs, ConfigType.Long, "60000",
+            "The delay in milliseconds before the files of a removed segment are deleted from disk.")
             { Min = 0, Synonyms = [new("log.segment.delete.delay.ms")] },
         new(N.FlushMessages, ConfigType.Long, MaxLong,
             "The number of records between fsyncs; 1 syncs after each batch. The default leaves flushing to the OS.")
@@ -50,9 +53,12 @@ public static class TopicConfigs
         new(N.FlushMode, ConfigType.String, "os",
             "When appended data is flushed to disk: os leaves it to the operating system (as Kafka does; flush.ms and flush.messages "
             + "still apply if set), interval fsyncs after flush.ms (1000 unless set) or flush.messages, and group-commit fsyncs appends "
-            + "in groups before acknowledging them. Not one of Kafka's settings.")
+            + "in groups before acknowledging them (cluster.conf selects it). A process crash loses nothing in any mode. A power failure "
+            + "loses this replica's records since the last fsync; with group-commit, none of them was acknowledged. "
+            + "Kafka has no such setting.")
             { Allowed = ["os", "interval", "group-commit"] },
-        new(N.FlushMs, ConfigType.Long, MaxLong, "Milliseconds after which appended records are fsynced; the default leaves it to the operating system.")
+        new(N.FlushMs, ConfigType.Long, MaxLong,
+            "The time in milliseconds after which appended records are fsynced. The default leaves flushing to the OS.")
             { Min = 0, Synonyms = [new("log.flush.interval.ms"), new("log.flush.scheduler.interval.ms")] },
         new(N.FollowerThrottledReplicas, ConfigType.List, "", "Replicas, as partition:broker or *, whose replication is throttled at the follower.")
             { Rule = ThrottledReplicas.Problem },
@@ -60,17 +66,20 @@ public static class TopicConfigs
             { Min = 0, Synonyms = [new("log.index.interval.bytes")] },
         new(N.LeaderThrottledReplicas, ConfigType.List, "", "Replicas, as partition:broker or *, whose replication is throttled at the leader.")
             { Rule = ThrottledReplicas.Problem },
-        new(N.LocalRetentionBytes, ConfigType.Long, "-2", "Bytes kept on local disk when the topic is tiered; -2 is retention.bytes.")
+        new(N.LocalRetentionBytes, ConfigType.Long, "-2",
+            "The local retention size in bytes of a tiered topic; -2 uses retention.bytes.")
             { Min = -2, Synonyms = [new("log.local.retention.bytes")] },
-        new(N.LocalRetentionMs, ConfigType.Long, "-2", "Milliseconds kept on local disk when the topic is tiered; -2 is retention.ms.")
+        new(N.LocalRetentionMs, ConfigType.Long, "-2",
+            "The local retention time in milliseconds of a tiered topic; -2 uses retention.ms.")
             { Min = -2, Synonyms = [new("log.local.retention.ms")] },
         new(N.MaxCompactionLagMs, ConfigType.Long, MaxLong,
             "The maximum time in milliseconds that a record remains ineligible for compaction.")
             { Min = 1, Synonyms = [new("log.cleaner.max.compaction.lag.ms")] },
         new(N.MaxDecompressedMessageBytes, ConfigType.Int, "2147483639",
-            "The maximum size in bytes of one record of a compressed batch, after decompression.")
+            "The maximum size in bytes of one record of a compressed batch, after decompression. A whole batch is limited to 64 MiB.")
             { Min = 1, Max = 2147483639, Synonyms = [new(N.MaxDecompressedMessageBytes)] },
-        new(N.MaxMessageBytes, ConfigType.Int, "1048588", "Largest record batch, in bytes, after compression, with its 12 bytes of log overhead.")
+        new(N.MaxMessageBytes, ConfigType.Int, "1048588",
+            "The maximum size in bytes of a record batch after compression, including 12 bytes of log overhead.")
             { Min = 0, Synonyms = [new("message.max.bytes")] },
         new(N.MessageDownconversionEnable, ConfigType.Boolean, "true",
             "Accepted for compatibility, but has no effect: records are always converted for consumers that need older formats.")
@@ -78,7 +87,8 @@ public static class TopicConfigs
         new(N.MessageFormatVersion, ConfigType.String, "3.0-IV1", "Accepted for compatibility, but has no effect: the format is always v2.")
             { Synonyms = [new("log.message.format.version")] },
         new(N.MessageTimestampAfterMaxMs, ConfigType.Long, MaxLong,
-            "The maximum time in milliseconds that a record's timestamp may be ahead of the broker's clock; with CreateTime only.")
+            "The maximum time in milliseconds that a record's timestamp may be ahead of the broker's clock; with CreateTime only. "
+            + "Kafka's default is 1 hour since 4.0.")
             { Min = 0, Synonyms = [new("log.message.timestamp.after.max.ms")] },
         new(N.MessageTimestampBeforeMaxMs, ConfigType.Long, MaxLong,
             "The maximum time in milliseconds that a record's timestamp may be behind the broker's clock; with CreateTime only.")
@@ -105,27 +115,29 @@ public static class TopicConfigs
         new(N.RemoteCopyLagMs, ConfigType.Long, "0",
             "The age in milliseconds at which a tiered segment is uploaded; -1 is local.retention.ms. Either lag suffices.")
             { Min = -1, Synonyms = [new("log.remote.copy.lag.ms")] },
-        new(N.RemoteLogCopyDisable, ConfigType.Boolean, "false", "Whether a tiered topic stops copying to remote storage."),
+        new(N.RemoteLogCopyDisable, ConfigType.Boolean, "false", "Whether uploads stop, while the remote segments stay readable."),
         new(N.RemoteLogDeleteOnDisable, ConfigType.Boolean, "false",
-            "Whether remote data is deleted when tiered storage is disabled for the topic."),
-        new(N.RemoteStorageEnable, ConfigType.Boolean, "false", "Whether the topic is tiered."),
+            "Whether tiered storage can be disabled for the topic, which deletes its remote segments."),
+        new(N.RemoteStorageEnable, ConfigType.Boolean, "false",
+            "Whether closed segments are copied to tiering.store. Compacted and internal topics are never tiered."),
         new(N.RetentionBytes, ConfigType.Long, "-1", "The partition size in bytes above which old segments are deleted; -1 for no limit.")
             { Synonyms = [new("log.retention.bytes")] },
-        new(N.RetentionMs, ConfigType.Long, "604800000", "Milliseconds after which segments are deleted; -1 is never.")
+        new(N.RetentionMs, ConfigType.Long, "604800000", "The age in milliseconds at which segments are deleted; -1 for no limit.")
             { Min = -1, Synonyms = [new("log.retention.ms"), new("log.retention.minutes", Minute), new("log.retention.hours", Hour)] },
         new(SchemaValidation.LevelSetting, ConfigType.String, "id",
             "What schema validation checks once it is enabled: id checks the registration, and payload also decodes the data.")
             { Allowed = ["id", "payload"] },
         new(N.SegmentBytes, ConfigType.Int, "1073741824", "The size in bytes at which a segment is rolled.")
             { Min = 14, Synonyms = [new("log.segment.bytes")] },
-        new(N.SegmentIndexBytes, ConfigType.Int, "10485760", "Largest offset index of a segment, in bytes.")
+        new(N.SegmentIndexBytes, ConfigType.Int, "10485760", "The maximum size in bytes of a segment's offset index.")
             { Min = 4, Synonyms = [new("log.index.size.max.bytes")] },
         new(N.SegmentJitterMs, ConfigType.Long, "0",
             "The maximum random jitter in milliseconds subtracted from segment.ms, so that segments do not all roll together.")
             { Min = 0, Synonyms = [new("log.roll.jitter.ms"), new("log.roll.jitter.hours", Hour)] },
-        new(N.SegmentMs, ConfigType.Long, "604800000", "Milliseconds after which a segment is closed even if it is not full.")
+        new(N.SegmentMs, ConfigType.Long, "604800000", "The age in milliseconds at which a segment is rolled even if it is not full.")
             { Min = 1, Synonyms = [new("log.roll.ms"), new("log.roll.hours", Hour)] },
-        new(N.UncleanLeaderElectionEnable, ConfigType.Boolean, "false", "Whether a replica that is not in sync may become leader when no other is left, losing records.")
+        new(N.UncleanLeaderElectionEnable, ConfigType.Boolean, "false",
+            "Whether an out-of-sync replica can become leader as a last resort. This can lose records.")
             { Synonyms = [new("unclean.leader.election.enable")] },
     ];
 

@@ -1,30 +1,43 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>Who may do what.</summary>
+/// <summary>Authorization (docs/operations/authorization.md).</summary>
 public sealed record AuthorizerOptions
 {
     /// <summary>Kafka: authorizer.class.name. Off: everybody may do everything.</summary>
+    [NodeSettingPart("type", "off allows all operations. standard enforces ACLs by the rules of Kafka's StandardAuthorizer. The class name "
+        + "org.apache.kafka.metadata.authorizer.StandardAuthorizer is also accepted.", Kafka = "authorizer.class.name", Default = "off")]
     public bool Enabled { get; init; }
 
-    /// <summary>Kafka: super.users. Principals, as <c>User:admin</c>, that no ACL restricts.</summary>
+    /// <summary>
+    /// Principals that bypass ACLs, for example ["User:admin"]. In a single string, separate them with semicolons, as in Kafka.
+    /// </summary>
+    [NodeSetting("super-users", Kafka = "super.users", Separator = ';')]
     public IReadOnlyList<string> SuperUsers { get; init; } = [];
 
-    /// <summary>Kafka: allow.everyone.if.no.acl.found. Whether everybody may use a resource that no ACL is about.</summary>
+    /// <summary>Whether all users can access a resource that has no ACLs.</summary>
+    [NodeSetting("allow-everyone-if-no-acl-found", Kafka = "allow.everyone.if.no.acl.found")]
     public bool AllowEveryoneIfNoAclFound { get; init; }
 }
 
-/// <summary>Where changes by clients, and what was refused to them, are written down.</summary>
+/// <summary>
+/// The audit log records changes (to topics, settings, ACLs, users, quotas and so on) and denied requests as JSON lines. It never blocks
+/// requests: entries that cannot be written in time are dropped, and a later entry reports how many.
+/// </summary>
 public sealed record AuditOptions
 {
-    /// <summary>A topic, made when it is missing; null for none.</summary>
+    /// <summary>The audit topic, which is created if it does not exist; null for none.</summary>
+    [NodeSetting("topic")]
     public string? Topic { get; init; }
 
-    /// <summary>A file; null for none.</summary>
+    /// <summary>The audit file; null for none. It can be renamed at any time, for example by logrotate.</summary>
+    [NodeSetting("file", IsPath = true)]
     public string? File { get; init; }
 
-    /// <summary>A file of this many bytes is renamed, over the one before, and a new one begins.</summary>
+    /// <summary>The size at which the audit file is rotated. It gets the suffix .1 and replaces the previous rotated file.</summary>
+    [NodeSetting("file-max-bytes", Min = 1_024)]
     public long FileMaxBytes { get; init; } = 100 * 1024 * 1024;
 
-    /// <summary>Lines that may wait to be written; further ones are counted and dropped.</summary>
+    /// <summary>Maximum audit entries waiting to be written.</summary>
+    [NodeSetting("queue-entries", Min = 1, Max = 10_000_000)]
     public int QueueEntries { get; init; } = 10_000;
 }

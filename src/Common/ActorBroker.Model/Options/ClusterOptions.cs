@@ -1,69 +1,147 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>The other nodes, and how this one talks to them.</summary>
+/// <summary>Cluster settings. Start from cluster.conf, which also tunes Akka.NET for a cluster.</summary>
 public sealed record ClusterOptions
 {
-    /// <summary>Kafka: controller.quorum.voters. The controller nodes that the cluster starts with; empty for a node that is alone.</summary>
+    /// <summary>
+    /// The initial controllers, as id@host:port with the address of each one's cluster.listener. Use the same list on every node, and an
+    /// odd number of voters: three tolerate one failure, five tolerate two. Empty for a standalone node.
+    /// </summary>
+    [NodeSetting("voters", Kafka = "controller.quorum.voters", IsCustom = true)]
     public IReadOnlyList<VoterOptions> Voters { get; init; } = [];
 
-    /// <summary>Where this node listens for the others; an empty host means all interfaces. Of no meaning without <see cref="Voters"/>.</summary>
+    /// <summary>
+    /// The host:port on which this node listens for other nodes, not for clients. An empty host means all interfaces. null uses the node's
+    /// address in cluster.voters. Required on a node that is not a voter.
+    /// </summary>
+    [NodeSetting("listener", Note = "replaces Kafka's controller and inter-broker listeners", Default = "null", IsCustom = true)]
     public HostPort Listener { get; init; } = new("127.0.0.1", 9093);
 
-    /// <summary>Under which address the others reach this node.</summary>
+    /// <summary>
+    /// The host:port that other nodes use to reach this node. null uses the node's address in cluster.voters, or else cluster.listener.
+    /// </summary>
+    [NodeSetting("advertised", Default = "null", IsCustom = true)]
     public HostPort Advertised { get; init; } = new("127.0.0.1", 9093);
 
-    /// <summary>The secret that all nodes of the cluster share; empty for none.</summary>
+    /// <summary>
+    /// A secret shared by all nodes. Both sides of a connection prove that they know it before they exchange any other data. It is never
+    /// sent and does not encrypt traffic. Leave it empty only on a trusted, isolated network.
+    /// </summary>
+    [NodeSetting("cookie", IsSecret = true)]
     public string Cookie { get; init; } = "";
 
-    /// <summary>Whether connections between nodes are encrypted.</summary>
+    /// <summary>
+    /// Encryption between nodes. off: no TLS. accept: connect in plaintext, and accept both plaintext and TLS. prefer: connect with TLS,
+    /// and accept both. required: TLS only. Use required for a new cluster. Move a running cluster through the values in order, with a
+    /// rolling restart for each; adjacent values are compatible.
+    /// </summary>
+    [NodeSetting("tls.mode", Note = "replaces Kafka's security.inter.broker.protocol")]
     public PeerEncryption Encryption { get; init; }
 
     /// <summary>What nodes prove themselves to each other with; null when <see cref="Encryption"/> is off.</summary>
+    [NodeSection("tls", Description = "Mutual TLS for all traffic between nodes. Any certificate that chains to a root in the truststore "
+        + "is accepted, regardless of its name (docs/operations/tls.md). Does not apply to a standalone node.")]
+    [NodeSection("tls.keystore", Description = "The identity that this node presents to other nodes. The certificate must allow both "
+        + "server and client authentication.")]
+    [NodeSettingPart("tls.keystore.location", "A PEM or PKCS#12 file with the node's private key and certificate chain. Leave it null if "
+        + "key and certificate-chain are set.")]
+    [NodeSettingPart("tls.keystore.password", "The password of a PKCS#12 file.", IsSecret = true)]
+    [NodeSettingPart("tls.keystore.certificate-chain", "The node's certificate followed by the rest of its chain, as PEM text or the path "
+        + "of a PEM file.")]
+    [NodeSettingPart("tls.keystore.key", "The private key, as PEM text or the path of a PEM file.", IsSecret = true)]
+    [NodeSettingPart("tls.keystore.key-password", "The password of an encrypted PEM key.", IsSecret = true)]
+    [NodeSection("tls.truststore", Description = "The certificate authorities (CAs) that issue node certificates.")]
+    [NodeSettingPart("tls.truststore.location", "A PEM or PKCS#12 file with the trusted root certificates. Any holder of a server "
+        + "certificate from one of these roots can join as a node, so use a dedicated CA for the cluster.")]
+    [NodeSettingPart("tls.truststore.password", "The password of a PKCS#12 file.", IsSecret = true)]
+    [NodeSettingPart("tls.truststore.certificates", "The trusted root certificates as PEM text, instead of location.")]
+    [NodeSettingPart("tls.revocation-list", "A certificate revocation list (CRL) file in PEM or DER format. A PEM file can contain several "
+        + "lists.")]
+    [NodeSettingPart("tls.reload-interval", "How often the keystore, truststore and CRL files are checked for changes; 0 disables "
+        + "reloading. Changes apply only to new connections.", Kind = SettingKind.Duration, Max = int.MaxValue, Default = "10s")]
     public TlsOptions? Tls { get; init; }
 
-    /// <summary>Kafka: broker.session.timeout.ms. A broker that is not heard of for so long is fenced.</summary>
+    /// <summary>
+    /// The time without heartbeats after which the controller fences a broker and moves its leaderships. Broken connections and Akka.NET's
+    /// failure detector usually reveal a failure sooner.
+    /// </summary>
+    [NodeSetting("broker-session-timeout", Min = 100, Kafka = "broker.session.timeout.ms")]
     public int BrokerSessionTimeoutMs { get; init; } = 9_000;
 
-    /// <summary>Kafka: broker.heartbeat.interval.ms.</summary>
+    /// <summary>How often a broker sends a heartbeat to the controller.</summary>
+    [NodeSetting("broker-heartbeat-interval", Min = 10, Kafka = "broker.heartbeat.interval.ms", Note = "default 2s")]
     public int BrokerHeartbeatIntervalMs { get; init; } = 1_000;
 
-    /// <summary>How long a broker waits for an answer of the controller before it asks again.</summary>
+    /// <summary>
+    /// How long a broker waits for the controller's response, for example to an ISR change, before it retries. Registration can take twice
+    /// as long. Admin requests fail with NOT_CONTROLLER once no controller has responded for four fifths of this time.
+    /// </summary>
+    [NodeSetting("controller-timeout", Min = 100)]
     public int ControllerTimeoutMs { get; init; } = 5_000;
 
-    /// <summary>How long a node that starts waits for its own name to have an address.</summary>
+    /// <summary>
+    /// How long a starting node waits for the host name of its cluster listener to resolve to a local address. A new pod's name may be
+    /// missing, or may still point to the previous pod.
+    /// </summary>
+    [NodeSetting("address-timeout")]
     public int AddressTimeoutMs { get; init; } = 30_000;
 
-    /// <summary>How often a node without a copy of the metadata journal stores the metadata, at most.</summary>
+    /// <summary>
+    /// How often a broker without the controller role saves changed cluster metadata. After a crash, it starts from the last saved replica
+    /// assignments.
+    /// </summary>
+    [NodeSetting("image-store-interval", Min = 100)]
     public int ImageStoreIntervalMs { get; init; } = 30_000;
 
-    /// <summary>Kafka: controlled.shutdown.enable. Whether a node that stops hands over what it leads first.</summary>
+    /// <summary>Whether a stopping node waits for its partition leaderships to move to other brokers.</summary>
+    [NodeSetting("controlled-shutdown", Kafka = "controlled.shutdown.enable")]
     public bool ControlledShutdown { get; init; } = true;
 
-    /// <summary>Whether a member is removed at once when its connections broke and its address refuses new ones.</summary>
+    /// <summary>
+    /// Whether a node is removed from the cluster immediately when its connections break and new connections are refused, which indicates
+    /// that its process has exited. Set this to false if a firewall between nodes sends resets instead of dropping packets. Nodes are then
+    /// removed only after they have been unresponsive for some seconds.
+    /// </summary>
+    [NodeSetting("prompt-downing")]
     public bool PromptDowning { get; init; } = true;
 
-    /// <summary>Kafka: auto.leader.rebalance.enable.</summary>
+    /// <summary>Whether leadership returns to preferred leaders automatically.</summary>
+    [NodeSetting("auto-leader-rebalance", Kafka = "auto.leader.rebalance.enable")]
     public bool AutoLeaderRebalance { get; init; } = true;
 
-    /// <summary>Kafka: leader.imbalance.check.interval.seconds, in milliseconds.</summary>
+    /// <summary>How often the controller checks for leader imbalance.</summary>
+    [NodeSetting("leader-imbalance-check-interval", Min = 1, Kafka = "leader.imbalance.check.interval.seconds")]
     public long LeaderImbalanceCheckIntervalMs { get; init; } = 300_000;
 
-    /// <summary>Kafka: leader.imbalance.per.broker.percentage.</summary>
+    /// <summary>
+    /// The leader imbalance above which leadership is rebalanced: the percentage of a broker's preferred partitions that other brokers
+    /// lead.
+    /// </summary>
+    [NodeSetting("leader-imbalance-per-broker-percentage", Max = 100, Kafka = "leader.imbalance.per.broker.percentage")]
     public int LeaderImbalancePerBrokerPercentage { get; init; } = 10;
 
-    /// <summary>Most leaders that one look moves back.</summary>
+    /// <summary>
+    /// Maximum leaderships moved per imbalance check, so that clients are not all redirected together. The rest move in later checks.
+    /// </summary>
+    [NodeSetting("leader-rebalance-max-moves", Min = 1, Note = "hard-coded to the same value in Kafka")]
     public int LeaderRebalanceMaxMoves { get; init; } = 1_000;
 
+    [NodeSection("links")]
     public LinkSettings Links { get; init; } = new();
 
+    [NodeSection("membership")]
     public MembershipOptions Membership { get; init; } = new();
 
+    [NodeSection("flapping")]
     public FlappingOptions Flapping { get; init; } = new();
 
+    [NodeSection("health")]
     internal HealthOptions Health { get; init; } = new();
 
+    [NodeSection("quorum")]
     public QuorumOptions Quorum { get; init; } = new();
 
+    [NodeSection("replication")]
     public ReplicationOptions Replication { get; init; } = new();
 
     /// <summary>Whether there are other nodes to talk to.</summary>
@@ -89,13 +167,22 @@ public enum PeerEncryption
     Required,
 }
 
-/// <summary>The bulk connections between nodes, for what is replicated.</summary>
+/// <summary>Links are the connections that carry replication traffic. Each node opens one link to every other node.</summary>
 public sealed record LinkSettings
 {
-    /// <summary>Where this node takes links; an empty host means all interfaces.</summary>
+    /// <summary>
+    /// The host:port on which this node accepts links. An empty host means all interfaces, and port 0 any free port. null uses the host of
+    /// cluster.listener and the next higher port. If advertised is null too, the node falls back to a free port when that port is in use or
+    /// may be needed by another node on this host (docs/operations/availability.md).
+    /// </summary>
+    [NodeSetting("listener", Default = "null", IsCustom = true)]
     public HostPort Listener { get; init; } = new("127.0.0.1", 9094);
 
-    /// <summary>Under which address the others make links to this node.</summary>
+    /// <summary>
+    /// The host:port that other nodes use to open links to this node. null uses the host of cluster.advertised and the port of
+    /// cluster.links.listener.
+    /// </summary>
+    [NodeSetting("advertised", Default = "null", IsCustom = true)]
     public HostPort Advertised { get; init; } = new("127.0.0.1", 9094);
 
     /// <summary>
@@ -104,74 +191,118 @@ public sealed record LinkSettings
     /// </summary>
     public bool IsPortAutomatic { get; init; } = true;
 
-    /// <summary>Bytes that another node may have under way to this one: received, and not written yet.</summary>
+    /// <summary>
+    /// Maximum bytes of records that another node can have sent to this node and that are not yet written. The sender waits at the limit.
+    /// </summary>
+    [NodeSetting("credit-bytes", Min = 64 * 1024)]
     public int CreditBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Bytes that may wait here for one other node.</summary>
+    /// <summary>Maximum bytes queued for each other node. Further data is dropped, and is resent when that node requests it.</summary>
+    [NodeSetting("queue-bytes", Min = 1024 * 1024)]
     public long QueueBytes { get; init; } = 64L * 1024 * 1024;
 
-    /// <summary>A silent link is asked after this whether it lives, and is broken after three times this.</summary>
+    /// <summary>
+    /// The idle time after which a link is probed. A link that receives nothing for three times as long is considered broken.
+    /// </summary>
+    [NodeSetting("keep-alive", Min = 100)]
     public int KeepAliveMs { get; init; } = 5_000;
 }
 
-/// <summary>How long nodes wait for each other before they take each other for lost.</summary>
+/// <summary>Failure detection timeouts. Increase them if the network or the machines stall occasionally.</summary>
 public sealed record MembershipOptions
 {
-    /// <summary>How long an address may take to say whether a process listens there.</summary>
+    /// <summary>The timeout of the connection attempt that checks whether a disconnected node is still listening.</summary>
+    [NodeSetting("connect-timeout", Min = 10, Max = 60_000)]
     public int ConnectTimeoutMs { get; init; } = 1_000;
 
-    /// <summary>How long a controller that lives may not answer a node that reaches only a minority of them, before that node leaves to join again.</summary>
+    /// <summary>
+    /// A node leaves and rejoins the cluster if either condition lasts this long: it has no majority while a controller is active without
+    /// it, or it cannot reach a member that the controllers can reach. A joining node reports a broken link after the same time.
+    /// </summary>
+    [NodeSetting("answer-timeout", Min = 100)]
     public int AnswerTimeoutMs { get; init; } = 3_000;
 
-    /// <summary>How long a broker may be registered without its node being a member.</summary>
+    /// <summary>The time after which a registered broker is fenced if its node has not joined the cluster.</summary>
+    [NodeSetting("absence-timeout", Min = 100)]
     public int AbsenceTimeoutMs { get; init; } = 5_000;
 
-    /// <summary>Gets how long an isolated broker keeps a client connection that makes no progress; 0 for no limit.</summary>
+    /// <summary>
+    /// A broker that may be isolated from the controllers and from other brokers closes client connections that make no progress for this
+    /// long, and all others after 15 times as long, so that clients look for new leaders. 0 disables this.
+    /// </summary>
+    [NodeSetting("isolated-connection-timeout")]
     public int IsolatedConnectionTimeoutMs { get; init; } = 1_000;
 
-    /// <summary>Gets how long a broker serves clients without a confirmation that its metadata is current; 0 for no limit.</summary>
+    /// <summary>
+    /// How long a broker serves clients after the controller last confirmed that its metadata is current. Afterwards it rejects them,
+    /// because ACLs and credentials may have been revoked. With a limit, losing the majority of the controllers also stops every broker
+    /// after this time. 0 means no limit.
+    /// </summary>
+    [NodeSetting("max-metadata-age")]
     public int MaxMetadataAgeMs { get; init; }
 }
 
-/// <summary>When a broker that comes and goes is not given leaders back.</summary>
+/// <summary>A flapping broker repeatedly drops out and returns, for example because of an intermittent or one-way network fault.</summary>
 public sealed record FlappingOptions
 {
-    /// <summary>Times in a row that a broker is lost until others are preferred as leaders; 0 for never.</summary>
+    /// <summary>
+    /// The number of consecutive failures after which a broker is considered flapping; 0 disables detection. Until the broker is stable
+    /// again, it is elected leader only if no other replica can lead, and leadership does not return to it automatically. Graceful
+    /// shutdowns are not counted.
+    /// </summary>
+    [NodeSetting("limit", Max = 1_000)]
     public int Limit { get; init; } = 3;
 
-    /// <summary>Losses further apart are not in a row.</summary>
+    /// <summary>Maximum time between two failures that count as consecutive.</summary>
+    [NodeSetting("window", Min = 1)]
     public long WindowMs { get; init; } = 600_000;
 
-    /// <summary>How long the broker has to stay then before it is preferred again; twice as long after each further loss.</summary>
+    /// <summary>How long a flapping broker must stay up before it is a preferred leader again. Doubles with each further failure.</summary>
+    [NodeSetting("pause", Min = 1, Max = int.MaxValue)]
     public long PauseMs { get; init; } = 60_000;
 
-    /// <summary>The longest such time.</summary>
+    /// <summary>Maximum time that a flapping broker must stay up.</summary>
+    [NodeSetting("max-pause", Min = 1, Max = int.MaxValue)]
     public long MaxPauseMs { get; init; } = 1_800_000;
 }
 
-/// <summary>How the controllers keep the metadata journal.</summary>
+/// <summary>The controllers' metadata journal.</summary>
 public sealed record QuorumOptions
 {
-    /// <summary>Kafka: metadata.log.max.record.bytes.between.snapshots. Bytes of the journal after which a node takes a snapshot.</summary>
+    /// <summary>A controller takes a metadata snapshot when its journal has grown by this many bytes.</summary>
+    [NodeSetting("snapshot-max-bytes", Min = 1_024, Kafka = "metadata.log.max.record.bytes.between.snapshots")]
     public long SnapshotMaxBytes { get; init; } = 20 * 1024 * 1024;
 
-    /// <summary>Records after which a node takes a snapshot: many small ones take time to replay, too.</summary>
+    /// <summary>
+    /// A controller also takes a snapshot after this many records, because many small records are slow to replay. A broker restart writes
+    /// two records for each partition that the broker leads.
+    /// </summary>
+    [NodeSetting("snapshot-max-records", Min = 1)]
     public long SnapshotMaxRecords { get; init; } = 50_000;
 
-    /// <summary>The unit of time of the quorum: journals are told of each other every second tick, an answer is missed after five, a controller without a
-    /// majority steps down after forty.</summary>
+    /// <summary>
+    /// The base interval of the quorum protocol. An idle controller sends a heartbeat every 2 ticks, a response times out after 5, and a
+    /// controller that cannot reach a majority steps down after 40. A standalone node ticks at most once per second.
+    /// </summary>
+    [NodeSetting("tick", Min = 10, Max = 10_000, Note = "replaces Kafka's controller.quorum.fetch.timeout.ms and related properties")]
     public int TickMs { get; init; } = 100;
 
-    /// <summary>Commands that may wait for the controller; further ones are refused, to be tried again.</summary>
+    /// <summary>Maximum commands queued for the controller. Further commands are rejected and retried.</summary>
+    [NodeSetting("max-waiting", Min = 1, Max = 10_000_000)]
     public int MaxWaiting { get; init; } = 10_000;
 
-    /// <summary>Batches of decisions on their way to a majority; further decisions gather for the next.</summary>
+    /// <summary>
+    /// Maximum metadata batches waiting for a majority to acknowledge them. Further changes accumulate in the next batch.
+    /// </summary>
+    [NodeSetting("max-batches-in-flight", Min = 1, Max = 1_000)]
     public int MaxBatchesInFlight { get; init; } = 8;
 
-    /// <summary>Events of one batch, unless one decision alone has more.</summary>
+    /// <summary>Maximum changes in one metadata batch, unless a single operation produces more.</summary>
+    [NodeSetting("max-events-of-batch", Min = 1, Max = 1_000_000)]
     public int MaxEventsOfBatch { get; init; } = 2_000;
 
-    /// <summary>The longest pause before a controller that ended starts again.</summary>
+    /// <summary>Maximum backoff before a stopped controller restarts.</summary>
+    [NodeSetting("restart-max-pause", Min = 1)]
     public int RestartMaxPauseMs { get; init; } = 5_000;
 }
 
@@ -185,22 +316,34 @@ public enum ReplicaSelector
     RackAware,
 }
 
-/// <summary>How replicas follow their leaders.</summary>
+/// <summary>Replication from leaders to followers.</summary>
 public sealed record ReplicationOptions
 {
-    /// <summary>Kafka: replica.lag.time.max.ms. A follower that has not caught up for so long leaves the in-sync replicas.</summary>
+    /// <summary>The time after which a follower that has not caught up with its leader is removed from the in-sync replicas.</summary>
+    [NodeSetting("lag-time-max", Min = 100, Kafka = "replica.lag.time.max.ms")]
     public long LagTimeMaxMs { get; init; } = 30_000;
 
-    /// <summary>Gets how long a restarted replica that is elected waits for a second candidate to compare logs with.</summary>
+    /// <summary>
+    /// How long a restarted replica that is elected waits for a second candidate to compare logs with. Afterwards it leads with the longest
+    /// log that is available. A longer wait protects against a disk that was restored from a snapshot while the only other in-sync replica
+    /// is down, but keeps such a partition offline for longer.
+    /// </summary>
+    [NodeSetting("candidate-timeout")]
     public long CandidateTimeoutMs { get; init; } = 10_000;
 
-    /// <summary>Kafka: replica.selector.class. From which replica consumers that state their rack are told to read.</summary>
+    /// <summary>
+    /// The replica that serves consumers that set client.rack: leader or rack-aware. If the leader is in another rack, rack-aware selects
+    /// the most up-to-date in-sync replica in the consumer's rack; set node.rack on every node. Kafka's class names are also accepted.
+    /// </summary>
+    [NodeSetting("replica-selector", Kafka = "replica.selector.class", IsCustom = true)]
     public ReplicaSelector ReplicaSelector { get; init; } = ReplicaSelector.Leader;
 
-    /// <summary>Bytes that a leader may have sent to one follower of one partition and that the follower has not acknowledged.</summary>
+    /// <summary>Maximum unacknowledged bytes in flight to one follower of one partition.</summary>
+    [NodeSetting("window-bytes", Min = 1_024, Note = "no equivalent: Kafka's followers fetch")]
     public int WindowBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Most bytes of one push.</summary>
+    /// <summary>Maximum size of one push to a follower.</summary>
+    [NodeSetting("push-max-bytes", Min = 1_024)]
     public int PushMaxBytes { get; init; } = 1024 * 1024;
 
     /// <summary>Kafka: leader.replication.throttled.rate; set at run time only. Of the replicas that leader.replication.throttled.replicas names.</summary>
@@ -209,13 +352,19 @@ public sealed record ReplicationOptions
     /// <summary>Kafka: follower.replication.throttled.rate; set at run time only. Of the replicas that follower.replication.throttled.replicas names.</summary>
     public long FollowerThrottledBytesPerSecond { get; init; } = long.MaxValue;
 
-    /// <summary>Bytes that this node reads from disk in a second for followers that are behind; 0 for no limit.</summary>
+    /// <summary>Maximum bytes per second that the node reads from disk for lagging followers; 0 for no limit.</summary>
+    [NodeSetting("catch-up-bytes-per-second")]
     public long CatchUpBytesPerSecond { get; init; }
 
-    /// <summary>Gets the percentage by which catching up may raise the producers' p99 latency; 0 turns pacing off.</summary>
+    /// <summary>
+    /// How much replicas that catch up may raise the p99 latency of this node's producers. The node adjusts its catch-up rate to stay
+    /// within this limit. 0 turns pacing off.
+    /// </summary>
+    [NodeSetting("catch-up-latency-increase-percent", Max = 100_000)]
     public int CatchUpLatencyIncreasePercent { get; init; } = 100;
 
-    /// <summary>Gets the rate below which pacing never slows the node's catch-up traffic.</summary>
+    /// <summary>The lowest rate to which pacing slows this node's catch-up traffic, on top of what producers write.</summary>
+    [NodeSetting("catch-up-min-bytes-per-second", Min = 65_536)]
     public long CatchUpMinBytesPerSecond { get; init; } = 8 * 1024 * 1024;
 }
 

@@ -1,46 +1,91 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>The web console.</summary>
+/// <summary>
+/// The web console and its HTTP API (docs/guides/console.md). It shows the whole cluster and uses no memory until it is first opened.
+/// </summary>
 public sealed record ConsoleOptions
 {
+    /// <summary>Whether the console is enabled.</summary>
+    [NodeSetting("enabled")]
     public bool Enabled { get; init; } = true;
 
-    /// <summary>Where browsers reach it; port 0 for any that is free.</summary>
+    /// <summary>
+    /// The console's host:port. An empty host means all interfaces, and port 0 any free port. If no client listener requires
+    /// authentication, the console stays on loopback unless allow-remote-anonymous is set. If the port is in use, the node logs this and
+    /// still starts.
+    /// </summary>
+    [NodeSetting("listener", IsCustom = true)]
     public HostPort Listener { get; init; } = new("127.0.0.1", 8080);
 
-    /// <summary>Gets whether a console without a login may listen beyond loopback. The default is false.</summary>
+    /// <summary>
+    /// Whether a console without a login may listen beyond loopback. Anyone who can reach its port then has full access. Intended for a
+    /// container whose port is published on the host's loopback only.
+    /// </summary>
+    [NodeSetting("allow-remote-anonymous")]
     public bool AllowRemoteAnonymous { get; init; }
 
-    /// <summary>The name of the listener through which the console works with the cluster; null lets the node choose.</summary>
+    /// <summary>
+    /// The client listener whose authentication settings apply to the console and the other HTTP APIs. null prefers a listener with
+    /// authentication and, among several, a listener without TLS.
+    /// </summary>
+    [NodeSetting("client-listener")]
     public string? ClientListener { get; init; }
 
     /// <summary>Its certificates; null for plain text.</summary>
+    [NodeSettingPart("tls", "Whether the console and the other HTTP APIs use HTTPS, with the settings in the tls section. With "
+        + "tls.client-auth, a client certificate authenticates the caller.", Kind = SettingKind.Boolean)]
     public TlsOptions? Tls { get; init; }
 
-    /// <summary>Names under which browsers may reach it, beside addresses, <c>localhost</c> and the machine's name.</summary>
+    /// <summary>
+    /// Host names allowed in requests, in addition to IP addresses, localhost and the machine's name. Other names are rejected to prevent
+    /// DNS rebinding.
+    /// </summary>
+    [NodeSetting("hosts")]
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
-    /// <summary>Whether it only shows.</summary>
+    /// <summary>Whether the console, and every other API on its port, rejects all changes.</summary>
+    [NodeSetting("read-only")]
     public bool ReadOnly { get; init; }
 
-    /// <summary>Users that may be logged in at the same time.</summary>
+    /// <summary>Maximum concurrent login sessions.</summary>
+    [NodeSetting("max-sessions", Min = 1, Max = 10_000)]
     public int MaxSessions { get; init; } = 100;
 
-    /// <summary>When a session ends, whatever its user does, in milliseconds.</summary>
+    /// <summary>Maximum lifetime of a login session.</summary>
+    [NodeSetting("session-max", Min = 60_000, Max = 7 * 86_400_000)]
     public long SessionMaxMs { get; init; } = 12 * 60 * 60 * 1000;
 
-    /// <summary>When a session ends that is not used, in milliseconds.</summary>
+    /// <summary>The idle time after which a login session expires.</summary>
+    [NodeSetting("session-idle", Min = 10_000, Max = 7 * 86_400_000)]
     public long SessionIdleMs { get; init; } = 60 * 60 * 1000;
 
-    /// <summary>Most metrics of topics, groups and the node whose history is kept, a hundred kilobytes of disk each; 0 for no history.</summary>
+    /// <summary>
+    /// Maximum time series in the history; 0 disables it. The node records the rates and sizes of the topics that it leads (four series
+    /// each) and the lag of the groups that it coordinates (one each). It retains 24 hours at 10-second resolution and 30 days at 5-minute
+    /// resolution. Each series uses 70 kB in the first data directory.
+    /// </summary>
+    [NodeSetting("history-max-series", Max = 100_000)]
     public int HistoryMaxSeries { get; init; } = 2_000;
 
-    /// <summary>Whether clients are asked for their metrics (KIP-714) to be shown.</summary>
+    /// <summary>
+    /// Whether client metrics (KIP-714) are collected for the console. Clients push only the metrics selected by a subscription
+    /// (kafka-client-metrics).
+    /// </summary>
+    [NodeSetting("client-metrics", Note = "Kafka needs a plug-in")]
     public bool ClientMetrics { get; init; }
 
-    /// <summary>What it shows to nobody.</summary>
+    /// <summary>
+    /// Record fields to hide from all console users and filters, as topic:field, such as <c>"payments*:value.card.number"</c>. A trailing *
+    /// matches a topic prefix. The field is key, value, headers.name or a JSON path within them. If a rule has a path and the data is not
+    /// JSON, all of the data is hidden.
+    /// </summary>
+    [NodeSetting("masking", IsCustom = true)]
     public IReadOnlyList<MaskingRule> Masking { get; init; } = [];
 
-    /// <summary>Where schemas are found that values name by their id; null for nowhere.</summary>
+    /// <summary>
+    /// The URL of a schema registry, such as <c>http://host:8081</c>, for decoding Avro and Protobuf values that carry a schema id; null
+    /// for the built-in registry.
+    /// </summary>
+    [NodeSetting("schema-registry", IsSecret = true, IsCustom = true)]
     public Uri? SchemaRegistry { get; init; }
 }

@@ -1,37 +1,48 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>
-/// What is set for all types of groups whose coordinator assigns. Single groups may have other values, between the limits. In Kafka's names <c>TYPE</c> is <c>consumer</c>, <c>share</c> or <c>streams</c>.
-/// </summary>
+/// <summary>The settings that consumer, streams and share groups have in common. A group can override them within the limits.</summary>
 public abstract record HeartbeatGroupOptions
 {
-    /// <summary>Kafka: group.TYPE.session.timeout.ms. A member that is silent for so long is removed.</summary>
+    /// <summary>The time without heartbeats after which a member is removed.</summary>
+    [NodeSetting("session-timeout", Min = 1, Kafka = "{prefix}.session.timeout.ms")]
     public int SessionTimeoutMs { get; init; } = 45_000;
 
-    /// <summary>Kafka: group.TYPE.min.session.timeout.ms.</summary>
+    /// <summary>Minimum session timeout that a group can set.</summary>
+    [NodeSetting("min-session-timeout", Min = 1, Kafka = "{prefix}.min.session.timeout.ms")]
     public int MinSessionTimeoutMs { get; init; } = 45_000;
 
-    /// <summary>Kafka: group.TYPE.max.session.timeout.ms.</summary>
+    /// <summary>Maximum session timeout that a group can set.</summary>
+    [NodeSetting("max-session-timeout", Min = 1, Kafka = "{prefix}.max.session.timeout.ms")]
     public int MaxSessionTimeoutMs { get; init; } = 60_000;
 
-    /// <summary>Kafka: group.TYPE.heartbeat.interval.ms. Members are told.</summary>
+    /// <summary>The heartbeat interval sent to the members of a stable group.</summary>
+    [NodeSetting("heartbeat-interval", Min = 1, Kafka = "{prefix}.heartbeat.interval.ms")]
     public int HeartbeatIntervalMs { get; init; } = 5_000;
 
-    /// <summary>Kafka: group.TYPE.min.heartbeat.interval.ms.</summary>
+    /// <summary>Minimum heartbeat interval that a group can set.</summary>
+    [NodeSetting("min-heartbeat-interval", Min = 1, Kafka = "{prefix}.min.heartbeat.interval.ms")]
     public int MinHeartbeatIntervalMs { get; init; } = 5_000;
 
-    /// <summary>Kafka: group.TYPE.max.heartbeat.interval.ms.</summary>
+    /// <summary>Maximum heartbeat interval that a group can set.</summary>
+    [NodeSetting("max-heartbeat-interval", Min = 1, Kafka = "{prefix}.max.heartbeat.interval.ms")]
     public int MaxHeartbeatIntervalMs { get; init; } = 15_000;
 
-    /// <summary>The shortest interval that members are told while they share out partitions or tasks anew.</summary>
+    /// <summary>
+    /// The initial heartbeat interval during a rebalance, so that members receive their assignments sooner. It grows to heartbeat-interval
+    /// within 15 seconds. Set it to the same value as heartbeat-interval to disable faster heartbeats.
+    /// </summary>
+    [NodeSetting("rebalance-heartbeat-interval", Min = 1)]
     public int RebalanceHeartbeatIntervalMs { get; init; } = 200;
 
-    /// <summary>Kafka: group.TYPE.assignment.interval.ms. The shortest time between two assignments.</summary>
+    /// <summary>Minimum time between two assignments of a group. Changes in between are combined in the next assignment.</summary>
+    [NodeSetting("assignment-interval", Kafka = "{prefix}.assignment.interval.ms")]
     public int AssignmentIntervalMs { get; init; } = 1_000;
 
-    /// <summary>Kafka: group.TYPE.min.assignment.interval.ms.</summary>
+    /// <summary>Minimum assignment interval that a group can set.</summary>
+    [NodeSetting("min-assignment-interval", Kafka = "{prefix}.min.assignment.interval.ms")]
     public int MinAssignmentIntervalMs { get; init; }
 
-    /// <summary>Kafka: group.TYPE.max.assignment.interval.ms.</summary>
+    /// <summary>Maximum assignment interval that a group can set.</summary>
+    [NodeSetting("max-assignment-interval", Kafka = "{prefix}.max.assignment.interval.ms")]
     public int MaxAssignmentIntervalMs { get; init; } = 15_000;
 }

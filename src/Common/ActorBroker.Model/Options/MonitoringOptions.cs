@@ -2,34 +2,48 @@ using ActorBroker.Model.Security;
 
 namespace ActorBroker.Model.Options;
 
-/// <summary>Who may read the node's figures.</summary>
+/// <summary>Prometheus metrics (docs/operations/monitoring.md).</summary>
 public sealed record MetricsOptions
 {
-    /// <summary>Where <c>/metrics</c> and the health of the node are answered over HTTP; null for nowhere.</summary>
+    /// <summary>
+    /// The host:port that serves /metrics, /health/live and /health/ready, without encryption or authentication. An empty host means all
+    /// interfaces, and port 0 any free port. null disables the listener.
+    /// </summary>
+    [NodeSetting("listener", Note = "Kafka uses JMX", IsCustom = true)]
     public HostPort? Listener { get; init; }
 
-    /// <summary>Most partitions with figures of their own.</summary>
+    /// <summary>Maximum partitions with per-partition metrics. Beyond the limit, only topic and node metrics are reported.</summary>
+    [NodeSetting("max-partitions", Max = 1_000_000)]
     public int MaxPartitions { get; init; } = 2_000;
 }
 
-/// <summary>To whom the node sends metrics and traces by OTLP.</summary>
+/// <summary>Sends metrics and traces to an OpenTelemetry collector.</summary>
 public sealed record OtlpOptions
 {
-    /// <summary>The collector; null for none.</summary>
+    /// <summary>The collector's URL, such as <c>"http://collector:4318"</c>. null disables the export.</summary>
+    [NodeSetting("endpoint", IsCustom = true)]
     public Uri? Endpoint { get; init; }
 
     /// <summary>Else protobuf over HTTP.</summary>
+    [NodeSettingPart("protocol", "The export protocol: \"http/protobuf\" or \"grpc\" (usually on port 4317).",
+        Default = "\"http/protobuf\"")]
     public bool UsesGrpc { get; init; }
 
-    /// <summary>Headers of each request, as <c>name=value</c>.</summary>
+    /// <summary>Headers to send with each request, as "name=value", for example an API key.</summary>
+    [NodeSetting("headers", IsSecret = true, IsCustom = true)]
     public IReadOnlyList<Secret> Headers { get; init; } = [];
 
-    /// <summary>0 for no metrics.</summary>
+    /// <summary>How often metrics are exported; 0 disables the export of metrics.</summary>
+    [NodeSetting("metrics-interval")]
     public int MetricsIntervalMs { get; init; } = 60_000;
 
-    /// <summary>How long the collector may take.</summary>
+    /// <summary>The timeout of an export request. Data that times out is dropped; exporting never blocks the node.</summary>
+    [NodeSetting("timeout", Min = 1)]
     public int TimeoutMs { get; init; } = 10_000;
 
-    /// <summary>One of so many requests is traced; 0 for none.</summary>
+    /// <summary>
+    /// Traces a random sample of one in this many client requests, with a span for the request and for each phase. 0 disables tracing.
+    /// </summary>
+    [NodeSetting("trace-one-of")]
     public int TraceOneOf { get; init; }
 }

@@ -1,20 +1,27 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>The settings of the schema registry.</summary>
+/// <summary>The schema registry, under /registry on the console's port. See docs/reference/schema-registry.md.</summary>
 internal sealed record RegistryOptions
 {
-    /// <summary>Gets whether the service is available. The default is true.</summary>
+    /// <summary>Whether the schema registry is enabled. Use the same value on all brokers.</summary>
+    [NodeSetting("enabled")]
     public bool Enabled { get; init; } = true;
 
-    /// <summary>Gets the address of the service's dedicated port, or null if it uses only the console's port.</summary>
+    /// <summary>
+    /// A dedicated host:port that serves the same routes without the /registry prefix. Confluent's registry uses port 8081.
+    /// </summary>
+    [NodeSetting("listener")]
     public HostPort? Listener { get; init; }
 
-    /// <summary>Gets the topic that stores the registry's state.</summary>
+    /// <summary>The topic that stores the schemas. The first write creates it. Use the same value on all brokers.</summary>
+    [NodeSetting("topic")]
     public string Topic { get; init; } = "_schemas";
 
-    /// <summary>Gets the maximum size of a schema's record, in bytes.</summary>
+    /// <summary>The maximum size of a schema as it is stored, with its metadata and rules.</summary>
+    [NodeSetting("max-schema-size", Min = 1024, Max = 4 << 20)]
     public int MaxSchemaBytes { get; init; } = 1_000_000;
 
-    /// <summary>Gets how long a request waits while the topic is unavailable, in milliseconds.</summary>
+    /// <summary>How long a request waits while the topic or its leader is unavailable.</summary>
+    [NodeSetting("request-timeout", Min = 1000, Max = 3_600_000)]
     public int RequestTimeoutMs { get; init; } = 20_000;
 }

@@ -1,52 +1,106 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>The settings of the SQL service. The <c>sql</c> section of hocon/reference.conf describes them.</summary>
+/// <summary>SQL over topics, served under /sql on the console's port. See docs/operations/sql.md.</summary>
 internal sealed record SqlOptions
 {
+    /// <summary>Whether SQL is enabled. It runs nothing until the first statement.</summary>
+    [NodeSetting("enabled")]
     public bool Enabled { get; init; } = true;
 
+    /// <summary>A dedicated host:port that serves the same routes without the /sql prefix. ksqlDB uses port 8088.</summary>
+    [NodeSetting("listener")]
     public HostPort? Listener { get; init; }
 
+    /// <summary>
+    /// Part of the names of the command topic, the processing log, and the queries' groups and internal topics. It must be the same on all
+    /// nodes. The default differs from ksqlDB's, so that both can use one cluster.
+    /// </summary>
+    [NodeSetting("service-id")]
     public string ServiceId { get; init; } = "actorbroker_";
 
+    /// <summary>The replication factor of the command topic and the processing log. A smaller cluster uses all its brokers.</summary>
+    [NodeSetting("replication-factor", Min = 1, Max = 100)]
     public short ReplicationFactor { get; init; } = 3;
 
+    /// <summary>Whether new persistent queries are exactly-once unless they set processing.guarantee.</summary>
+    [NodeSetting("exactly-once")]
     public bool ExactlyOnce { get; init; }
 
+    /// <summary>How long a statement waits for the command topic, and a pull query for its table.</summary>
+    [NodeSetting("request-timeout", Min = 1000, Max = 3_600_000)]
     public int RequestTimeoutMs { get; init; } = 30_000;
 
+    /// <summary>The delay before a failed persistent query restarts. It doubles with each consecutive failure.</summary>
+    [NodeSetting("restart-backoff", Min = 1)]
     public int RestartBackoffMs { get; init; } = 1000;
 
+    /// <summary>The longest delay before a restart.</summary>
+    [NodeSetting("restart-backoff-max", Min = 1)]
     public int RestartBackoffMaxMs { get; init; } = 60_000;
 
+    /// <summary>The maximum number of persistent queries in the cluster.</summary>
+    [NodeSetting("max-persistent-queries", Max = 10_000)]
     public int MaxPersistentQueries { get; init; } = 100;
 
+    /// <summary>The maximum number of concurrent push queries and PRINT statements on a node.</summary>
+    [NodeSetting("max-push-queries", Max = 10_000)]
     public int MaxPushQueries { get; init; } = 32;
 
+    /// <summary>The maximum number of concurrent ad-hoc queries, one-off inserts and pull queries over streams on a node.</summary>
+    [NodeSetting("max-scans", Max = 10_000)]
     public int MaxScans { get; init; } = 8;
 
+    /// <summary>The maximum number of concurrent pull queries over tables on a node.</summary>
+    [NodeSetting("max-pull-queries", Max = 100_000)]
     public int MaxPullQueries { get; init; } = 256;
 
+    /// <summary>The maximum total number of streams, tables and types.</summary>
+    [NodeSetting("max-catalog-entries", Max = 1_000_000)]
     public int MaxCatalogEntries { get; init; } = 5000;
 
+    /// <summary>The maximum number of workers that share one persistent query.</summary>
+    [NodeSetting("max-workers-per-query", Min = 1, Max = 1000)]
     public int MaxWorkersPerQuery { get; init; } = 8;
 
+    /// <summary>The memory that one query may use on one node for state, groups and sorting.</summary>
+    [NodeSetting("max-query-memory", Min = 1024)]
     public long MaxQueryMemoryBytes { get; init; } = 256 << 20;
 
+    /// <summary>
+    /// The memory for the state of all persistent queries on a node. Above it, a growing query fails if it has more than an equal share.
+    /// </summary>
+    [NodeSetting("state-budget", Min = 1024)]
     public long StateBudgetBytes { get; init; } = 1 << 30;
 
+    /// <summary>The memory for all push, pull and ad-hoc queries on a node, with the same rule as state-budget.</summary>
+    [NodeSetting("transient-budget", Min = 1024)]
     public long TransientBudgetBytes { get; init; } = 512 << 20;
 
+    /// <summary>The maximum number of rows that a pull query or an ad-hoc query returns.</summary>
+    [NodeSetting("max-result-rows", Min = 1)]
     public int MaxResultRows { get; init; } = 1_000_000;
 
+    /// <summary>The maximum size of a string, byte array or collection that an expression builds.</summary>
+    [NodeSetting("max-value-size", Min = 1024, Max = 256 << 20)]
     public int MaxValueBytes { get; init; } = 8 << 20;
 
+    /// <summary>The maximum size of a statement, after its variables are substituted.</summary>
+    [NodeSetting("max-statement-size", Min = 1024, Max = 4 << 20)]
     public int MaxStatementBytes { get; init; } = 256 << 10;
 
+    /// <summary>The maximum depth of an expression or type, and the maximum number of joins in a query.</summary>
+    [NodeSetting("max-nesting-depth", Min = 8, Max = 200)]
     public int MaxNestingDepth { get; init; } = 100;
 
+    /// <summary>The time that a regular expression may spend on one value.</summary>
+    [NodeSetting("regex-timeout", Min = 1, Max = 60_000)]
     public int RegexTimeoutMs { get; init; } = 1000;
 
+    /// <summary>
+    /// The number of failed records per second that a node writes to the processing log; the rest are only counted. With 0, there is no
+    /// log.
+    /// </summary>
+    [NodeSetting("processing-log-rate", Max = 100_000)]
     public int ProcessingLogRate { get; init; } = 100;
 
     public string CommandTopic => $"_confluent-ksql-{ServiceId}_command_topic";

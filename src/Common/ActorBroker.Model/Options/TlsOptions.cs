@@ -13,40 +13,87 @@ public enum ClientAuthentication
     Required,
 }
 
-/// <summary>TLS of one listener.</summary>
+/// <summary>
+/// TLS for SSL and SASL_SSL listeners (docs/operations/tls.md). Each key can be overridden per listener: listener.external.tls.client-auth
+/// corresponds to Kafka's listener.name.external.ssl.client.auth.
+/// </summary>
 public sealed record TlsOptions
 {
     /// <summary>Kafka: ssl.keystore and ssl.key. The node's own key, and the certificates that prove it.</summary>
+    [NodeSection("keystore", Description = "The identity that the node presents to clients.")]
+    [NodeSettingPart("keystore.location", "A PEM or PKCS#12 file with the node's private key and certificate chain. The format is detected "
+        + "automatically. JKS is not supported; convert it to PKCS#12 with keytool -importkeystore. Leave this null if key and "
+        + "certificate-chain are set.", Kafka = "ssl.keystore.location")]
+    [NodeSettingPart("keystore.password", "The password of a PKCS#12 file.", Kafka = "ssl.keystore.password", IsSecret = true)]
+    [NodeSettingPart("keystore.certificate-chain", "The node's certificate followed by the rest of its chain, as PEM text or the path of a "
+        + "PEM file.", Kafka = "ssl.keystore.certificate.chain", Note = "PEM text only")]
+    [NodeSettingPart("keystore.key", "The private key, as PEM text or the path of a PEM file.", Kafka = "ssl.keystore.key",
+        Note = "PEM text only", IsSecret = true)]
+    [NodeSettingPart("keystore.key-password", "The password of an encrypted PEM key.", Kafka = "ssl.key.password", IsSecret = true)]
     public CertificateStoreOptions KeyStore { get; init; } = new();
 
     /// <summary>Kafka: ssl.truststore. Who may issue the certificates of others; nothing is given for the system's own list.</summary>
+    [NodeSection("truststore", Description = "The trusted certificate authorities.")]
+    [NodeSettingPart("truststore.location", "A PEM or PKCS#12 file with the root certificates that are trusted to issue client "
+        + "certificates.", Kafka = "ssl.truststore.location")]
+    [NodeSettingPart("truststore.password", "The password of a PKCS#12 file.", Kafka = "ssl.truststore.password", IsSecret = true)]
+    [NodeSettingPart("truststore.certificates", "The trusted root certificates as PEM text, instead of location.",
+        Kafka = "ssl.truststore.certificates")]
     public CertificateStoreOptions TrustStore { get; init; } = new();
 
-    /// <summary>A file of certificates that were withdrawn; null for none.</summary>
+    /// <summary>
+    /// A certificate revocation list (CRL) file in PEM or DER format. A PEM file can contain several lists. Clients that present a revoked
+    /// certificate are rejected.
+    /// </summary>
+    [NodeSetting("revocation-list", IsPath = true)]
     public string? RevocationList { get; init; }
 
-    /// <summary>Kafka: ssl.client.auth.</summary>
+    /// <summary>
+    /// Client certificate authentication: none, requested (clients without a certificate are anonymous) or required. Needs a truststore.
+    /// SASL_SSL listeners use only a per-listener value.
+    /// </summary>
+    [NodeSetting("client-auth", Kafka = "ssl.client.auth")]
     public ClientAuthentication ClientAuthentication { get; init; }
 
-    /// <summary>Kafka: ssl.enabled.protocols. TLSv1.2 and TLSv1.3, or one of them.</summary>
+    /// <summary>The enabled TLS versions: TLSv1.2, TLSv1.3 or both.</summary>
+    [NodeSetting("protocols", Kafka = "ssl.enabled.protocols")]
     public IReadOnlyList<string> Protocols { get; init; } = ["TLSv1.2", "TLSv1.3"];
 
-    /// <summary>Kafka: ssl.cipher.suites, by the names of IANA. Empty leaves the choice to the system.</summary>
+    /// <summary>
+    /// The enabled cipher suites, such as TLS_AES_256_GCM_SHA384. Empty uses the defaults of the operating system's OpenSSL. Setting a list
+    /// disables session resumption.
+    /// </summary>
+    [NodeSetting("cipher-suites", Kafka = "ssl.cipher.suites")]
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 
-    /// <summary>Kafka: ssl.principal.mapping.rules, which <see cref="Access.PrincipalMapping"/> reads.</summary>
+    /// <summary>
+    /// Comma-separated rules that map a client certificate's distinguished name to a user name. The first matching rule applies, and a
+    /// client that matches no rule is rejected. DEFAULT uses the whole name; <c>"RULE:^CN=([^,]+).*$/$1/L"</c> uses the common name in
+    /// lower case.
+    /// </summary>
+    [NodeSetting("principal-mapping-rules", Kafka = "ssl.principal.mapping.rules")]
     public string PrincipalMappingRules { get; init; } = "DEFAULT";
 
-    /// <summary>How long a client may let the node wait until the connection is encrypted, in milliseconds.</summary>
+    /// <summary>How long the node waits for a client during the TLS handshake before it closes the connection.</summary>
+    [NodeSetting("handshake-timeout", Min = 100)]
     public int HandshakeTimeoutMs { get; init; } = 10_000;
 
-    /// <summary>Kafka: ssl.allow.dn.changes. Whether a certificate that is set at run time may have another name than the one before.</summary>
+    /// <summary>
+    /// Whether a certificate set at run time with kafka-configs can have a different distinguished name from the current certificate.
+    /// Automatically reloaded files are not restricted.
+    /// </summary>
+    [NodeSetting("allow-dn-changes", Kafka = "ssl.allow.dn.changes")]
     public bool AllowsDnChanges { get; init; }
 
-    /// <summary>Kafka: ssl.allow.san.changes. Whether one that is set at run time may lack addresses that the one before was made out for.</summary>
+    /// <summary>Whether a certificate set at run time can omit subject alternative names of the current certificate.</summary>
+    [NodeSetting("allow-san-changes", Kafka = "ssl.allow.san.changes")]
     public bool AllowsSanChanges { get; init; }
 
-    /// <summary>How often the files are looked at, in milliseconds; 0 for never.</summary>
+    /// <summary>
+    /// How often the keystore, truststore and CRL files are checked for changes; 0 disables reloading. Changes apply only to new
+    /// connections. Invalid files are logged and ignored.
+    /// </summary>
+    [NodeSetting("reload-interval", Note = "Kafka reloads only on request")]
     public int ReloadIntervalMs { get; init; } = 10_000;
 }
 

@@ -1,0 +1,86 @@
+using System.Collections.ObjectModel;
+using System.Text.RegularExpressions;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Configuration;
+
+/// <summary>Checks and completes the settings of the schema registry, Connect and SQL.</summary>
+internal static class ServiceBinder
+{
+    public static void Check(SettingsReader read, RegistryOptions options) =>
+        Require(read, "registry.topic", IsTopic(options.Topic), "a topic name that does not start with two underscores");
+
+    public static void Check(SettingsReader read, SqlOptions options) => Require(
+        read, "sql.service-id", options.ServiceId.Length is > 0 and <= 50 && options.ServiceId.All(IsNameCharacter),
+        "1 to 50 letters, digits, periods, underscores and hyphens");
+
+    public static ConnectOptions Bind(SettingsReader read, ConnectOptions options)
+    {
+        const string Topic = "a topic name that is not otherwise used and does not start with two underscores";
+        var (configs, offsets, statuses) = (options.ConfigTopic, options.OffsetTopic, options.StatusTopic);
+        Require(read, "connect.group-id", options.GroupId.Length > 0, "a name");
+        Require(read, "connect.config-topic", IsTopic(configs), Topic);
+        Require(read, "connect.offset-topic", IsTopic(offsets) && offsets != configs, Topic);
+        Require(read, "connect.status-topic", IsTopic(statuses) && statuses != configs && statuses != offsets, Topic);
+        Require(read, "connect.default-principal", options.DefaultPrincipal?.Split(':', 2) is null or [not "", not ""],
+            "a principal such as User:connect");
+        Require(read, "connect.providers.allowed-variables", options.ProviderVariables is not { } pattern || IsPattern(pattern),
+            "a regular expression");
+        return options with
+        {
+            Defaults = Pairs(
+                read, "connect.defaults", "a converter, producer.*, consumer.* or admin.* setting as name=value",
+                static (name, _) => ConnectOptions.IsDefault(name)),
+            ProviderAliases = Pairs(
+                read, "connect.providers.aliases", "name=env, name=file or name=directory",
+                static (_, kind) => kind is "env" or "file" or "directory"),
+        };
+    }
+
+    private static void Require(SettingsReader read, string key, bool isValid, string expected)
+    {
+        if (!isValid)
+        {
+            read.Add(key, $"expected {expected}, found \"{read.OptionalText(key)}\".");
+        }
+    }
+
+    private static bool IsTopic(string name) =>
+        name is not ("" or "." or ".." or ['_', '_', ..] or { Length: > 249 }) && name.All(IsNameCharacter);
+
+    private static bool IsNameCharacter(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-';
+
+    private static ReadOnlyDictionary<string, string> Pairs(
+        SettingsReader read, string key, string expected, Func<string, string, bool> isValid)
+    {
+        var pairs = new Dictionary<string, string>();
+        var number = 0;
+        foreach (var item in read.List(key))
+        {
+            number++;
+            if (item.Split('=', 2, StringSplitOptions.TrimEntries) is [not "" and var name, var value] && isValid(name, value))
+            {
+                pairs[name] = value;
+            }
+            else
+            {
+                read.Add(key, $"expected {expected} in item {number}.");
+            }
+        }
+
+        return pairs.Count == 0 ? ReadOnlyDictionary<string, string>.Empty : pairs.AsReadOnly();
+    }
+
+    private static bool IsPattern(string text)
+    {
+        try
+        {
+            _ = new Regex(text, RegexOptions.None, TimeSpan.FromSeconds(1));
+            return true;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+}
