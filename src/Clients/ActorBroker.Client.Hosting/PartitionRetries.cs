@@ -5,10 +5,9 @@ namespace ActorBroker.Client.Hosting;
 /// <summary>Pauses the partition of a failed record until its retry is due, while the other partitions continue.</summary>
 internal sealed class PartitionRetries(KafkaConsumer consumer)
 {
-    private const int InitialBackoffMs = 100;
-    private const int MaxBackoffMs = 30_000;
+    private static readonly Backoff RetryBackoff = new(100, 30_000);
 
-    private readonly Dictionary<TopicPartition, (long Offset, int BackoffMs)> lastFailures = [];
+    private readonly Dictionary<TopicPartition, (long Offset, int Count)> lastFailures = [];
     private readonly Dictionary<TopicPartition, long> resumeAt = [];
 
     /// <summary>Rewinds to a record, so that it is not committed and is delivered again.</summary>
@@ -16,10 +15,9 @@ internal sealed class PartitionRetries(KafkaConsumer consumer)
     public int Schedule(ConsumeResult record)
     {
         var partition = record.Partition;
-        var backoffMs = lastFailures.TryGetValue(partition, out var last) && last.Offset == record.Offset
-            ? Math.Min(2 * last.BackoffMs, MaxBackoffMs)
-            : InitialBackoffMs;
-        lastFailures[partition] = (record.Offset, backoffMs);
+        var failures = lastFailures.TryGetValue(partition, out var last) && last.Offset == record.Offset ? last.Count + 1 : 1;
+        var backoffMs = (int)RetryBackoff.DelayMs(failures);
+        lastFailures[partition] = (record.Offset, failures);
         resumeAt[partition] = Environment.TickCount64 + backoffMs;
         IfAssigned(() =>
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using ActorBroker.Model;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -205,9 +206,5 @@ public class ClientOptions
 
     internal TimeSpan ReconnectPause(int attempt) => Pause(ReconnectBackoffMs, ReconnectBackoffMaxMs, attempt);
 
-    private TimeSpan Pause(int firstMs, int maxMs, int attempt)
-    {
-        var exact = Math.Min(maxMs < 0 ? firstMs : maxMs, firstMs * Math.Pow(2, Math.Min(attempt - 1, 20)));
-        return TimeSpan.FromMilliseconds(Math.Min(int.MaxValue, exact * (0.8 + (0.4 * Random.NextDouble()))));
-    }
+    private TimeSpan Pause(int firstMs, int maxMs, int attempt) => new Backoff(firstMs, maxMs < 0 ? firstMs : maxMs).Delay(attempt, Random);
 }

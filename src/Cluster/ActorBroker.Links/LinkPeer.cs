@@ -10,8 +10,7 @@ internal sealed class LinkPeer
     /// <summary>Attempts after a break until a refused address is taken for the end of its process: the listener of a process that ends may go before the process.</summary>
     private const int RefusedAttempts = 2;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff ReconnectBackoff = new(10, 1_000);
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>A node that restarts is back by then; nothing is said of it.</summary>
@@ -52,13 +51,13 @@ internal sealed class LinkPeer
 
     private void Run()
     {
-        var (pause, refused, wasUp) = (FirstPause, 0, false);
+        var (failures, refused, wasUp) = (0, 0, false);
         while (!isStopped)
         {
             var attempt = TryConnect();
             if (attempt is { } up)
             {
-                (pause, refused, wasUp) = (FirstPause, 0, true);
+                (failures, refused, wasUp) = (0, 0, true);
                 Serve(up);
                 continue;
             }
@@ -70,8 +69,7 @@ internal sealed class LinkPeer
                 network.Tell(new LinkProcessEnded(node, IsReplaced: false, $"its link broke, and {address} refuses new connections"));
             }
 
-            Pause(pause);
-            pause = pause * 2 > LongestPause ? LongestPause : pause * 2;
+            Pause(ReconnectBackoff.Delay(++failures));
         }
     }
 

@@ -5,6 +5,7 @@ using ActorBroker.Connect;
 using ActorBroker.Connectors.Postgres.Capture;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Settings;
+using ActorBroker.Model;
 using Npgsql;
 using Npgsql.Replication;
 
@@ -162,7 +163,7 @@ internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
             throw new RetriableConnectException(Describe(error), error);
         }
 
-        var delayMs = (long)Math.Min(FirstBackoffMs * Math.Pow(2, retries), Options.MaxBackoff.TotalMilliseconds);
+        var delayMs = new Backoff(FirstBackoffMs, (long)Options.MaxBackoff.TotalMilliseconds).DelayMs(retries + 1);
         Context.Logger.Reconnecting(error.Message.TrimEnd('.'), delayMs);
         await Task.Delay(TimeSpan.FromMilliseconds(delayMs), Context.Time, cancellationToken);
     }

@@ -48,7 +48,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     /// <summary>The load that is under way. It also names it: results of others are of no use, not even those that this actor began before it was restarted.</summary>
     private CoordinatorLoader<TRecord, TReply>? load;
 
-    private TimeSpan retryPause = setup.LoadRetryPause;
+    private int loadRetries;
     private long incarnations;
     private bool isCountedAsLoading;
 
@@ -307,7 +307,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
         this.epoch = epoch;
         mode = Mode.Loading;
-        retryPause = setup.LoadRetryPause;
+        loadRetries = 0;
         CountAsLoading(true);
         StartLoad();
     }
@@ -416,7 +416,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
     private void OnLoadFailed(LoadFailed failed)
     {
-        if (retryPause >= setup.LoadRetryMaxPause)
+        if (setup.LoadBackoff.DelayMs(loadRetries + 1) >= setup.LoadBackoff.MaxMs)
         {
             CoordinatorTrace.LoadFailed(logger, failed.Error, setup.Topic, partition);
         }
@@ -424,11 +424,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         RetryLater();
     }
 
-    private void RetryLater()
-    {
-        Timers.StartSingleTimer(nameof(TryLoad), new TryLoad(), retryPause);
-        retryPause = retryPause * 2 < setup.LoadRetryMaxPause ? retryPause * 2 : setup.LoadRetryMaxPause;
-    }
+    private void RetryLater() => Timers.StartSingleTimer(nameof(TryLoad), new TryLoad(), setup.LoadBackoff.Delay(++loadRetries));
 
     private void CountAsLoading(bool isLoading)
     {

@@ -35,4 +35,6 @@ public sealed record CoordinatorSetup<TRecord, TReply>(string Topic, Coordinator
 
     /// <summary>The longest such pause.</summary>
     public TimeSpan LoadRetryMaxPause { get; init; } = TimeSpan.FromSeconds(1);
+
+    internal Backoff LoadBackoff => new((long)LoadRetryPause.TotalMilliseconds, (long)LoadRetryMaxPause.TotalMilliseconds);
 }

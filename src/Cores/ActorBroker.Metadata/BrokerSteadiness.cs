@@ -58,13 +58,7 @@ public sealed class BrokerSteadiness
             return null;
         }
 
-        var pause = rule.PauseMs;
-        for (var more = past.Breaks - rule.Limit; more > 0 && pause < rule.MaxPauseMs; more--)
-        {
-            pause *= 2;
-        }
-
-        return Math.Min(pause, rule.MaxPauseMs);
+        return new Backoff(rule.PauseMs, rule.MaxPauseMs).DelayMs(past.Breaks - rule.Limit + 1);
     }
 
     /// <summary>Times in a row that the broker was lost, 0 for one that never was.</summary>

@@ -77,5 +77,5 @@ internal sealed record DiskHistory
     }
 
     private long RecoveryTimeMs(HealthOptions options, FlappingRule flapping) =>
-        Math.Max(options.RecoveryTimeMs, Math.Min((long)options.RecoveryTimeMs << Math.Min(Demotions - 1, 30), flapping.MaxPauseMs));
+        Math.Max(options.RecoveryTimeMs, new Backoff(options.RecoveryTimeMs, flapping.MaxPauseMs).DelayMs(Demotions));
 }

@@ -53,8 +53,7 @@ internal sealed class MirroringContext
     };
 
     /// <summary>Returns the delay after a number of consecutive failures, starting at 1.</summary>
-    public TimeSpan Backoff(int failures) =>
-        TimeSpan.FromMilliseconds(Math.Min(Options.RetryBackoffMaxMs, Options.RetryBackoffMs * Math.Pow(2, failures - 1)));
+    public TimeSpan Backoff(int failures) => new Backoff(Options.RetryBackoffMs, Options.RetryBackoffMaxMs).Delay(failures);
 
     /// <summary>Waits until the image is no longer <paramref name="seen"/>, or until the timeout expires.</summary>
     public Task WhenImageChangesAsync(ClusterImage seen, TimeSpan timeout, CancellationToken cancellation) =>

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Text.RegularExpressions;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Tiering.Stores;
 using Amazon.S3;
@@ -22,8 +23,8 @@ internal sealed partial class S3Uploader(AmazonS3Client signer, S3StoreOptions o
 
     /// <summary>S3 expects clients to retry throttling and server errors. The SDK's retries do not cover a presigned request.</summary>
     private const int MaxRetries = 4;
-    private const int InitialBackoffMs = 200;
 
+    private static readonly Backoff RetryBackoff = new(200, 1_600);
     private static readonly TimeSpan SignatureLifetime = TimeSpan.FromMinutes(15);
 
     private readonly HttpClient http = new(
@@ -75,7 +76,7 @@ internal sealed partial class S3Uploader(AmazonS3Client signer, S3StoreOptions o
                 throw new IOException($"HTTP {(int)response.StatusCode} {string.Join(": ", ErrorFields.Matches(body).Take(2))}");
             }
 
-            await Task.Delay(InitialBackoffMs << retries, cancellation).ConfigureAwait(false);
+            await Task.Delay(RetryBackoff.Delay(retries + 1), cancellation).ConfigureAwait(false);
         }
     }
 

@@ -68,8 +68,7 @@ internal sealed class TieringContext
         Controller(command).WaitAsync(cancellation);
 
     /// <summary>Returns the delay after a number of consecutive failures, starting at 1.</summary>
-    public TimeSpan Backoff(int failures) =>
-        TimeSpan.FromMilliseconds(Math.Min(Options.TaskIntervalMs, FirstBackoffMs * Math.Pow(2, failures - 1)));
+    public TimeSpan Backoff(int failures) => new Backoff(FirstBackoffMs, Options.TaskIntervalMs).Delay(failures);
 
     /// <summary>Returns whether an object belongs to a finished segment in the catalog.</summary>
     public bool IsInUse(string key) => SegmentKey.Parse(key) is { } segment

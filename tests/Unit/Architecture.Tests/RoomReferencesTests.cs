@@ -45,11 +45,11 @@ public sealed class RoomReferencesTests
         ["Connect.Data"] = ["Connect.Abstractions", "Model"],
         ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Records"],
         ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data"],
-        ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data", "Model"],
         ["Connectors.Jdbc"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Queues"] = ["Connect.Abstractions", "Connect.Data"],
-        ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas"],
-        ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model"],
+        ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data", "Model"],
         ["Connect"] =
         [
             "Services.Runtime", "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Client;
+using ActorBroker.Model;
 
 namespace ActorBroker.Cli.Links;
 
@@ -9,7 +10,7 @@ internal static class LinkCatchUp
     public static async Task RunAsync(LinkCall call, string[] topics, long maxLag, long timeoutMs)
     {
         var clock = Stopwatch.StartNew();
-        for (var pollMs = 50; ; pollMs = Math.Min(2 * pollMs, 1_000))
+        for (var polls = 1; ; polls++)
         {
             var link = (await call.DescribeAsync()).Single();
             if (PendingOf(link, topics, maxLag) is not { } reason)
@@ -25,7 +26,7 @@ internal static class LinkCatchUp
             }
 
             call.Context.Progress($"waiting: {reason}");
-            await Task.Delay(pollMs, call.Cancellation);
+            await Task.Delay(new Backoff(50, 1_000).Delay(polls), call.Cancellation);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using ActorBroker.Connect;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Http.Common;
 
@@ -67,7 +68,7 @@ internal sealed class HttpSender : IDisposable
     /// <summary>Doubles a delay with each retry, up to a minute, and adds jitter.</summary>
     public static TimeSpan Backoff(TimeSpan first, int retry) => TimeSpan.FromMilliseconds(Math.Max(
         first.TotalMilliseconds,
-        Math.Min(first.TotalMilliseconds * Math.Pow(2, Math.Min(retry, 20)), 60_000) * (1 - (Random.Shared.NextDouble() / 4))));
+        new Backoff((long)first.TotalMilliseconds, 60_000).DelayMs(retry + 1) * (1 - (Random.Shared.NextDouble() / 4))));
 
     /// <param name="maxChars">Where the response body is truncated.</param>
     /// <exception cref="UnauthorizedAccessException">The address is forbidden.</exception>

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Storage.Writing;
+using ActorBroker.Model;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -210,7 +211,8 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
                 }
             }
 
-            await Task.Delay(options.RequestBackoff * (1 << Math.Min(attempt, 5)), cancellationToken);
+            var firstMs = (long)options.RequestBackoff.TotalMilliseconds;
+            await Task.Delay(new Backoff(firstMs, 32 * firstMs).Delay(attempt + 1), cancellationToken);
         }
     }
 }

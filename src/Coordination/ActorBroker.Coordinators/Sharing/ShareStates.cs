@@ -16,8 +16,7 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
     private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
+    private static readonly Backoff RetryBackoff = new(20, 250);
 
     public ShareStateCoordinators Coordinators => coordinators;
 
@@ -28,7 +27,7 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
     public async Task<ShareStateReply> AskAsync(SharePartitionKey key, ShareStateRequest request)
     {
         var started = time.GetTimestamp();
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var failures = 1; ; failures++)
         {
             var reply = await AskOnce(key, request).ConfigureAwait(false);
             if (!IsPassing(reply.Error))
@@ -41,7 +40,7 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
                 return new ShareStateReply(CoordinatorError.CoordinatorNotAvailable);
             }
 
-            await Task.Delay(pause, time).ConfigureAwait(false);
+            await Task.Delay(RetryBackoff.Delay(failures), time).ConfigureAwait(false);
         }
     }
 

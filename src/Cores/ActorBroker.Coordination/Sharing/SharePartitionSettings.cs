@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Coordination.Sharing;
 
 /// <summary>What a share group may set for its partitions.</summary>
@@ -47,5 +49,5 @@ public sealed record SharePartitionSettings
 
     /// <summary>How long a record waits that has come back after so many deliveries, in milliseconds.</summary>
     internal long BackoffAfter(int deliveries) =>
-        RedeliveryBackoffMs == 0 || deliveries == 0 ? 0 : Math.Min(RedeliveryBackoffMaxMs, (long)RedeliveryBackoffMs << Math.Min(deliveries - 1, 30));
+        deliveries == 0 ? 0 : new Backoff(RedeliveryBackoffMs, RedeliveryBackoffMaxMs).DelayMs(deliveries);
 }

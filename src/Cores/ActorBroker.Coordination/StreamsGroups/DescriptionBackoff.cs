@@ -1,12 +1,13 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Coordination.StreamsGroups;
 
 /// <summary>Limits how often a group requests its topology description, which an application may never send.</summary>
 internal sealed class DescriptionBackoff
 {
-    private const int InitialMs = 30_000;
-    private const int MaxMs = 3_600_000;
+    private static readonly Backoff Delays = new(30_000, 3_600_000);
 
-    private int backoffMs = InitialMs;
+    private int requests;
     private long nextMs;
 
     /// <summary>Returns whether a request is due, and if so, starts the next backoff.</summary>
@@ -17,9 +18,9 @@ internal sealed class DescriptionBackoff
             return false;
         }
 
-        (nextMs, backoffMs) = (nowMs + backoffMs, Math.Min(2 * backoffMs, MaxMs));
+        nextMs = nowMs + Delays.DelayMs(++requests);
         return true;
     }
 
-    public void Reset() => (nextMs, backoffMs) = (0, InitialMs);
+    public void Reset() => (nextMs, requests) = (0, 0);
 }

@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Replicas.Partitions;
 
 /// <summary>How a replica that throws is started again.</summary>
@@ -9,5 +11,5 @@ public sealed record ReplicaRestarts(TimeSpan FirstPause, TimeSpan LongestPause,
     public static ReplicaRestarts Default { get; } = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10), 5, TimeSpan.FromMinutes(10));
 
     internal TimeSpan PauseAfter(int failures) =>
-        TimeSpan.FromTicks(Math.Min(FirstPause.Ticks << Math.Clamp(failures - 1, 0, 30), LongestPause.Ticks));
+        new Backoff((long)FirstPause.TotalMilliseconds, (long)LongestPause.TotalMilliseconds).Delay(failures);
 }
