@@ -1,4 +1,7 @@
 using System.Collections.ObjectModel;
+using System.Net;
+using System.Net.Security;
+using ActorBroker.Network.Outbound;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -66,4 +69,27 @@ public sealed record PluginContext
             throw new PluginSettingsException(setting, error.Message);
         }
     }
+
+    /// <summary>
+    /// Creates an HTTP client for a URL that a setting names. It follows no redirects. Unless <see cref="AllowsAmbientCredentials"/>
+    /// is set, it does not connect to addresses at which clouds serve the worker's credentials: such a request throws an
+    /// <see cref="HttpRequestException"/> with an inner <see cref="UnauthorizedAccessException"/>. The caller disposes the client.
+    /// </summary>
+    /// <param name="tls">The trusted roots and the client certificate; null trusts the OS's roots.</param>
+    /// <param name="proxy">The proxy; null for none. Pass <see cref="HttpClient.DefaultProxy"/> for that of the environment.</param>
+    public HttpClient CreateHttpClient(SslClientAuthenticationOptions? tls = null, IWebProxy? proxy = null) =>
+        new(CreateHttpHandler(tls, proxy));
+
+    /// <summary>Creates the handler of <see cref="CreateHttpClient"/>, for a library that creates its own client.</summary>
+    /// <inheritdoc cref="CreateHttpClient" path="/param"/>
+    public HttpMessageHandler CreateHttpHandler(SslClientAuthenticationOptions? tls = null, IWebProxy? proxy = null) =>
+        new OutboundHttp { Guard = CreateAddressGuard(), Tls = tls, Proxy = proxy }.CreateHandler();
+
+    /// <summary>Creates the factory for a store or a registry, which may be on a link-local address or behind the system's proxy.</summary>
+    internal OutboundHttp CreateStoreHttp() =>
+        new() { Guard = CreateAddressGuard(AddressGuard.KnownMetadataRanges), Proxy = HttpClient.DefaultProxy };
+
+    internal AddressGuard CreateAddressGuard(string[]? metadataRanges = null) => new AddressGuard().Add(
+        AllowsAmbientCredentials ? [] : metadataRanges ?? AddressGuard.MetadataRanges,
+        "it may serve the worker's cloud credentials, and connect.allow-ambient-credentials is off");
 }

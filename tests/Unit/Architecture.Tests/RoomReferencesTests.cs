@@ -41,15 +41,15 @@ public sealed class RoomReferencesTests
         ["Http"] = ["Services.Runtime", "Schemas", "Client", "Model", "Protocol"],
         ["Rest"] = ["Services.Runtime", "Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["SchemaRegistry"] = ["Services.Runtime", "Http", "Schemas", "Client", "Model", "Records", "Protocol"],
-        ["Connect.Abstractions"] = [],
+        ["Connect.Abstractions"] = ["Network"],
         ["Connect.Data"] = ["Connect.Abstractions", "Model"],
         ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Records"],
         ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data", "Model"],
         ["Connectors.Jdbc"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Queues"] = ["Connect.Abstractions", "Connect.Data"],
-        ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model"],
-        ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data", "Model"],
+        ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model", "Network"],
+        ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data", "Model", "Network"],
         ["Connect"] =
         [
             "Services.Runtime", "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",

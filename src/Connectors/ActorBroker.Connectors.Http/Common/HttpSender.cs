@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Model;
+using ActorBroker.Network.Outbound;
 
 namespace ActorBroker.Connectors.Http.Common;
 
@@ -25,23 +26,10 @@ internal sealed record HttpReply(string Server, int Status, string Body, TimeSpa
     };
 }
 
-/// <summary>Sends requests with bounded time and memory. It follows no redirects, so credentials reach only the configured host.</summary>
-internal sealed class HttpSender : IDisposable
+/// <summary>Sends requests with bounded time and memory.</summary>
+internal sealed class HttpSender(OutboundHttp outbound, TimeSpan timeout) : IDisposable
 {
-    private readonly HttpMessageInvoker client;
-    private readonly TimeSpan timeout;
-
-    public HttpSender(SocketsHttpHandler handler, AddressGuard guard, TimeSpan timeout)
-    {
-        handler.AllowAutoRedirect = false;
-        handler.UseCookies = false;
-        handler.UseProxy = handler.Proxy is not null;
-        handler.ConnectCallback = guard.ConnectAsync;
-        handler.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // DNS changes take effect on new connections.
-        handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
-        client = new(handler);
-        this.timeout = timeout;
-    }
+    private readonly HttpClient client = outbound.CreateClient(Timeout.InfiniteTimeSpan);
 
     public static Uri ParseUrl(string setting, string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "", Fragment: "" }
@@ -79,7 +67,7 @@ internal sealed class HttpSender : IDisposable
         deadline.CancelAfter(timeout);
         try
         {
-            using var response = await client.SendAsync(request, deadline.Token);
+            using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token);
             using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(deadline.Token));
             var (body, chunk) = (new StringBuilder(), new char[1024]);
             while (body.Length < maxChars && await reader.ReadAsync(chunk, deadline.Token) is > 0 and var count)

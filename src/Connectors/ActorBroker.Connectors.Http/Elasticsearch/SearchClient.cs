@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connectors.Http.Common;
+using ActorBroker.Network.Outbound;
 
 namespace ActorBroker.Connectors.Http.Elasticsearch;
 
@@ -35,14 +36,15 @@ internal sealed class SearchClient : IDisposable
             throw new PluginSettingsException("connection.password", "Set both connection.username and connection.password, or neither.");
         }
 
-        var handler = new SocketsHttpHandler
+        var outbound = new OutboundHttp
         {
+            Guard = context.CreateAddressGuard(),
             ConnectTimeout = options.ConnectTimeout,
-            PooledConnectionIdleTimeout = options.MaxIdleTime,
-            SslOptions = HttpsSettings.Load(options, "elastic.https.ssl.", context),
+            IdleTimeout = options.MaxIdleTime,
+            Tls = HttpsSettings.Load(options, "elastic.https.ssl.", context),
             Proxy = HttpSender.CreateProxy("proxy.host", options.ProxyHost, options.ProxyPort, options.ProxyUser, options.ProxyPassword),
         };
-        sender = new(handler, new(context.AllowsAmbientCredentials), options.ConnectTimeout + options.ReadTimeout);
+        sender = new(outbound, options.ConnectTimeout + options.ReadTimeout);
     }
 
     public async Task CheckConnectionAsync(CancellationToken cancellationToken)

@@ -1,9 +1,11 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connectors.Http.Common;
+using ActorBroker.Network.Outbound;
 
 namespace ActorBroker.Connectors.Http.Requests;
 
@@ -29,23 +31,33 @@ internal sealed class HttpEndpointClient : IDisposable
         tokenHeaders = new("oauth2.client.headers", options.TokenHeaders, options.TokenHeaderSeparator);
         tokenUrl = options.AuthType == "OAUTH2" ? HttpSender.ParseUrl("oauth2.token.url", options.TokenUrl) : null;
         authorization = options.AuthType == "BASIC" ? HttpSender.Basic(options.User, options.Password) : null;
-        var handler = new SocketsHttpHandler
+        var outbound = new OutboundHttp
         {
+            Guard = CreateGuard(options, context),
             ConnectTimeout = options.ConnectTimeout,
-            SslOptions = HttpsSettings.Load(options, "https.ssl.", context),
+            Tls = HttpsSettings.Load(options, "https.ssl.", context),
             Proxy = HttpSender.CreateProxy(
                 "http.proxy.host", options.ProxyHost, options.ProxyPort, options.ProxyUser, options.ProxyPassword),
         };
-        sender = new(handler, CreateGuard(options, context), options.RequestTimeout);
+        sender = new(outbound, options.RequestTimeout);
     }
 
-    public static AddressGuard CreateGuard(HttpSinkOptions options, PluginContext context) =>
-        new AddressGuard(context.AllowsAmbientCredentials)
-            .Add("connection.allow.cidr.ranges", options.AllowedRanges, allow: true)
-            .Add("connection.disallow.local.ips", options.DisallowLocal ? AddressGuard.LocalRanges : [])
-            .Add("connection.disallow.private.ips", options.DisallowPrivate ? AddressGuard.PrivateRanges : [])
-            .Add("connection.disallow.class.e.ips", options.DisallowClassE ? ["240.0.0.0/4"] : [])
-            .Add("connection.disallow.cidr.ranges", options.DisallowedRanges);
+    public static AddressGuard CreateGuard(HttpSinkOptions options, PluginContext context)
+    {
+        var guard = context.CreateAddressGuard();
+        Add("connection.allow.cidr.ranges", options.AllowedRanges, allow: true);
+        Add("connection.disallow.local.ips", options.DisallowLocal ? AddressGuard.LocalRanges : []);
+        Add("connection.disallow.private.ips", options.DisallowPrivate ? AddressGuard.PrivateRanges : []);
+        Add("connection.disallow.class.e.ips", options.DisallowClassE ? ["240.0.0.0/4"] : []);
+        Add("connection.disallow.cidr.ranges", options.DisallowedRanges);
+        return guard;
+
+        void Add(string setting, IReadOnlyList<string> ranges, bool allow = false) => guard.Add(
+            ranges.All(static range => IPNetwork.TryParse(range, out _))
+                ? ranges
+                : throw new PluginSettingsException(setting, "Expected address ranges, such as 10.1.0.0/16."),
+            allow ? null : $"{setting} forbids it");
+    }
 
     /// <summary>Sends a batch. If the server rejects the token, sends it once more with a new one.</summary>
     public async Task<HttpReply> SendAsync(List<RequestPart> batch, CancellationToken cancellationToken)

@@ -33,7 +33,7 @@ internal sealed class HdfsSinkConnector : StorageSink<HdfsSinkOptions>
     }
 
     public override IStagingStore CreateStore(FileLayout layout) =>
-        new HdfsStore(new WebHdfsClient(nameNodes, Options), layout, Options.LogsDirectory, Context.ConnectorName);
+        new HdfsStore(new(nameNodes, Options, Context.CreateStoreHttp()), layout, Options.LogsDirectory, Context.ConnectorName);
 
     private static void CheckPath(string setting, string path)
     {

@@ -4,22 +4,14 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Storage.Writing;
+using ActorBroker.Network.Outbound;
 
 namespace ActorBroker.Connectors.Storage.Hdfs;
 
 /// <summary>Calls WebHDFS on whichever name node is active, and follows its redirects to data nodes.</summary>
-internal sealed class WebHdfsClient(Uri[] nameNodes, HdfsSinkOptions options) : IDisposable
+internal sealed class WebHdfsClient(Uri[] nameNodes, HdfsSinkOptions options, OutboundHttp outbound) : IDisposable
 {
-    private readonly HttpClient http = new(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(2),
-    })
-    {
-        Timeout = options.RequestTimeout,
-        MaxResponseContentBufferSize = IStagingStore.MaxResponseBytes,
-    };
-
+    private readonly HttpClient http = outbound.CreateClient(options.RequestTimeout, IStagingStore.MaxResponseBytes);
     private readonly string user = Uri.EscapeDataString(options.User ?? Environment.UserName);
     private int active;
 
@@ -110,8 +102,9 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, HdfsSinkOptions options) : 
 
             return response.IsSuccessStatusCode ? (body, null) : throw ToException(failure, response.StatusCode, body);
         }
-        catch (Exception error) when (error is HttpRequestException { InnerException: not AuthenticationException } or TaskCanceledException
-            && !cancellationToken.IsCancellationRequested)
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested
+            && error is HttpRequestException { InnerException: not (AuthenticationException or UnauthorizedAccessException) }
+                or TaskCanceledException)
         {
             throw new RetriableConnectException($"{failure}: {error.Message}", error) { RetryAfter = options.RetryBackoff };
         }

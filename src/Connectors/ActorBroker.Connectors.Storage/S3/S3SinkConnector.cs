@@ -26,7 +26,7 @@ internal sealed class S3SinkConnector : StorageSink<S3SinkOptions>
         string Worker(string setting) => Context.ConnectorSettings.GetValueOrDefault(setting)?.Trim() ?? "";
     }
 
-    public override IStagingStore CreateStore(FileLayout layout) => new S3Store(Options, layout, Context.Logger);
+    public override IStagingStore CreateStore(FileLayout layout) => new S3Store(Options, layout, Context.CreateStoreHttp(), Context.Logger);
 
     private static bool IsName(string text, string punctuation) =>
         text is [not '.', ..] && text.All(letter => char.IsAsciiLetterOrDigit(letter) || punctuation.Contains(letter));

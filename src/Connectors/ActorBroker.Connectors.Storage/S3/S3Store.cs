@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Storage.Writing;
 using ActorBroker.Model;
+using ActorBroker.Network.Outbound;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -13,9 +14,22 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Connectors.Storage.S3;
 
 /// <summary>Stages a file as a multipart upload, and publishes it by completing the upload.</summary>
-internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger logger) : IStagingStore
+internal sealed class S3Store : IStagingStore
 {
-    private readonly AmazonS3Client client = CreateClient(options);
+    private readonly S3SinkOptions options;
+    private readonly FileLayout layout;
+    private readonly ILogger logger;
+    private readonly HttpClient http;
+    private readonly AmazonS3Client client;
+
+    public S3Store(S3SinkOptions options, FileLayout layout, OutboundHttp outbound, ILogger logger)
+    {
+        (this.options, this.layout, this.logger) = (options, layout, logger);
+        var login = options.ProxyUser == "" ? null : new NetworkCredential(options.ProxyUser, options.ProxyPassword);
+        var proxy = options.ProxyUrl == "" ? outbound.Proxy : new WebProxy(options.ProxyUrl) { Credentials = login };
+        http = (outbound with { Proxy = proxy }).CreateClient(Timeout.InfiniteTimeSpan);
+        client = CreateClient(options, http);
+    }
 
     private ServerSideEncryptionMethod? Encryption => options.Encryption == "" ? null : new(options.Encryption);
 
@@ -133,9 +147,13 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
     public Task DeleteManifestAsync(string name, CancellationToken cancellationToken) =>
         CallAsync("delete a manifest", token => client.DeleteObjectAsync(options.Bucket, ManifestKey(name), token), cancellationToken);
 
-    public void Dispose() => client.Dispose();
+    public void Dispose()
+    {
+        client.Dispose();
+        http.Dispose();
+    }
 
-    private static AmazonS3Client CreateClient(S3SinkOptions options)
+    private static AmazonS3Client CreateClient(S3SinkOptions options, HttpClient http)
     {
         // Without an explicit region and mode, the SDK queries the instance metadata service.
         var config = options.Url == ""
@@ -148,12 +166,7 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
         // Many compatible servers reject the newer checksums. The signature already covers the content.
         config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
         config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
-        if (options.ProxyUrl != "")
-        {
-            var login = options.ProxyUser == "" ? null : new NetworkCredential(options.ProxyUser, options.ProxyPassword);
-            config.SetWebProxy(new WebProxy(options.ProxyUrl) { Credentials = login });
-        }
-
+        config.HttpClientFactory = new SharedClientFactory(http);
         return options.AccessKey == "" ? new(config) : new(new BasicAWSCredentials(options.AccessKey, options.SecretKey), config);
     }
 
@@ -163,7 +176,8 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
         AmazonServiceException { ErrorCode: "RequestTimeout" or "InternalError" or "SlowDown" or "OperationAborted" } => true,
         AmazonServiceException { StatusCode: >= HttpStatusCode.Moved } failed =>
             (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501),
-        HttpRequestException { InnerException: System.Security.Authentication.AuthenticationException } => false,
+        HttpRequestException { InnerException: System.Security.Authentication.AuthenticationException or UnauthorizedAccessException } =>
+            false,
         HttpRequestException or IOException or SocketException or TimeoutException or OperationCanceledException => true,
         _ => error.InnerException is { } cause && IsTransient(cause),
     };
@@ -214,5 +228,14 @@ internal sealed class S3Store(S3SinkOptions options, FileLayout layout, ILogger 
             var firstMs = (long)options.RequestBackoff.TotalMilliseconds;
             await Task.Delay(new Backoff(firstMs, 32 * firstMs).Delay(attempt + 1), cancellationToken);
         }
+    }
+
+    private sealed class SharedClientFactory(HttpClient http) : HttpClientFactory
+    {
+        public override HttpClient CreateHttpClient(IClientConfig clientConfig) => http;
+
+        public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
+
+        public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
     }
 }
