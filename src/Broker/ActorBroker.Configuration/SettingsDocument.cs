@@ -147,7 +147,7 @@ internal sealed class SettingsDocument
         {
             unused.Add(property);
         }
-        else if (!IsInOurSections(name) && KafkaProperties.Nearest(name) is { } nearest)
+        else if (!SettingKeys.ByName.ContainsKey(name) && !IsInOurSections(name) && KafkaProperties.Nearest(name) is { } nearest)
         {
             problems.Add($"--set {assignment}: unknown key '{name}'; did you mean '{nearest}'?");
         }
