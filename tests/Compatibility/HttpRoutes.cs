@@ -11,7 +11,8 @@ internal static class HttpRoutes
 {
     public static IEnumerable<string> Read() =>
         from service in ServiceCatalog.Of(new BrokerOptions())
-        from route in new ServiceRouter(service.Name, ((INodeService)service.Create(static () => null)).Routes).Routes
+        where service.Prefix is not null
+        from route in new ServiceRouter(service.Name, ((IHttpService)service.Create(static () => null)).Routes).Routes
         from part in route.Query.Select(static name => $" query {name}")
             .Concat(Fields(route.Body?.Invoke(), " request ", []))
             .Concat(Fields(route.Response?.Invoke(), " response ", []))

@@ -68,7 +68,7 @@ internal static class StartCommand
         var options = loaded.Options;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var signals = new Signals(stop.Cancel);
-        await using var services = new NodeServices(options, ServiceCatalog.Of(options), log);
+        await using var services = new NodeServices(options, ServiceCatalog.Of(options), TimeProvider.System, log);
         var environment = new NodeEnvironment
         {
             Loggers = log,

@@ -54,6 +54,8 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The port at which the node answers for its metrics and its health; null when it does not.</summary>
     public int? MetricsPort => current?.MetricsPort;
 
+    internal Clocks Clocks => environment.Clocks;
+
     /// <summary>For tests and measurements that have to look inside: what serves clients; null while nothing does.</summary>
     internal NodeParts? Parts => current?.Parts;
 

@@ -42,9 +42,8 @@ internal static class NodeSettings
             Protocol = Protocol(wanted),
             Port = 0,
             Tls = certificate is null ? null : new TlsOptions { KeyStore = new CertificateStoreOptions { Certificates = certificate.Pem, Key = certificate.KeyPem }, ReloadIntervalMs = 0 },
-            Sasl = wanted.Users.Count == 0 ? null : new SaslOptions
+            Sasl = wanted.Users.Count == 0 ? null : wanted.Sasl with
             {
-                EnabledMechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"],
                 PlainUsers = wanted.Users.ToDictionary(static user => user.Key, static user => new Secret(user.Value)),
                 FailureDelayMs = 0,
             },

@@ -102,7 +102,8 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <summary>
     /// Advances the clock that governs retention, segment rolls, sessions, rebalances, transactions, producer ids,
     /// offsets, share locks and quotas. All due timers fire before this method returns; call <see cref="SettleAsync"/>
-    /// to wait for the work that they start. Request timeouts are unaffected.
+    /// to wait for the work that they start. The timeouts of Kafka requests are unaffected. The services, such as the
+    /// HTTP APIs, Connect and SQL, use this clock for everything, so their requests in progress can time out.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
     public void Advance(TimeSpan by)

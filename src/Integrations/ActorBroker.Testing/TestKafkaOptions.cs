@@ -57,6 +57,9 @@ public sealed class TestKafkaOptions
 
     internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; set; } = ServiceCatalog.Of;
 
+    /// <summary>Gets or sets the mechanisms that apply once the cluster has users.</summary>
+    internal SaslOptions Sasl { get; set; } = new() { EnabledMechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] };
+
     /// <summary>Gets or sets the replacement for the store of tiered storage.</summary>
     internal IDisposable? RemoteStore { get; set; }
 

@@ -102,7 +102,7 @@ public sealed class TestNode
         }
 
         await StopServicesAsync().ConfigureAwait(false);
-        services = new NodeServices(options, Catalog(options), environment.Loggers);
+        services = new NodeServices(options, Catalog(options), environment.Clocks.Policy, environment.Loggers);
         if (options.Console.Enabled)
         {
             httpAddress = new Uri(services.Url ?? throw new IOException($"Node {Id} failed to listen on {options.Console.Listener}"));

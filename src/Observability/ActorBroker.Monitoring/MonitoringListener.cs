@@ -68,33 +68,22 @@ public sealed class MonitoringListener : IDisposable
         listener.Dispose();
     }
 
-    private async Task AcceptAsync()
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            try
-            {
-                var socket = await listener.AcceptAsync(stopping.Token).ConfigureAwait(false);
-                if (Interlocked.Increment(ref connections) > MostConnections
-                    || DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.MonitoringCeiling))
-                {
-                    Interlocked.Decrement(ref connections);
-                    socket.Dispose();
-                    continue;
-                }
+    private Task AcceptAsync() => AcceptLoop.RunAsync(listener, AdmitAsync, stopping.Token);
 
-                _ = ServeAsync(socket);
-            }
-            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
-            {
-                return;
-            }
-            catch (SocketException)
-            {
-                // Out of file descriptors, for example: the same would happen at once again.
-                await Task.Delay(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
-            }
+    private Task AdmitAsync(Socket socket)
+    {
+        if (Interlocked.Increment(ref connections) > MostConnections
+            || DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.MonitoringCeiling))
+        {
+            Interlocked.Decrement(ref connections);
+            socket.Dispose();
         }
+        else
+        {
+            _ = ServeAsync(socket);
+        }
+
+        return Task.CompletedTask;
     }
 
     private async Task ServeAsync(Socket socket)

@@ -7,7 +7,7 @@ namespace ActorBroker.Http;
 /// The service that owns the web page and its login sessions. It starts before the node is ready, and it authenticates
 /// its own requests.
 /// </summary>
-internal interface IBrowserService : INodeService
+internal interface IBrowserService : IHttpService
 {
     /// <summary>Responds to a path that is outside every service's prefix.</summary>
     Task ServePageAsync(HttpContext http);

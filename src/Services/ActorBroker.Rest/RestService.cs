@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Rest;
 
 /// <summary>Produces and consumes records over HTTP: Confluent REST Proxy's v2 and v3 APIs, and stateless routes for curl.</summary>
-internal sealed class RestService : INodeService
+internal sealed class RestService : IHttpService
 {
     private readonly RestNode node = new();
     private readonly InstanceDirectory instances;

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.SchemaRegistry;
 
 /// <summary>Confluent's Schema Registry API, with its state in a topic. See docs/reference/schema-registry.md.</summary>
-internal sealed class RegistryService : INodeService, ISchemaRegistry
+internal sealed class RegistryService : IHttpService, ISchemaRegistry
 {
     private RegistryStore store = null!;
 

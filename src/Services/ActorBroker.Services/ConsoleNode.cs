@@ -67,7 +67,9 @@ internal sealed class ConsoleNode(BrokerOptions options, Func<BrokerNode?> find)
     public async Task<GroupStory?> TellGroupAsync(string group, int coordinator, CancellationToken cancellation)
     {
         var answers = await AskNodesAsync(new NodeQuestion { Group = group }, coordinator).WaitAsync(cancellation).ConfigureAwait(false);
-        return answers is [{ GroupReport: { } told }] && JsonSerializer.Deserialize(told, NodeReportJson.Default.GroupReport) is { Problem: null } report ? GroupStories.Of(report) : null;
+        return answers is [{ GroupReport: { } told }] && JsonSerializer.Deserialize(told, NodeReportJson.Default.GroupReport) is { Problem: null } report
+            ? GroupStories.Of(report, Started!.Clocks.Policy.GetUtcNow())
+            : null;
     }
 
     private BrokerNode? Started => find();

@@ -1,40 +1,140 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using ActorBroker.Http;
-using ActorBroker.Http.Connections;
 using ActorBroker.Http.Hosting;
-using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
-using ActorBroker.Node;
+using ActorBroker.Services.Runtime.Hosting;
+using ActorBroker.Services.Runtime.Listeners;
 using ActorBroker.WebConsole.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Services;
 
-/// <summary>Keeps the HTTP host's types out of <see cref="NodeServices"/>, so that an idle node does not load them.</summary>
-internal sealed class LoadedHost(HttpHost host) : IAsyncDisposable
+/// <summary>
+/// Keeps the runtime's types out of <see cref="NodeServices"/>, so that an idle node does not load them. Each protocol
+/// is loaded at its own first connection.
+/// </summary>
+internal sealed class LoadedHost : IAsyncDisposable
 {
-    public ISchemaValidator SchemaValidator { get; } = new RegistryValidator(host);
+    private readonly Lock gate = new();
+    private readonly Dictionary<string, ProtocolHost> protocols = [];
+    private readonly ServiceEntry[] catalog;
+    private readonly ServiceHost services;
+    private LoadedHttp? http;
+    private bool isStopping;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static async Task<LoadedHost> StartAsync(
-        BrokerOptions options, ServiceEntry[] services, Func<BrokerNode?> node, ILoggerFactory loggers)
+    public LoadedHost(NodeServices owner, ServiceEntry[] catalog, ILoggerFactory loggers)
     {
-        var mounts = services.Select(entry =>
-            new ServiceMount(entry.Name, entry.Prefix, () => (INodeService)entry.Create(node), entry.Name == ConsoleService.Name));
-        return new LoadedHost(await HttpHost.StartAsync(new ServiceNode(options, node), mounts, loggers).ConfigureAwait(false));
+        this.catalog = catalog;
+        var factories = catalog.Select(entry => (entry.Name, (Func<INodeService>)(() => (INodeService)entry.Create(owner.FindNode))));
+        services = new ServiceHost(new ServiceNode(owner.Options, owner.Time, owner.FindNode), factories, loggers)
+        {
+            Transport = (service, node, call, cancellation) => Http.CallAsync(service, node, call, cancellation),
+        };
+        SchemaValidator = new RegistryValidator(services);
+        foreach (var (service, problem) in owner.PortProblems)
+        {
+            services.Health.Add(service, "listener", () => problem);
+        }
+    }
+
+    public ISchemaValidator SchemaValidator { get; }
+
+    private LoadedHttp Http
+    {
+        get
+        {
+            lock (gate)
+            {
+                if (http is null or { IsFaulted: true })
+                {
+                    ObjectDisposedException.ThrowIf(isStopping, this);
+                    http = new LoadedHttp(services, catalog);
+                }
+
+                return http;
+            }
+        }
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public IReadOnlyList<string> GetProblems() => host.Problems;
-
-    public void Serve(Socket connection, ServicePort port) =>
-        host.Serve(connection, new HttpPort(port.Address, port.Service, port.Encryption is { } tls ? tls.AcceptAsync : null));
-
-    public void Serve(Stream channel) => host.Serve(channel);
-
-    public void Activate(string service) => host.Activate(service);
+    public IReadOnlyList<string> GetProblems() =>
+        [.. services.Health.Read().Where(static finding => finding.Part != HealthBoard.NodePart).Select(static finding => finding.Text)];
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public ValueTask DisposeAsync() => host.DisposeAsync();
+    public Task ServeAsync(Socket connection, ServicePort port)
+    {
+        var endpoint = new ServiceEndpoint(port.Address, port.Service, port.Encryption is { } tls ? tls.AcceptAsync : null);
+        if (port.Protocol is not { } protocol)
+        {
+            return Http.ServeAsync(connection, endpoint);
+        }
+
+        lock (gate)
+        {
+            ObjectDisposedException.ThrowIf(isStopping, this);
+            if (!protocols.TryGetValue(port.Service!, out var host))
+            {
+                host = protocols[port.Service!] = new(services, port.Service!, protocol.MaxConnections, protocol.LoginTimeoutMs);
+            }
+
+            host.Listener.Accept(connection, endpoint);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Task ServeAsync(Stream channel) => Http.ServeAsync(channel);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Task ActivateAsync(string service)
+    {
+        services.Activate(service);
+        return Task.CompletedTask;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public async ValueTask DisposeAsync()
+    {
+        lock (gate)
+        {
+            isStopping = true;
+        }
+
+        await (http?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        await services.DisposeAsync().ConfigureAwait(false);
+        foreach (var protocol in protocols.Values)
+        {
+            protocol.Dispose();
+        }
+    }
+
+    /// <summary>The only type that names the HTTP host, which loads ASP.NET Core.</summary>
+    private sealed class LoadedHttp(ServiceHost services, ServiceEntry[] catalog)
+    {
+        private readonly Task<HttpHost> starting = Task.Run(() => HttpHost.StartAsync(
+            services,
+            from entry in catalog
+            where entry.Prefix is not null
+            select new ServiceMount(entry.Name, entry.Prefix!, entry.Name == ConsoleService.Name)));
+
+        public bool IsFaulted => starting.IsFaulted;
+
+        public async Task ServeAsync(Socket connection, ServiceEndpoint endpoint) =>
+            (await starting.ConfigureAwait(false)).Listener.Accept(connection, endpoint);
+
+        public async Task ServeAsync(Stream channel) => (await starting.ConfigureAwait(false)).Serve(channel);
+
+        public async Task<(int Status, byte[] Body)> CallAsync(string service, int node, ServiceCall call, CancellationToken cancellation) =>
+            await (await starting.ConfigureAwait(false)).CallAsync(service, node, call, cancellation).ConfigureAwait(false);
+
+        public async Task StopAsync()
+        {
+            if (await Task.WhenAny(starting).ConfigureAwait(false) is { IsCompletedSuccessfully: true })
+            {
+                await starting.Result.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
 }

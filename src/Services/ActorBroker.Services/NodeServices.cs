@@ -12,36 +12,53 @@ internal sealed class NodeServices : IAsyncDisposable
 {
     private readonly Lock gate = new();
     private readonly List<ServicePort> ports = [];
-    private readonly BrokerOptions options;
+    private readonly List<PortEncryption> encryptions = [];
     private readonly ServiceEntry[] services;
     private readonly ILoggerFactory loggers;
     private readonly ILogger logger;
-    private readonly string[] portProblems = [];
-    private PortEncryption? encryption;
+    private PortEncryption? httpEncryption;
     private volatile BrokerNode? node;
     private volatile Task<LoadedHost>? host;
     private volatile Task? stopping;
 
     /// <summary>Opens the ports. A port that cannot be opened is logged, and the node runs without it.</summary>
-    public NodeServices(BrokerOptions options, ServiceEntry[] catalog, ILoggerFactory loggers)
+    public NodeServices(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, ILoggerFactory loggers)
     {
-        (this.options, this.loggers, logger) = (options, loggers, loggers.CreateLogger("ActorBroker.Console"));
+        (Options, Time, this.loggers, logger) = (options, time, loggers, loggers.CreateLogger("ActorBroker.Console"));
         var isBroker = options.Node.Roles.HasFlag(NodeRoles.Broker);
         services = Array.FindAll(catalog, service => service.IsEnabled && (isBroker || options.Node.IsWorker));
-        if (isBroker && options.Console.Enabled && Open(options.Console.Listener, null) is { } reason)
+        if (!isBroker)
+        {
+            return;
+        }
+
+        if (options.Console.Enabled && Open(() => OpenHttp(options.Console.Listener, null)) is { } reason)
         {
             WebTrace.NoConsole(logger, ConsoleListener.AddressOf(options), reason);
         }
 
         foreach (var service in services)
         {
-            if (isBroker && service.Listener is { } address && Open(address, service.Name) is { } failure)
+            if (service.Listener is { } listener)
             {
-                WebTrace.NoServicePort(logger, service.Name, address, failure);
-                portProblems = [.. portProblems, $"failed to listen on {address} ({service.Name}.listener): {failure}"];
+                Report(service.Name, listener, Open(() => OpenHttp(listener, service.Name)));
+            }
+
+            foreach (var (address, tls) in service.Protocol?.Ports ?? [])
+            {
+                Report(service.Name, address, Open(() => OpenProtocol(address, tls, service)));
             }
         }
+
+        ports.ForEach(port => _ = port.ListenAsync(connection => UseHostAsync(loaded => loaded.ServeAsync(connection, port), connection)));
     }
+
+    public BrokerOptions Options { get; }
+
+    public TimeProvider Time { get; }
+
+    /// <summary>Gets the ports that failed to open. The host's health board takes them over once it is loaded.</summary>
+    public List<(string Service, string Text)> PortProblems { get; } = [];
 
     /// <summary>Gets the URL of the console's port; null if it is not open.</summary>
     public string? Url => ports.Find(static port => port.Service is null)?.Url;
@@ -49,14 +66,14 @@ internal sealed class NodeServices : IAsyncDisposable
     /// <summary>Returns the environment with which the node must start.</summary>
     public NodeEnvironment Attach(NodeEnvironment environment) => environment with
     {
-        HasConsole = options.Console.Enabled,
+        HasConsole = Options.Console.Enabled,
         WorkTopics = services.Where(static service => service.ActivationTopic is not null)
             .ToDictionary(static service => service.Name, static service => service.ActivationTopic!),
-        AcceptServiceChannel = channel => _ = UseHostAsync(loaded => loaded.Serve(channel), channel),
-        SchemaValidator = options.Registry.Enabled ? new LazySchemaValidator(use => UseHostAsync(use, null)) : null,
+        AcceptServiceChannel = channel => _ = UseHostAsync(loaded => loaded.ServeAsync(channel), channel),
+        SchemaValidator = Options.Registry.Enabled ? new LazySchemaValidator(use => UseHostAsync(use, null)) : null,
         ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded
-            ? [.. portProblems, .. loaded.Result.GetProblems()]
-            : portProblems,
+            ? loaded.Result.GetProblems()
+            : PortProblems.ConvertAll(static problem => problem.Text),
     };
 
     /// <summary>Connects the services to the node, once it has opened its logs.</summary>
@@ -72,6 +89,9 @@ internal sealed class NodeServices : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the node once it has opened its logs.</summary>
+    public BrokerNode? FindNode() => node;
+
     /// <summary>Stops the services. Call it before stopping the node, so that they can flush and commit.</summary>
     public ValueTask DisposeAsync()
     {
@@ -82,26 +102,58 @@ internal sealed class NodeServices : IAsyncDisposable
     }
 
     /// <returns>The reason for a failure, or null.</returns>
-    private string? Open(HostPort configured, string? service)
+    private string? Open(Func<ServicePort> open)
     {
         try
         {
-            if (options.Console.Tls is { } tls)
-            {
-                encryption ??= new PortEncryption(tls, logger);
-            }
-
-            var address = ConsoleListener.Restrict(configured, options);
-            var port = new ServicePort(address, service, encryption);
-            ports.Add(port);
-            WarnAboutExposure(port, address, isRestricted: address != configured);
-            _ = port.ListenAsync((connection, from) => UseHostAsync(loaded => loaded.Serve(connection, from), connection));
+            ports.Add(open());
             return null;
         }
         catch (Exception error) when (error is TlsSettingsException or SocketException)
         {
             return error.Message;
         }
+    }
+
+    private void Report(string service, HostPort address, string? failure)
+    {
+        if (failure is not null)
+        {
+            WebTrace.NoServicePort(logger, service, address, failure);
+            PortProblems.Add((service, $"failed to listen on {address} ({service}.listener): {failure}"));
+        }
+    }
+
+    private ServicePort OpenHttp(HostPort configured, string? service)
+    {
+        httpEncryption ??= Encrypt(Options.Console.Tls, isHttp: true);
+        var address = ConsoleListener.Restrict(configured, Options);
+        var port = new ServicePort(address) { Service = service, Encryption = httpEncryption };
+        WarnAboutExposure(port, address, isRestricted: address != configured);
+        return port;
+    }
+
+    private ServicePort OpenProtocol(HostPort address, TlsOptions? tls, ServiceEntry service)
+    {
+        var encryption = Encrypt(tls, isHttp: false);
+        var port = new ServicePort(address) { Service = service.Name, Protocol = service.Protocol, Encryption = encryption };
+        if (tls is null && !IPAddress.IsLoopback(port.Address.Address) && ConsoleListener.Choose(Options).Sasl is not null)
+        {
+            WebTrace.ServiceInPlainText(logger, service.Name, address);
+        }
+
+        return port;
+    }
+
+    private PortEncryption? Encrypt(TlsOptions? tls, bool isHttp)
+    {
+        if (tls is null)
+        {
+            return null;
+        }
+
+        encryptions.Add(new PortEncryption(tls, isHttp, Time, logger));
+        return encryptions[^1];
     }
 
     private void WarnAboutExposure(ServicePort port, HostPort address, bool isRestricted)
@@ -111,18 +163,18 @@ internal sealed class NodeServices : IAsyncDisposable
         {
             WebTrace.ConsoleIsLocal(logger, port.Url);
         }
-        else if (isRemote && !ConsoleListener.HasLogin(options))
+        else if (isRemote && !ConsoleListener.HasLogin(Options))
         {
             WebTrace.ConsoleIsAnonymous(logger, address);
         }
-        else if (isRemote && encryption is null)
+        else if (isRemote && port.Encryption is null)
         {
             WebTrace.ConsoleInPlainText(logger, port.Url);
         }
     }
 
     /// <param name="connection">Disposed if the host is unavailable.</param>
-    private async Task UseHostAsync(Action<LoadedHost> use, IDisposable? connection)
+    private async Task UseHostAsync(Func<LoadedHost, Task> use, IDisposable? connection)
     {
         try
         {
@@ -131,11 +183,11 @@ internal sealed class NodeServices : IAsyncDisposable
                 ObjectDisposedException.ThrowIf(stopping is not null, this);
                 if (host is null or { IsFaulted: true })
                 {
-                    host = Task.Run(() => LoadedHost.StartAsync(options, services, () => node, loggers));
+                    host = Task.Run(() => new LoadedHost(this, services, loggers));
                 }
             }
 
-            use(await host.ConfigureAwait(false));
+            await use(await host.ConfigureAwait(false)).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -150,7 +202,7 @@ internal sealed class NodeServices : IAsyncDisposable
     private async Task ActivateAsync(BrokerNode started, string service)
     {
         await started.Workers.WhenActivated(service).ConfigureAwait(false);
-        await UseHostAsync(loaded => loaded.Activate(service), null).ConfigureAwait(false);
+        await UseHostAsync(loaded => loaded.ActivateAsync(service), null).ConfigureAwait(false);
     }
 
     private async Task StopAsync()
@@ -161,6 +213,6 @@ internal sealed class NodeServices : IAsyncDisposable
             await loading.Result.DisposeAsync().ConfigureAwait(false);
         }
 
-        encryption?.Dispose();
+        encryptions.ForEach(static encryption => encryption.Dispose());
     }
 }

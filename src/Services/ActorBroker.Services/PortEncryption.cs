@@ -6,22 +6,23 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Services;
 
-/// <summary>Encrypts HTTP ports with the node's certificate, and reloads it when it changes.</summary>
-internal sealed class PortEncryption(TlsOptions options, ILogger logger) : IDisposable
+/// <summary>Encrypts ports with a certificate, and reloads it when it changes.</summary>
+internal sealed class PortEncryption(TlsOptions options, bool isHttp, TimeProvider time, ILogger logger) : IDisposable
 {
     /// <summary>HTTP/1.1 comes first, because only its responses to oversized or slow headers name the limit.</summary>
-    private static readonly SslApplicationProtocol[] Protocols =
+    private static readonly SslApplicationProtocol[] HttpVersions =
         [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2, new("http/1.0")];
 
     private readonly PrincipalMapping principals = PrincipalMapping.Parse(options.PrincipalMappingRules);
 
     private readonly ReloadingCredentials credentials =
-        new(options, TimeProvider.System, static _ => { }, reason => WebTrace.ConsoleCertificate(logger, reason));
+        new(options, time, static _ => { }, reason => WebTrace.ConsoleCertificate(logger, reason));
 
     /// <returns>The decrypted stream, and the principal of the client certificate if there is one.</returns>
     public async Task<(Stream Stream, string? Principal)> AcceptAsync(Stream plain)
     {
-        var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current, Protocols).ConfigureAwait(false);
+        var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current, isHttp ? HttpVersions : null)
+            .ConfigureAwait(false);
         return (stream, name is not null && principals.Apply(name) is { Length: > 0 } user ? $"User:{user}" : null);
     }
 

@@ -1,13 +1,14 @@
-using ActorBroker.Http;
+using System.Collections.Immutable;
+using ActorBroker.Metadata;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Node;
 
 namespace ActorBroker.Services;
 
-/// <summary>Adapts a broker node to the HTTP host.</summary>
+/// <summary>Adapts a broker node to its services.</summary>
 /// <param name="find">Returns the node once it has opened its logs.</param>
-internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find) : IServiceNode
+internal sealed class ServiceNode(BrokerOptions options, TimeProvider time, Func<BrokerNode?> find) : IServiceNode
 {
     public BrokerOptions Options => options;
 
@@ -15,7 +16,7 @@ internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find)
 
     public string ClusterId => find()?.ClusterId ?? "";
 
-    public TimeProvider Time => TimeProvider.System;
+    public TimeProvider Time => time;
 
     public (bool IsReady, string Text) Health => HealthOf(find());
 
@@ -28,6 +29,9 @@ internal sealed class ServiceNode(BrokerOptions options, Func<BrokerNode?> find)
     public IReadOnlyList<int> LiveWorkers => find()?.Workers.Live ?? [];
 
     public bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId) || find()?.Workers.TunnelAddressOf(new(nodeId)) is not null;
+
+    public IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) =>
+        find()?.Image?.ConfigOf(ConfigResource.Topic(topic)) ?? ImmutableSortedDictionary<string, string>.Empty;
 
     public IWorkGroup JoinWorkers(WorkKind kind) => find()!.Workers.Join(kind);
 

@@ -5,52 +5,36 @@ using ActorBroker.Network;
 
 namespace ActorBroker.Services;
 
-/// <summary>A listening socket for HTTP clients.</summary>
+/// <summary>A listening socket for the clients of services.</summary>
 internal sealed class ServicePort : IDisposable
 {
     private const int Backlog = 1024;
 
     private readonly Socket listener;
-    private volatile bool isClosed;
 
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
-    public ServicePort(HostPort address, string? service, PortEncryption? encryption)
+    public ServicePort(HostPort address)
     {
         listener = ListeningSocket.Open(address, Backlog);
-        (Address, Service, Encryption) = ((IPEndPoint)listener.LocalEndPoint!, service, encryption);
+        Address = (IPEndPoint)listener.LocalEndPoint!;
     }
 
     public IPEndPoint Address { get; }
 
     /// <summary>Gets the service that has this port to itself; null for the console's port.</summary>
-    public string? Service { get; }
+    public string? Service { get; init; }
 
-    public PortEncryption? Encryption { get; }
+    /// <summary>Gets the service's own protocol; null for HTTP.</summary>
+    public ServiceProtocol? Protocol { get; init; }
 
-    /// <summary>Gets the URL for a client on this machine.</summary>
+    public PortEncryption? Encryption { get; init; }
+
+    /// <summary>Gets the URL for an HTTP client on this machine.</summary>
     public string Url => (Encryption is null ? "http://" : "https://")
         + (Address.Address.Equals(IPAddress.Any) ? new IPEndPoint(IPAddress.Loopback, Address.Port) : Address);
 
     /// <summary>Accepts connections until the port is disposed.</summary>
-    public async Task ListenAsync(Func<Socket, ServicePort, Task> serve)
-    {
-        while (!isClosed)
-        {
-            try
-            {
-                await serve(await listener.AcceptAsync().ConfigureAwait(false), this).ConfigureAwait(false);
-            }
-            catch (Exception error) when (error is SocketException or ObjectDisposedException)
-            {
-                // The process may be out of file descriptors, in which case an immediate retry would fail too.
-                await Task.Delay(isClosed ? 0 : 1000).ConfigureAwait(false);
-            }
-        }
-    }
+    public Task ListenAsync(Func<Socket, Task> serve) => AcceptLoop.RunAsync(listener, serve, CancellationToken.None);
 
-    public void Dispose()
-    {
-        isClosed = true;
-        listener.Dispose();
-    }
+    public void Dispose() => listener.Dispose();
 }

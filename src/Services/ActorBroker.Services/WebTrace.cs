@@ -15,14 +15,17 @@ internal static partial class WebTrace
     [LoggerMessage(905, LogLevel.Warning, "The HTTP port listens only on loopback, at {Url}, because this node's listeners do not require authentication")]
     public static partial void ConsoleIsLocal(ILogger logger, string url);
 
-    [LoggerMessage(906, LogLevel.Warning, "Failed to reload the console's certificate; keeping the previous certificate: {Reason}")]
+    [LoggerMessage(906, LogLevel.Warning, "Failed to reload the certificate of a service's port; keeping the previous certificate: {Reason}")]
     public static partial void ConsoleCertificate(ILogger logger, string reason);
 
-    [LoggerMessage(908, LogLevel.Warning, "The HTTP host failed")]
+    [LoggerMessage(908, LogLevel.Warning, "The services' host failed")]
     public static partial void ConsoleFailed(ILogger logger, Exception reason);
 
     [LoggerMessage(907, LogLevel.Warning, "The HTTP port at {Url} receives passwords unencrypted. Set console.tls = true")]
     public static partial void ConsoleInPlainText(ILogger logger, string url);
+
+    [LoggerMessage(922, LogLevel.Warning, "The {Service} port on {Address} receives passwords unencrypted. Enable TLS for it")]
+    public static partial void ServiceInPlainText(ILogger logger, string service, HostPort address);
 
     [LoggerMessage(921, LogLevel.Warning,
         "The HTTP port on {Address} has no login (console.allow-remote-anonymous). Restrict access to its port.")]

@@ -37,8 +37,8 @@ public sealed class RoomReferencesTests
         ["Streams"] = ["Client", "Model", "Records", "Protocol"],
         ["Streams.RocksDb"] = ["Streams", "Records"],
         ["Streams.Hosting"] = ["Streams", "Client", "Model"],
-        ["Services.Runtime"] = ["Client", "Model", "Records", "Protocol"],
-        ["Http"] = ["Services.Runtime", "Schemas", "Client", "Model", "Protocol"],
+        ["Services.Runtime"] = ["Schemas", "Client", "Model", "Records", "Protocol"],
+        ["Http"] = ["Services.Runtime", "Client", "Model", "Protocol"],
         ["Rest"] = ["Services.Runtime", "Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["SchemaRegistry"] = ["Services.Runtime", "Http", "Schemas", "Client", "Model", "Records", "Protocol"],
         ["Connect.Abstractions"] = ["Network"],
@@ -53,7 +53,7 @@ public sealed class RoomReferencesTests
         ["Connect"] =
         [
             "Services.Runtime", "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
-            "Http", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
+            "Http", "Network", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
         ["Sql.Language"] = ["Connect.Abstractions", "Connect.Data"],
         ["Sql.Engine"] =
@@ -68,7 +68,8 @@ public sealed class RoomReferencesTests
         ],
         ["Services"] = ["Services.Runtime", "Sql",
             "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client", "Model"],
-        ["Console"] = ["Services.Runtime", "Http", "Balancing", "Metadata", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
+        ["Console"] =
+            ["Services.Runtime", "Network", "Http", "Balancing", "Metadata", "Schemas", "Client", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Client", "Model", "Protocol"],
         ["Balancing"] = ["Client", "Metadata", "Model", "Protocol"],
         ["Configuration"] = ["Hocon", "Model"],

@@ -56,4 +56,7 @@ internal sealed record CallerIdentity(string Principal, IPAddress Address)
 
 /// <summary>A successful authentication.</summary>
 /// <param name="IsCurrent">Returns false once the password is changed or the user is deleted. It is called for every request.</param>
-internal sealed record VerifiedCredential(string Principal, DateTimeOffset? Expires, Func<bool> IsCurrent);
+internal sealed record VerifiedCredential(string Principal, DateTimeOffset? Expires, Func<bool> IsCurrent)
+{
+    public bool IsValid(TimeProvider time) => (Expires is not { } expires || expires > time.GetUtcNow()) && IsCurrent();
+}

@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Connect.Hosting;
 
 /// <summary>Kafka Connect's REST API for one worker. See docs/guides/connect.md.</summary>
-internal abstract class ConnectApiService : INodeService
+internal abstract class ConnectApiService : IHttpService
 {
     private CancellationToken lifetime;
 

@@ -7,9 +7,9 @@ using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
 using ActorBroker.Http;
-using ActorBroker.Http.Access;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Access;
 
 namespace ActorBroker.Connect.Hosting;
 
@@ -94,7 +94,7 @@ internal sealed class ConnectService : ConnectApiService
     private Caller CallerOf(ConnectorOwner? owner)
     {
         var principal = owner?.Principal ?? Context.Options.Connect.DefaultPrincipal;
-        if (principal is null && HttpAuthenticator.IsRequiredBy(Context.Node.ClientListener))
+        if (principal is null && ServiceAuthenticator.IsRequiredBy(Context.Node.ClientListener))
         {
             throw new PluginSettingsException(
                 "connect.default-principal",

@@ -4,11 +4,12 @@ using ActorBroker.Client;
 using ActorBroker.Connect.Api;
 using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.Store;
-using ActorBroker.Http;
-using ActorBroker.Http.Connections;
 using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
+using ActorBroker.Network;
+using ActorBroker.Services.Runtime.Hosting;
+using ActorBroker.Services.Runtime.Listeners;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connect.Hosting;
@@ -17,8 +18,6 @@ namespace ActorBroker.Connect.Hosting;
 /// <param name="listener">The listening socket of the REST API.</param>
 internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILoggerFactory loggers) : IServiceNode
 {
-    private const int AcceptBackoffMs = 1000;
-
     public BrokerOptions Options { get; init; } = new();
 
     public ListenerOptions ClientListener { get; } = new();
@@ -73,30 +72,24 @@ internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILogger
     /// <summary>Loads the HTTP server at the first connection.</summary>
     private async Task ServeAsync(ConnectWorker worker, CancellationToken stopping)
     {
-        var connection = await AcceptAsync(stopping).ConfigureAwait(false);
-        var mount = new ServiceMount(ConfigAppender.ServiceName, "/connect", () => new StandaloneService(worker));
-        var port = new HttpPort((IPEndPoint)listener.LocalEndPoint!, mount.Name, null);
-        await using var server = await HttpHost.StartAsync(this, [mount], loggers).ConfigureAwait(false);
-        while (true)
+        const string Name = "connect";
+        var port = new ServiceEndpoint((IPEndPoint)listener.LocalEndPoint!, Name, null);
+        HttpHost? server = null;
+        try
         {
-            server.Serve(connection, port);
-            connection = await AcceptAsync(stopping).ConfigureAwait(false);
+            await AcceptLoop.RunAsync(listener, AcceptAsync, stopping).ConfigureAwait(false);
+            stopping.ThrowIfCancellationRequested();
         }
-    }
-
-    private async Task<Socket> AcceptAsync(CancellationToken stopping)
-    {
-        while (true)
+        finally
         {
-            try
-            {
-                return await listener.AcceptAsync(stopping).ConfigureAwait(false);
-            }
-            catch (SocketException)
-            {
-                // The process may be out of file descriptors.
-                await Task.Delay(AcceptBackoffMs, stopping).ConfigureAwait(false);
-            }
+            await (server?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        }
+
+        async Task AcceptAsync(Socket connection)
+        {
+            server ??= await HttpHost.StartAsync(
+                new ServiceHost(this, [(Name, () => new StandaloneService(worker))], loggers), [new(Name, "/connect")]).ConfigureAwait(false);
+            server.Listener.Accept(connection, port);
         }
     }
 

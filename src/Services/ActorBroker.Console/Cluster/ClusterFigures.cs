@@ -17,14 +17,15 @@ public sealed record Traffic(long AtMs, IReadOnlyDictionary<string, TopicFigures
 }
 
 /// <summary>Asks all nodes for their traffic, once for all who want to know at the same time.</summary>
-internal sealed class ClusterFigures(IConsoleNode node)
+internal sealed class ClusterFigures(IConsoleNode node, TimeProvider time)
 {
     private static readonly NodeQuestion Question = new() { Traffic = true };
 
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(150);
     private static readonly TimeSpan Oldest = TimeSpan.FromMinutes(1);
 
-    private readonly Shared<Traffic> traffic = new(TimeSpan.FromSeconds(1.5), static traffic => TimeSpan.FromMilliseconds(0.5 * traffic.Topics.Count));
+    private readonly Shared<Traffic> traffic =
+        new(time, TimeSpan.FromSeconds(1.5), static traffic => TimeSpan.FromMilliseconds(0.5 * traffic.Topics.Count));
 
     /// <summary>Two seconds old, and five more where there are 10,000 topics. It has all topics and groups: whoever shows it has to leave out what the user may not see.</summary>
     public Task<Traffic> TrafficAsync() => traffic.GetAsync(AskAsync);
@@ -38,7 +39,7 @@ internal sealed class ClusterFigures(IConsoleNode node)
     {
         var answers = await node.AskNodesAsync(Question).ConfigureAwait(false);
         return new Traffic(
-            DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            time.GetUtcNow().ToUnixTimeMilliseconds(),
             answers.SelectMany(static answer => answer.Topics ?? []).GroupBy(static topic => topic.Topic).ToDictionary(static topic => topic.Key, static topic => topic.Aggregate(Add)),
             // While a group changes its coordinator, two nodes may know it.
             answers.SelectMany(static answer => answer.Groups ?? []).GroupBy(static group => group.Group).ToDictionary(static group => group.Key, static group => group.First()));

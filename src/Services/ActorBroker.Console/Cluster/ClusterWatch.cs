@@ -9,7 +9,7 @@ namespace ActorBroker.WebConsole.Cluster;
 /// Keeps a picture of all topics and groups for one user, and renews it while somebody looks: requests are answered from memory. It asks each broker a few times, however many topics there are,
 /// and then rests ten times as long as that took. Some time after the last look it forgets everything.
 /// </summary>
-internal sealed class ClusterWatch(KafkaAdmin admin)
+internal sealed class ClusterWatch(KafkaAdmin admin, TimeProvider time)
 {
     /// <summary>The least time between two rounds, in milliseconds.</summary>
     private const int MinRestMs = 2_000;
@@ -41,7 +41,7 @@ internal sealed class ClusterWatch(KafkaAdmin admin)
     /// <exception cref="KafkaException">The cluster cannot be asked.</exception>
     public async Task<ClusterPicture> LookAsync(CancellationToken cancellation)
     {
-        var began = Environment.TickCount64;
+        var began = time.NowMs();
         Task loading;
         Task complete;
         lock (gate)
@@ -57,9 +57,9 @@ internal sealed class ClusterWatch(KafkaAdmin admin)
         }
 
         await loading.WaitAsync(cancellation).ConfigureAwait(false);
-        if (!complete.IsCompleted && began + PatienceMs - Environment.TickCount64 is > 0 and var left)
+        if (!complete.IsCompleted && began + PatienceMs - time.NowMs() is > 0 and var left)
         {
-            await Task.WhenAny(complete, Task.Delay((int)left, cancellation)).ConfigureAwait(false);
+            await Task.WhenAny(complete, Task.Delay(TimeSpan.FromMilliseconds(left), time, cancellation)).ConfigureAwait(false);
         }
 
         return picture;
@@ -92,17 +92,18 @@ internal sealed class ClusterWatch(KafkaAdmin admin)
     {
         while (true)
         {
-            var began = Environment.TickCount64;
+            var began = time.NowMs();
             foreach (var load in (Func<Task>[])[LoadTopicsAsync, LoadOffsetsAsync, LoadGroupsAsync, LoadSettingsAsync])
             {
                 await TryAsync(load).ConfigureAwait(false);
             }
 
             whole.TrySetResult();
-            await Task.Delay((int)Math.Clamp(10 * (Environment.TickCount64 - began), MinRestMs, MaxRestMs)).ConfigureAwait(false);
+            var restMs = Math.Clamp(10 * (time.NowMs() - began), MinRestMs, MaxRestMs);
+            await Task.Delay(TimeSpan.FromMilliseconds(restMs), time).ConfigureAwait(false);
             lock (gate)
             {
-                if (Environment.TickCount64 - lastLook >= IdleMs)
+                if (time.NowMs() - lastLook >= IdleMs)
                 {
                     (isRunning, picture, names, whole) = (false, new ClusterPicture([]), null, New());
                     return;
@@ -152,10 +153,10 @@ internal sealed class ClusterWatch(KafkaAdmin admin)
     private async Task LoadSettingsAsync()
     {
         var names = picture.Topics.Select(static topic => topic.Name).ToList();
-        if (Environment.TickCount64 - settingsAt > SettingsMaxAgeMs || names.Exists(name => picture.Settings?.ContainsKey(name) != true))
+        if (time.NowMs() - settingsAt > SettingsMaxAgeMs || names.Exists(name => picture.Settings?.ContainsKey(name) != true))
         {
             var settings = await SettingsAsync(names).ConfigureAwait(false);
-            settingsAt = Environment.TickCount64;
+            settingsAt = time.NowMs();
             Update(before => before with { Settings = settings });
         }
     }

@@ -10,5 +10,6 @@ internal static class ClusterWatches
     private static readonly ConditionalWeakTable<ConsoleUser, ClusterWatch> Watches = [];
 
     /// <summary>What the user who asks sees.</summary>
-    public static ClusterWatch Watch(this ConsoleRequest request) => Watches.GetValue(request.User, static user => new ClusterWatch(user.Admin));
+    public static ClusterWatch Watch(this ConsoleRequest request) =>
+        Watches.GetValue(request.User, user => new ClusterWatch(user.Admin, request.Services.Time));
 }

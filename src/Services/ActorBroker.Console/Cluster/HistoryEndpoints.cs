@@ -49,7 +49,7 @@ internal static class HistoryEndpoints
 
         var span = minutes * 60_000L;
         var step = Steps.First(step => (minutes < DayMinutes || step * MostSteps >= span) && span / step <= MostSteps && (minutes <= DayMinutes || step >= 300_000));
-        var from = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - span) / step * step;
+        var from = (request.Services.Time.GetUtcNow().ToUnixTimeMilliseconds() - span) / step * step;
         var question = new SeriesQuestion([.. subjects.Select(static subject => subject.Split('/')[0] is Cluster or Node ? Node : subject).Distinct()], from, step, (int)(span / step) + 1);
         var answers = await request.Services.Node.AskNodesAsync(new NodeQuestion { Series = question }).ConfigureAwait(false);
         return [.. subjects.Select(subject => new History(subject, from, step, MetricsOf(subject, answers, question.Count)))];

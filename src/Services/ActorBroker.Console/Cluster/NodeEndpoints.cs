@@ -65,20 +65,22 @@ internal static class NodeEndpoints
         var replicas = topics.SelectMany(static topic => topic.Partitions).SelectMany(static partition => partition.Replicas).CountBy(static node => node).ToDictionary();
         return [.. services.Node.Nodes.Where(node => only is null || node.Id == only)
             .Select(node => Of(node, answers.GetValueOrDefault(node.Id), leaders.GetValueOrDefault(node.Id),
-            replicas.GetValueOrDefault(node.Id), disks))
+            replicas.GetValueOrDefault(node.Id), disks, services.Time))
             .Select(node => node with { Health = conditions.GetValueOrDefault(node.Id) })];
     }
 
-    private static Node Of(KnownNode node, NodeAnswer? answer, int leaders, int replicas, IReadOnlyList<DirectoryForecast> disks)
+    private static Node Of(
+        KnownNode node, NodeAnswer? answer, int leaders, int replicas, IReadOnlyList<DirectoryForecast> disks, TimeProvider time)
     {
         var process = answer?.Process;
         return new Node(
             node.Id, node.IsAlive, node.Epoch >= 0 && !node.IsAlive, node.Roles, node.Rack, process?.Version, node.Listeners, node.Epoch, leaders, replicas, process?.CpuPercent, process?.MemoryBytes, process?.Connections,
-            process?.StartedMs, [.. disks.Where(disk => disk.Directory.BrokerId == node.Id).Select(Of)], process is null or { Phase: "Serving" } ? null : new NodeRecovery(process.Phase, process.Logs, process.OpenedLogs),
+            process?.StartedMs, [.. disks.Where(disk => disk.Directory.BrokerId == node.Id).Select(disk => Of(disk, time))],
+            process is null or { Phase: "Serving" } ? null : new NodeRecovery(process.Phase, process.Logs, process.OpenedLogs),
             answer?.Actors, answer?.Quotas);
     }
 
-    private static NodeDirectory Of(DirectoryForecast disk) => new(
+    private static NodeDirectory Of(DirectoryForecast disk, TimeProvider time) => new(
         disk.Directory.Path, Math.Max(0, disk.Directory.TotalBytes - disk.Directory.UsableBytes), Math.Max(0, disk.Directory.TotalBytes), disk.Directory.Replicas.Count, disk.Directory.Error != ErrorCode.None,
-        disk.Directory.IsCordoned, OverviewReader.FullAtOf(disk));
+        disk.Directory.IsCordoned, OverviewReader.FullAtOf(disk, time));
 }

@@ -21,7 +21,7 @@ internal static class OverviewEndpoints
         var reader = request.Overview();
         Overview? before = null;
         Traffic? told = null;
-        using var timer = new PeriodicTimer(Interval);
+        using var timer = new PeriodicTimer(Interval, request.Services.Time);
         do
         {
             if (await TryReadAsync(reader).ConfigureAwait(false) is { } overview && !ReferenceEquals(overview, before))

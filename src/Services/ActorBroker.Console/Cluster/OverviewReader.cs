@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Cluster;
 
@@ -11,12 +11,15 @@ namespace ActorBroker.WebConsole.Cluster;
 /// Puts the overview together, as one user may see it. What changes quickly is asked for every two seconds while somebody looks (less often where there are thousands of partitions), disks and settings every half minute. What the user may not see, or a node that has
 /// just died does not answer, is left out.
 /// </summary>
-internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
+internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    private readonly Shared<Overview> overview = new(TimeSpan.FromSeconds(1.5), static overview => TimeSpan.FromMilliseconds(0.1 * overview.Partitions));
-    private readonly Shared<Slow> slow = new(TimeSpan.FromSeconds(30));
+    private readonly KafkaAdmin admin = user.Admin;
+    private readonly TimeProvider time = services.Time;
+    private readonly Shared<Overview> overview =
+        new(services.Time, TimeSpan.FromSeconds(1.5), static overview => TimeSpan.FromMilliseconds(0.1 * overview.Partitions));
+    private readonly Shared<Slow> slow = new(services.Time, TimeSpan.FromSeconds(30));
     private Slow lastSlow = new([], [], new Dictionary<string, int>(), "");
     private IReadOnlyList<BrokerCondition> lastHealth = [];
 
@@ -43,7 +46,7 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
 
     private async Task<Overview> ReadAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = time.Timeout(Patience);
         var cluster = await admin.DescribeClusterAsync(patience.Token).ConfigureAwait(false);
         var topics = await admin.ListTopicsAsync(includeInternal: true, patience.Token).ConfigureAwait(false);
         var health = lastHealth = await TryAsync(() => BrokerChecks.ReadAsync(admin, patience.Token)).ConfigureAwait(false) ?? [];
@@ -61,7 +64,7 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
         var offline = partitions.Count(static one => one.State.Leader < 0);
         return new Overview(
             findings.Length == 0 ? "ok" : LevelOf(findings[0]), SentenceOf(findings, cluster.Brokers.Count, topics.Count(static topic => !topic.IsInternal)), [.. findings.Select(Of)],
-            quorum?.LeaderId is >= 0 and var leader ? leader : null, lastSlow.MetadataVersion, [.. node.Nodes.Select(static one => new OverviewNode(one.Id, one.IsAlive, one.Roles, one.Rack, one.Listeners.Count > 0 ? one.Listeners[0].Address : ""))],
+            quorum?.LeaderId is >= 0 and var leader ? leader : null, lastSlow.MetadataVersion, [.. services.Node.Nodes.Select(static one => new OverviewNode(one.Id, one.IsAlive, one.Roles, one.Rack, one.Listeners.Count > 0 ? one.Listeners[0].Address : ""))],
             quorum is null ? null : Of(quorum), topics.Count(static topic => !topic.IsInternal), partitions.Length, groups?.Count ?? 0,
             partitions.Count(static one => one.State.Isr.Count < one.State.Replicas.Count), offline,
             partitions.Count(one => lastSlow.MinInSync.TryGetValue(one.Name, out var least) && one.State.Isr.Count < least), [.. lastSlow.Disks.Select(Of)]);
@@ -70,8 +73,8 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
     /// <summary>Treats unconfirmed clocks as confirmed until <see cref="BrokerChecks.ConfirmationTimeout"/> has passed.</summary>
     private IReadOnlyList<BrokerCondition> WithoutStartingClocks(IReadOnlyList<BrokerCondition> brokers)
     {
-        unconfirmedSince = brokers.Any(IsUnconfirmed) ? unconfirmedSince ?? Stopwatch.GetTimestamp() : null;
-        return unconfirmedSince is { } since && Stopwatch.GetElapsedTime(since) < BrokerChecks.ConfirmationTimeout
+        unconfirmedSince = brokers.Any(IsUnconfirmed) ? unconfirmedSince ?? time.GetTimestamp() : null;
+        return unconfirmedSince is { } since && time.GetElapsedTime(since) < BrokerChecks.ConfirmationTimeout
             ? [.. brokers.Select(static broker => IsUnconfirmed(broker) ? broker with { Clock = ClockCondition.Confirmed } : broker)]
             : brokers;
 
@@ -80,7 +83,7 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
 
     private async Task<Slow> ReadSlowAsync(ClusterDescription cluster, IReadOnlyList<TopicDescription> topics)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = time.Timeout(Patience);
         var directories = await TryAsync(() => admin.DescribeLogDirsAsync(cancellation: patience.Token)).ConfigureAwait(false) ?? [];
         var disks = await TryAsync(() => new DiskHealth(admin, topics, directories).ForecastAsync(patience.Token)).ConfigureAwait(false) ?? [.. directories.Select(static directory => new DirectoryForecast(directory, null, 0))];
         var health = new ClusterHealth(admin, cluster, topics, directories) { Brokers = lastHealth };
@@ -88,8 +91,8 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
         var features = await TryAsync(() => admin.Features.DescribeAsync(patience.Token)).ConfigureAwait(false);
         Finding[] findings =
         [
-            .. await TryAsync(() => health.ControllersAsync(TimeProvider.System, patience.Token)).ConfigureAwait(false) ?? [],
-            .. DiskHealth.Judge(disks, TimeProvider.System),
+            .. await TryAsync(() => health.ControllersAsync(time, patience.Token)).ConfigureAwait(false) ?? [],
+            .. DiskHealth.Judge(disks, time),
             .. health.Settings(least),
             .. await TryAsync(async () => (await health.UpgradeAsync(patience.Token).ConfigureAwait(false)).ToArray()).ConfigureAwait(false) ?? [],
             .. (await TryAsync(() => admin.Links.DescribeAsync(null, patience.Token)).ConfigureAwait(false) ?? [])
@@ -143,12 +146,12 @@ internal sealed class OverviewReader(KafkaAdmin admin, IConsoleNode node)
             [.. quorum.Voters.Select(voter => new OverviewVoter(voter.NodeId, Math.Max(0, end - voter.LogEndOffset), voter.LastCaughtUpTimestamp > 0 ? voter.LastCaughtUpTimestamp : null))], quorum.LeaderEpoch, quorum.HighWatermark);
     }
 
-    private static OverviewDisk Of(DirectoryForecast disk) => new(
-        disk.Directory.BrokerId, disk.Directory.Path, Math.Max(0, disk.Directory.TotalBytes - disk.Directory.UsableBytes), Math.Max(0, disk.Directory.TotalBytes), FullAtOf(disk), disk.Directory.Error != ErrorCode.None);
+    private OverviewDisk Of(DirectoryForecast disk) => new(
+        disk.Directory.BrokerId, disk.Directory.Path, Math.Max(0, disk.Directory.TotalBytes - disk.Directory.UsableBytes), Math.Max(0, disk.Directory.TotalBytes), FullAtOf(disk, time), disk.Directory.Error != ErrorCode.None);
 
     /// <summary>Milliseconds since 1970; null for never.</summary>
-    internal static long? FullAtOf(DirectoryForecast disk) =>
-        disk.TimeUntilFull is { } left && left < TimeSpan.FromDays(3650) ? (DateTimeOffset.UtcNow + left).ToUnixTimeMilliseconds() : null;
+    internal static long? FullAtOf(DirectoryForecast disk, TimeProvider time) =>
+        disk.TimeUntilFull is { } left && left < TimeSpan.FromDays(3650) ? (time.GetUtcNow() + left).ToUnixTimeMilliseconds() : null;
 
     /// <param name="MinInSync">By topic.</param>
     private sealed record Slow(IReadOnlyList<Finding> Findings, IReadOnlyList<DirectoryForecast> Disks, IReadOnlyDictionary<string, int> MinInSync, string MetadataVersion);

@@ -3,7 +3,7 @@ namespace ActorBroker.WebConsole.Cluster;
 /// <summary>A value that takes some effort, got once for all who want it within a while. A failure is everybody's who waits for it, and then forgotten. Any thread.</summary>
 /// <param name="lifetime">How long at least a value counts.</param>
 /// <param name="extra">How much longer one counts that took more effort; null for no longer.</param>
-internal sealed class Shared<T>(TimeSpan lifetime, Func<T, TimeSpan>? extra = null)
+internal sealed class Shared<T>(TimeProvider time, TimeSpan lifetime, Func<T, TimeSpan>? extra = null)
     where T : class
 {
     private readonly Lock gate = new();
@@ -15,9 +15,9 @@ internal sealed class Shared<T>(TimeSpan lifetime, Func<T, TimeSpan>? extra = nu
     {
         lock (gate)
         {
-            if (last is null || last.IsFaulted || last.IsCanceled || (last.IsCompleted && TimeProvider.System.GetElapsedTime(gotAt) > lifetime + (extra?.Invoke(last.Result) ?? TimeSpan.Zero)))
+            if (last is null || last.IsFaulted || last.IsCanceled || (last.IsCompleted && time.GetElapsedTime(gotAt) > lifetime + (extra?.Invoke(last.Result) ?? TimeSpan.Zero)))
             {
-                gotAt = TimeProvider.System.GetTimestamp();
+                gotAt = time.GetTimestamp();
                 last = KeepAsync(get());
             }
 
@@ -31,14 +31,14 @@ internal sealed class Shared<T>(TimeSpan lifetime, Func<T, TimeSpan>? extra = nu
     public async Task<T?> GetSoonAsync(Func<Task<T>> get, TimeSpan patience, TimeSpan oldest)
     {
         var renewing = GetAsync(get);
-        if (!renewing.IsCompleted && known is { } before && TimeProvider.System.GetElapsedTime(before.At) <= oldest)
+        if (!renewing.IsCompleted && known is { } before && time.GetElapsedTime(before.At) <= oldest)
         {
             return before.Value;
         }
 
         try
         {
-            return await renewing.WaitAsync(patience).ConfigureAwait(false);
+            return await renewing.WaitAsync(patience, time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -49,7 +49,7 @@ internal sealed class Shared<T>(TimeSpan lifetime, Func<T, TimeSpan>? extra = nu
     private async Task<T> KeepAsync(Task<T> getting)
     {
         var value = await getting.ConfigureAwait(false);
-        known = new Known(value, TimeProvider.System.GetTimestamp());
+        known = new Known(value, time.GetTimestamp());
         return value;
     }
 

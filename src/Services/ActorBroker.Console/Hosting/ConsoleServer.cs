@@ -1,8 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorBroker.Http.Connections;
 using ActorBroker.Http.Hosting;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Network;
+using ActorBroker.Services.Runtime.Hosting;
+using ActorBroker.Services.Runtime.Listeners;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.WebConsole.Hosting;
@@ -19,48 +22,32 @@ public sealed class ConsoleServer(Socket listener, ConsoleOptions options, ICons
     public async Task ServeAsync(Socket first, CancellationToken stopping)
     {
         var console = new ConsoleService(node, encryption?.AsksForCertificates == true);
-        var mount = new ServiceMount(ConsoleService.Name, ConsoleService.Prefix, () => console, IsConsole: true);
-        var port = new HttpPort((IPEndPoint)listener.LocalEndPoint!, null, encryption is null ? null : encryption.AcceptAsync);
-        var server = await HttpHost.StartAsync(new ExternalNode(options, node), [mount], loggers).ConfigureAwait(false);
+        var host = new ExternalNode(options, node);
+        var port = new ServiceEndpoint((IPEndPoint)listener.LocalEndPoint!, null, encryption is null ? null : encryption.AcceptAsync);
+        var server = await HttpHost.StartAsync(
+            new ServiceHost(host, [(ConsoleService.Name, () => console)], loggers),
+            [new ServiceMount(ConsoleService.Name, ConsoleService.Prefix, IsConsole: true)]).ConfigureAwait(false);
         await using (server.ConfigureAwait(false))
         {
-            server.Serve(first, port);
-            while (!stopping.IsCancellationRequested)
+            server.Listener.Accept(first, port);
+            for (var isUsed = true; isUsed && !stopping.IsCancellationRequested;)
             {
-                using var idle = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-                idle.CancelAfter(IdleTime);
-                if (await TryAcceptAsync(idle.Token).ConfigureAwait(false) is { } socket)
+                using var idle = host.Time.Timeout(IdleTime, stopping);
+                await AcceptLoop.RunAsync(listener, socket => Serve(socket, idle), idle.Token).ConfigureAwait(false);
+                isUsed = server.Listener.Open > 0 || console.HasSessions;
+                if (isUsed)
                 {
-                    server.Serve(socket, port);
-                }
-                else if (server.Connections == 0 && !console.HasSessions)
-                {
-                    return;
+                    // The loop ends early if the socket is closed, and open connections are still served.
+                    await Task.Delay(Timeout.Infinite, idle.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
         }
-    }
 
-    /// <returns>Null when it was cancelled.</returns>
-    private async Task<Socket?> TryAcceptAsync(CancellationToken cancellation)
-    {
-        while (!cancellation.IsCancellationRequested)
+        Task Serve(Socket socket, CancellationTokenSource idle)
         {
-            try
-            {
-                return await listener.AcceptAsync(cancellation).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
-            {
-                return null;
-            }
-            catch (SocketException)
-            {
-                // Out of file descriptors, for example: the same would happen at once again.
-                await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None).ConfigureAwait(false);
-            }
+            idle.CancelAfter(IdleTime);
+            server.Listener.Accept(socket, port);
+            return Task.CompletedTask;
         }
-
-        return null;
     }
 }

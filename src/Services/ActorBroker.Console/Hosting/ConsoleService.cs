@@ -44,6 +44,7 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
         services = new ConsoleServices(options, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
         {
             RegistryHost = context.Options.Registry.Enabled && context.Node is not ExternalNode ? context : null,
+            Time = context.Time,
             HasConfiguredMasks = context.Options.Console.Masking.Count > 0,
             HasSql = context.Options.Sql.Enabled && context.Node is not ExternalNode,
             HasConnect = context.Options.Connect.Enabled && context.Node is not ExternalNode,

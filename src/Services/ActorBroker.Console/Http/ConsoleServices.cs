@@ -15,6 +15,8 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
     /// <summary>Gets whether <c>console.masking</c> is set. <see cref="Options"/> always includes a built-in mask.</summary>
     public bool HasConfiguredMasks { get; init; }
 
+    public required TimeProvider Time { get; init; }
+
     public bool HasConnect { get; init; }
 
     public bool HasSql { get; init; }

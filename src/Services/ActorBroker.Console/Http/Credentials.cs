@@ -69,7 +69,8 @@ internal static class Credentials
     /// </summary>
     /// <param name="principal">Of the certificate.</param>
     /// <exception cref="ProblemException">The cluster refused.</exception>
-    public static async Task<ConsoleUser> LogInAsync(IConsoleNode node, ConsoleAccess access, string principal, long lifetimeMs, CancellationToken cancellation)
+    public static async Task<ConsoleUser> LogInAsync(
+        IConsoleNode node, ConsoleAccess access, string principal, long lifetimeMs, TimeProvider time, CancellationToken cancellation)
     {
         var (id, password) = await node.MakeTokenAsync(principal, lifetimeMs).ConfigureAwait(false)
             ?? throw new ProblemException(400, "DELEGATION_TOKEN_AUTH_DISABLED",
@@ -85,7 +86,7 @@ internal static class Credentials
                 return user;
             }
 
-            await Task.Delay(TokenPause, cancellation).ConfigureAwait(false);
+            await Task.Delay(TokenPause, time, cancellation).ConfigureAwait(false);
         }
 
         throw Refused();

@@ -1,4 +1,4 @@
-using ActorBroker.Http.Access;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 
@@ -7,15 +7,17 @@ namespace ActorBroker.WebConsole.Http;
 /// <summary>A browser's login.</summary>
 internal sealed class Session : IAsyncDisposable
 {
-    private long lastUsedMs = Environment.TickCount64;
+    private readonly TimeProvider time;
+    private long lastUsedMs;
     private volatile bool isClosed;
 
-    public Session(VerifiedCredential login, ConsoleOptions options)
+    public Session(VerifiedCredential login, ConsoleOptions options, TimeProvider time)
     {
-        var latest = DateTimeOffset.UtcNow.AddMilliseconds(options.SessionMaxMs);
+        (this.time, lastUsedMs) = (time, time.NowMs());
+        var latest = time.GetUtcNow().AddMilliseconds(options.SessionMaxMs);
         Credential = new VerifiedCredential(
             login.Principal, login.Expires < latest ? login.Expires : latest,
-            () => !isClosed && Environment.TickCount64 - Volatile.Read(ref lastUsedMs) <= options.SessionIdleMs && login.IsCurrent());
+            () => !isClosed && time.NowMs() - Volatile.Read(ref lastUsedMs) <= options.SessionIdleMs && login.IsCurrent());
     }
 
     /// <summary>Gets a credential that is valid until logout, expiry or a change of the password.</summary>
@@ -27,9 +29,9 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>Gets the user's own clients, if the in-process transport was unavailable at login.</summary>
     public ConsoleUser? ListenerUser { get; init; }
 
-    public bool HasEnded => !CredentialCache.IsValid(Credential);
+    public bool HasEnded => !Credential.IsValid(time);
 
-    public void Use() => Volatile.Write(ref lastUsedMs, Environment.TickCount64);
+    public void Use() => Volatile.Write(ref lastUsedMs, time.NowMs());
 
     public ValueTask DisposeAsync()
     {

@@ -3,9 +3,9 @@ using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Http;
-using ActorBroker.Http.Access;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Access;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;
@@ -19,7 +19,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
     private const long MaxSweepIntervalMs = 5_000;
 
     private readonly ConcurrentDictionary<string, Session> sessions = [];
-    private readonly LoginLimit limit = new(TimeProvider.System, host.Options.Http.MaxFailedLogins);
+    private readonly LoginLimit limit = new(host.Time, host.Options.Http.MaxFailedLogins);
     private readonly ConsoleOptions options = host.Options.Console;
     private readonly string openCsrf = NewSecret();
     private readonly CancellationTokenSource stopping = new();
@@ -49,7 +49,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
         }
 
         var isAnonymous = credential?.Principal is null or Caller.Anonymous;
-        if (isAnonymous && request.Http.Request.Method != "GET")
+        if (isAnonymous && request.Http.Request.Method is not ("GET" or "HEAD"))
         {
             CheckCsrf(request.Http.Request);
         }
@@ -66,7 +66,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
     public Session? Authenticate(HttpRequest request)
     {
         var session = Find(request);
-        if (session is not null && request.Method != "GET")
+        if (session is not null && request.Method is not ("GET" or "HEAD"))
         {
             CheckCsrf(request);
         }
@@ -84,7 +84,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
         string[] ways = [.. Credentials.HasPasswords(mechanisms) ? ["password"] : Array.Empty<string>(),
             .. Credentials.HasTokens(mechanisms) ? ["token"] : Array.Empty<string>(),
             .. asksForCertificates && (UsesTransport || access.TakesDelegationTokens) ? ["certificate"] : Array.Empty<string>()];
-        var isRequired = mechanisms.Count > 0 || HttpAuthenticator.IsRequiredBy(host.ClientListener);
+        var isRequired = mechanisms.Count > 0 || ServiceAuthenticator.IsRequiredBy(host.ClientListener);
         return new SessionInfo(
             session?.Credential.Principal, ways, isRequired, options.ReadOnly, session?.Csrf ?? openCsrf, node.Version, node.ClusterId, node.NodeId,
             !isRequired ? "Authentication is disabled, so the console is only reachable from this machine." : null,
@@ -98,7 +98,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
         var access = Access();
         if (access.Mechanisms.Count == 0)
         {
-            throw ProblemException.BadInput(HttpAuthenticator.IsRequiredBy(host.ClientListener)
+            throw ProblemException.BadInput(ServiceAuthenticator.IsRequiredBy(host.ClientListener)
                 ? $"The listener {host.ClientListener.Name} accepts neither passwords nor tokens (console.client-listener)."
                 : "Authentication is disabled; no login is needed.");
         }
@@ -116,7 +116,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
 
         var (user, ends) = await Credentials.LogInAsync(access, login, http.RequestAborted).ConfigureAwait(false);
         limit.Succeeded(from);
-        return await BeginAsync(http, HttpAuthenticator.Permanent(user.Principal!) with { Expires = ends }, user).ConfigureAwait(false);
+        return await BeginAsync(http, ServiceAuthenticator.Permanent(user.Principal!) with { Expires = ends }, user).ConfigureAwait(false);
     }
 
     /// <summary>Who has shown a certificate need not do anything else to log in.</summary>
@@ -137,8 +137,9 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
 
         await CheckCountAsync().ConfigureAwait(false);
         var user = UsesTransport ? null
-            : await Credentials.LogInAsync(node, access, principal, options.SessionMaxMs, http.RequestAborted).ConfigureAwait(false);
-        return await BeginAsync(http, HttpAuthenticator.Permanent(principal), user).ConfigureAwait(false);
+            : await Credentials.LogInAsync(node, access, principal, options.SessionMaxMs, host.Time, http.RequestAborted)
+                .ConfigureAwait(false);
+        return await BeginAsync(http, ServiceAuthenticator.Permanent(principal), user).ConfigureAwait(false);
     }
 
     /// <exception cref="ProblemException">There are as many users as may be.</exception>
@@ -155,7 +156,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
     {
         var id = NewSecret();
         await EndAsync(http).ConfigureAwait(false);
-        var session = new Session(login, options) { Csrf = NewSecret(), ListenerUser = listenerUser };
+        var session = new Session(login, options, host.Time) { Csrf = NewSecret(), ListenerUser = listenerUser };
         sessions[Key(id)] = session;
         lock (gate)
         {
@@ -237,7 +238,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
     /// <summary>Releases the credentials and connections of expired sessions even if no further request arrives.</summary>
     private async Task SweepAsync()
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(Math.Clamp(options.SessionIdleMs, 1, MaxSweepIntervalMs)));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(Math.Clamp(options.SessionIdleMs, 1, MaxSweepIntervalMs)), host.Time);
         while (await timer.WaitForNextTickAsync(stopping.Token).ConfigureAwait(false))
         {
             await EndOldAsync().ConfigureAwait(false);

@@ -101,7 +101,9 @@ internal static class ReassignmentEndpoints
         var results = await admin.Partitions.ReassignAsync(moves.DistinctBy(static one => one.Partition).ToDictionary(static one => one.Partition, static one => (IReadOnlyList<int>?)one.To), cancellation).ConfigureAwait(false);
         if (body.Throttle is not null)
         {
-            ThrottleEnd.Follow(request.User, [.. moves.SelectMany(static one => one.From.Concat(one.To)).Distinct()], [.. topics.Keys]);
+            ThrottleEnd.Follow(
+                request.User, [.. moves.SelectMany(static one => one.From.Concat(one.To)).Distinct()], [.. topics.Keys],
+                request.Services.Time);
         }
 
         return Rows(results);

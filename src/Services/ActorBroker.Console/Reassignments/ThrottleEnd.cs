@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Sessions;
 
@@ -14,20 +15,21 @@ internal static class ThrottleEnd
     /// <summary>A cluster that cannot be asked for so long is left alone.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromHours(1);
 
-    public static void Follow(ConsoleUser user, IReadOnlyCollection<int> brokers, IReadOnlyCollection<string> topics)
+    public static void Follow(ConsoleUser user, IReadOnlyCollection<int> brokers, IReadOnlyCollection<string> topics, TimeProvider time)
     {
         // With a client of its own: the user's ends with the session.
         var access = user.Client();
-        _ = Task.Run(() => RunAsync(access, brokers, topics));
+        _ = Task.Run(() => RunAsync(access, brokers, topics, time));
     }
 
-    private static async Task RunAsync(ClientOptions access, IReadOnlyCollection<int> brokers, IReadOnlyCollection<string> topics)
+    private static async Task RunAsync(
+        ClientOptions access, IReadOnlyCollection<int> brokers, IReadOnlyCollection<string> topics, TimeProvider time)
     {
         await using var admin = new KafkaAdmin(access);
-        var heard = Environment.TickCount64;
-        while (Environment.TickCount64 - heard < Patience.TotalMilliseconds)
+        var heard = time.NowMs();
+        while (time.NowMs() - heard < Patience.TotalMilliseconds)
         {
-            await Task.Delay(LookEvery).ConfigureAwait(false);
+            await Task.Delay(LookEvery, time).ConfigureAwait(false);
             try
             {
                 if ((await admin.Partitions.ListReassignmentsAsync().ConfigureAwait(false)).Count == 0)
@@ -36,7 +38,7 @@ internal static class ThrottleEnd
                     return;
                 }
 
-                heard = Environment.TickCount64;
+                heard = time.NowMs();
             }
             catch (KafkaException)
             {

@@ -1,44 +1,35 @@
 using ActorBroker.Http.Connections;
-using ActorBroker.Model.Options;
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Access;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Http.Access;
 
-/// <summary>Determines a request's principal. It requires authentication whenever the node's client listener does.</summary>
+/// <summary>Determines a request's principal from its cookie, its Authorization header or its certificate.</summary>
 /// <param name="findSession">Returns the credential of the console's cookie.</param>
-internal sealed class HttpAuthenticator(IServiceNode node, Func<HttpRequest, VerifiedCredential?> findSession)
+internal sealed class HttpAuthenticator(ServiceAuthenticator rules, TimeProvider time, Func<HttpRequest, VerifiedCredential?> findSession)
 {
-    private static readonly VerifiedCredential Anonymous = Permanent(Caller.Anonymous);
-
-    private readonly ListenerOptions listener = node.ClientListener;
-    private readonly CredentialCache cache = new(node);
-
-    /// <summary>Gets whether passwords or tokens are verified. Otherwise the Authorization header is ignored.</summary>
-    public bool UsesSasl => listener.Sasl is not null;
+    /// <inheritdoc cref="ServiceAuthenticator.UsesSasl"/>
+    public bool UsesSasl => rules.UsesSasl;
 
     /// <summary>Gets the value of the WWW-Authenticate header.</summary>
     public string[] Challenges =>
     [
-        .. (listener.Sasl?.EnabledMechanisms ?? []).Where(static name => name != "GSSAPI")
+        .. (rules.Listener.Sasl?.EnabledMechanisms ?? []).Where(static name => name != "GSSAPI")
             .Select(static name => name == "OAUTHBEARER" ? "Bearer" : "Basic realm=\"ActorBroker\", charset=\"UTF-8\"").Distinct(),
     ];
 
-    public static bool IsRequiredBy(ListenerOptions listener) => listener.Sasl is not null || RequiresCertificate(listener);
-
-    /// <summary>Creates a credential that does not expire.</summary>
-    public static VerifiedCredential Permanent(string principal) => new(principal, null, static () => true);
-
-    /// <summary>Returns the certificate's principal, unless the listener requires both a certificate and SASL.</summary>
-    public string? CertificatePrincipalOf(HttpPeer peer) => UsesSasl && RequiresCertificate(listener) ? null : peer.CertificatePrincipal;
+    /// <inheritdoc cref="ServiceAuthenticator.SufficientPrincipal"/>
+    public string? CertificatePrincipalOf(HttpPeer peer) => rules.SufficientPrincipal(peer.CertificatePrincipal);
 
     /// <exception cref="HttpProblem">The credentials are missing or invalid.</exception>
     public async ValueTask<VerifiedCredential> AuthenticateAsync(HttpRequest request, HttpPeer peer)
     {
-        if (peer.CertificatePrincipal is null && RequiresCertificate(listener))
+        if (peer.CertificatePrincipal is null && rules.RequiresCertificate)
         {
             throw new HttpProblem(
-                401, "LOGIN_REQUIRED", $"The listener {listener.Name} requires a client certificate.",
+                401, "LOGIN_REQUIRED", $"The listener {rules.Listener.Name} requires a client certificate.",
                 "Present one, with console.tls and tls.client-auth set, or select another listener in console.client-listener.");
         }
 
@@ -50,15 +41,30 @@ internal sealed class HttpAuthenticator(IServiceNode node, Func<HttpRequest, Ver
 
         if (UsesSasl && (string?)request.Headers.Authorization is { } header)
         {
-            return await cache.VerifyAsync(header, peer).ConfigureAwait(false)
+            return await VerifyAsync(header, peer).ConfigureAwait(false)
                 ?? throw new HttpProblem(401, "SASL_AUTHENTICATION_FAILED", "The credentials in the Authorization header are invalid.");
         }
 
-        return CertificatePrincipalOf(peer) is { } principal ? Permanent(principal)
-            : UsesSasl ? throw new HttpProblem(401, "LOGIN_REQUIRED", "Log in to continue.", "Scripts send Basic or Bearer credentials.")
-            : Anonymous;
+        return rules.WithoutLogin(peer.CertificatePrincipal)
+            ?? throw new HttpProblem(401, "LOGIN_REQUIRED", "Log in to continue.", "Scripts send Basic or Bearer credentials.");
     }
 
-    private static bool RequiresCertificate(ListenerOptions listener) =>
-        listener.Tls?.ClientAuthentication == ClientAuthentication.Required;
+    private async ValueTask<VerifiedCredential?> VerifyAsync(string header, HttpPeer peer)
+    {
+        // Kestrel reuses the string while a connection repeats a header.
+        var repeated = peer.LastLogin is { } last && ReferenceEquals(last.Header, header) ? last : null;
+        if (repeated is not null && time.NowMs() < repeated.UntilMs && repeated.Credential.IsValid(time))
+        {
+            return repeated.Credential;
+        }
+
+        if (AuthorizationHeader.TryParse(header) is not var (user, secret))
+        {
+            return null;
+        }
+
+        var (credential, untilMs) = await rules.VerifyAsync(new(user, secret), peer.Address, repeated is not null).ConfigureAwait(false);
+        peer.LastLogin = credential is null ? null : new(header, credential, untilMs);
+        return credential;
+    }
 }

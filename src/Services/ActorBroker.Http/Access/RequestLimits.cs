@@ -1,13 +1,14 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using ActorBroker.Http.Connections;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Http.Access;
 
 /// <summary>Enforces the limits that span requests: connections, request rate and memory for bodies.</summary>
-internal sealed class RequestLimits(HttpOptions options)
+internal sealed class RequestLimits(HttpOptions options, TimeProvider time)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<IPAddress, int> requests = [];
@@ -78,9 +79,9 @@ internal sealed class RequestLimits(HttpOptions options)
     {
         lock (gate)
         {
-            if (Environment.TickCount64 >= windowEndMs)
+            if (time.NowMs() >= windowEndMs)
             {
-                windowEndMs = Environment.TickCount64 + 1000;
+                windowEndMs = time.NowMs() + 1000;
                 requests.Clear();
             }
 

@@ -25,14 +25,19 @@ internal sealed class ChannelConnection : ConnectionContext
     private readonly Pipe input = new(InputOptions);
     private readonly Pipe output = new(OutputOptions);
     private readonly CancellationTokenSource closed = new();
-    private readonly Task copying;
+    private readonly TimeProvider time;
 
-    public ChannelConnection(Stream channel)
+    /// <param name="socket">The socket under a client's stream; null for a channel.</param>
+    public ChannelConnection(Stream channel, Socket? socket, TimeProvider time)
     {
+        this.time = time;
         Transport = new PipePair(input.Reader, output.Writer);
         ConnectionClosed = closed.Token;
-        copying = CopyAsync(channel);
+        Completion = CopyAsync(channel, socket);
     }
+
+    /// <summary>Gets a task that completes when the stream is closed.</summary>
+    public Task Completion { get; }
 
     public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
 
@@ -48,17 +53,17 @@ internal sealed class ChannelConnection : ConnectionContext
     {
         await input.Reader.CompleteAsync().ConfigureAwait(false); // The pipe discards further input.
         await output.Writer.CompleteAsync().ConfigureAwait(false);
-        await copying.WaitAsync(TimeSpan.FromMilliseconds(DrainTimeoutMs)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Completion.WaitAsync(TimeSpan.FromMilliseconds(DrainTimeoutMs), time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await closed.CancelAsync().ConfigureAwait(false); // The peer may never read the rest.
-        await copying.ConfigureAwait(false);
+        await Completion.ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Closes in stages (RFC 9112, 9.6). A client that is still sending would otherwise get a reset, not the response.</summary>
-    private static async Task LingerAsync(Socket socket, Task receiving)
+    private async Task LingerAsync(Socket socket, Task receiving)
     {
         socket.Shutdown(SocketShutdown.Send);
-        await receiving.WaitAsync(TimeSpan.FromMilliseconds(LingerMs)).ConfigureAwait(false);
+        await receiving.WaitAsync(TimeSpan.FromMilliseconds(LingerMs), time).ConfigureAwait(false);
     }
 
     /// <summary>Switches to a large buffer only after a read has filled the previous one.</summary>
@@ -73,13 +78,13 @@ internal sealed class ChannelConnection : ConnectionContext
         }
     }
 
-    private async Task CopyAsync(Stream channel)
+    private async Task CopyAsync(Stream channel, Socket? socket)
     {
         Task[] directions = [ReceiveAsync(channel), output.Reader.CopyToAsync(channel, closed.Token)];
         await Task.WhenAny(directions).ConfigureAwait(false);
-        if (directions[1].IsCompletedSuccessfully && channel is NetworkStream network && Features.Get<HttpPeer>() is { IsCutOff: true })
+        if (directions[1].IsCompletedSuccessfully && socket is not null && Features.Get<HttpPeer>() is { IsCutOff: true })
         {
-            await LingerAsync(network.Socket, directions[0]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await LingerAsync(socket, directions[0]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await closed.CancelAsync().ConfigureAwait(false);

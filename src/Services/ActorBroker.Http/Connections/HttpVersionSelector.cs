@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Security;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -11,7 +12,7 @@ namespace ActorBroker.Http.Connections;
 
 /// <summary>Selects HTTP/1.1 or HTTP/2 by a connection's first bytes (RFC 9113, 3.4).</summary>
 /// <remarks>Without TLS, a Kestrel endpoint supports only one version, so the host has an endpoint for each.</remarks>
-internal sealed class HttpVersionSelector(HttpOptions options) : ITlsApplicationProtocolFeature
+internal sealed class HttpVersionSelector(HttpOptions options, TimeProvider time) : ITlsApplicationProtocolFeature
 {
     private readonly Dictionary<HttpProtocols, ConnectionDelegate> endpoints = [];
 
@@ -53,9 +54,9 @@ internal sealed class HttpVersionSelector(HttpOptions options) : ITlsApplication
 
     private async ValueTask<HttpProtocols> DetectAsync(ConnectionContext connection)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(
+        using var deadline = time.Timeout(
+            options.IdleTimeoutMs,
             connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested);
-        deadline.CancelAfter(options.IdleTimeoutMs);
         var input = connection.Transport.Input;
         for (var examined = 0; ;)
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model;
 
 namespace ActorBroker.Http.Hosting;
 
@@ -8,6 +9,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
 {
     private readonly Lock gate = new();
     private readonly Dictionary<(string Principal, IPAddress Address), PooledCaller> callers = [];
+    private ITimer? sweep;
     private bool isDisposed;
 
     /// <exception cref="HttpProblem">The pool is full, and every caller has a request in progress (429).</exception>
@@ -24,6 +26,8 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
                         429, "TOO_MANY_CALLERS", $"{callers.Count} other callers have requests in progress (http.max-callers)."));
                 }
 
+                var interval = TimeSpan.FromMilliseconds(context.Options.Http.IdleTimeoutMs / 2);
+                sweep ??= context.Time.CreateTimer(_ => EvictIdle(), null, interval, interval);
                 callers[(principal, address)] = entry = new PooledCaller(context.CreateCaller(principal, address));
             }
 
@@ -37,15 +41,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
         lock (gate)
         {
             entry.Requests--;
-            entry.LastUsedMs = Environment.TickCount64;
-        }
-    }
-
-    public void EvictIdle()
-    {
-        lock (gate)
-        {
-            Idle().Where(entry => Environment.TickCount64 - entry.LastUsedMs > context.Options.Http.IdleTimeoutMs).ToList().ForEach(Evict);
+            entry.LastUsedMs = context.Time.NowMs();
         }
     }
 
@@ -55,11 +51,20 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
         lock (gate)
         {
             isDisposed = true;
+            sweep?.Dispose();
             remaining = [.. callers.Values.Select(static entry => entry.Caller)];
             callers.Clear();
         }
 
         return new(Task.WhenAll(remaining.Select(close)));
+    }
+
+    private void EvictIdle()
+    {
+        lock (gate)
+        {
+            Idle().Where(entry => context.Time.NowMs() - entry.LastUsedMs > context.Options.Http.IdleTimeoutMs).ToList().ForEach(Evict);
+        }
     }
 
     private IEnumerable<PooledCaller> Idle() => callers.Values.Where(static entry => entry.Requests == 0);

@@ -1,12 +1,12 @@
-using ActorBroker.Http.Access;
 using ActorBroker.Http.Connections;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Access;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Http.Hosting;
 
 /// <summary>The host's side of a request. It holds the caller and the body's memory reservation until it is disposed.</summary>
-internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipeline pipeline, ServiceMount mount, ServiceInstance instance)
+internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipeline pipeline, ServiceMount mount, HttpInstance instance)
     : ServiceRequest(http, pipeline.Options), IDisposable
 {
     private VerifiedCredential? credential;
@@ -25,13 +25,15 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
     /// <summary>The header needs no trust: it affects only the links that are returned to its sender.</summary>
     private string Scheme => Http.Request.Headers["X-Forwarded-Proto"] == "https" ? "https" : Http.Request.Scheme;
 
+    private TimeProvider Time => instance.Instance.Context.Time;
+
     public override async ValueTask<VerifiedCredential> AuthenticateAsync()
     {
         var address = peer.Address;
         if (IsForwarded)
         {
             (var principal, address) = RequestForwarder.CallerOf(Http.Request);
-            credential = HttpAuthenticator.Permanent(principal);
+            credential = ServiceAuthenticator.Permanent(principal);
         }
 
         credential ??= await pipeline.Authenticator.AuthenticateAsync(Http.Request, peer).ConfigureAwait(false);
@@ -40,7 +42,7 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
     }
 
     public override CancellationTokenSource CreateStreamCancellation() =>
-        new PolledCancellation(() => credential is null || CredentialCache.IsValid(credential), Cancellation, instance.Stopping);
+        new PolledCancellation(() => credential?.IsValid(Time) != false, Time, Cancellation, instance.Stopping);
 
     public override async Task ForwardAsync(int nodeId, byte[]? body = null)
     {

@@ -1,90 +1,69 @@
 using System.Diagnostics.Metrics;
-using System.Net.Sockets;
 using ActorBroker.Http.Connections;
-using ActorBroker.Model.Metrics;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Services.Runtime.Hosting;
+using ActorBroker.Services.Runtime.Listeners;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace ActorBroker.Http.Hosting;
 
-/// <summary>One Kestrel server for all services and ports of a node. The node accepts the connections.</summary>
-internal sealed class HttpHost : IServiceDirectory, IAsyncDisposable
+/// <summary>One Kestrel server for all HTTP services and ports of a node. The node accepts the connections.</summary>
+internal sealed class HttpHost : IAsyncDisposable
 {
     private static readonly TimeSpan DataRateGracePeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly CancellationTokenSource stopping = new();
-    private readonly ServiceSupervisor[] services;
+    private readonly ServiceHost host;
+    private readonly MountedService[] services;
     private readonly HandedSockets sockets;
     private readonly HttpPipeline pipeline;
     private readonly KestrelServer server;
-    private readonly NodeMeters meters;
 
-    private HttpHost(IServiceNode node, IEnumerable<ServiceMount> mounts, ILoggerFactory loggers)
+    private HttpHost(ServiceHost host, IEnumerable<ServiceMount> mounts)
     {
-        var logger = loggers.CreateLogger("ActorBroker.Http");
-        services = [.. mounts.Select(mount => new ServiceSupervisor(mount, node, this, loggers, stopping.Token))];
-        sockets = new HandedSockets(node.Options.Http.MaxConnections, logger);
-        pipeline = new HttpPipeline(node, services, logger);
-        server = new KestrelServer(Options.Create(Configure(node.Options.Http, logger)), sockets, loggers);
-        meters = new NodeMeters { Owner = node.Options };
-        DeclareMetrics(meters.Create("ActorBroker.Http"));
+        this.host = host;
+        services = [.. mounts.Select(mount => new MountedService(mount, host[mount.Name]))];
+        sockets = new HandedSockets(host.Node.Time);
+        pipeline = new HttpPipeline(host, services);
+        Listener = new ServiceListener(pipeline.Options.MaxConnections, sockets.ServeAsync, host.Logger);
+        server = new KestrelServer(Options.Create(Configure(pipeline.Options)), sockets, host.Loggers);
+        DeclareMetrics(host.Meter);
     }
 
-    public int Connections => sockets.Open;
+    /// <summary>Gets the listener that takes the connections of all HTTP ports.</summary>
+    public ServiceListener Listener { get; }
 
-    /// <summary>Gets one sentence for each unhealthy service.</summary>
-    public IReadOnlyList<string> Problems => [.. services.Select(static service => service.Problem).OfType<string>()];
-
-    public static async Task<HttpHost> StartAsync(IServiceNode node, IEnumerable<ServiceMount> mounts, ILoggerFactory loggers)
+    public static async Task<HttpHost> StartAsync(ServiceHost services, IEnumerable<ServiceMount> mounts)
     {
-        var host = new HttpHost(node, mounts, loggers);
-        await host.server.StartAsync(host.pipeline, CancellationToken.None).ConfigureAwait(false);
-        return host;
+        var http = new HttpHost(services, mounts);
+        await http.server.StartAsync(http.pipeline, CancellationToken.None).ConfigureAwait(false);
+        return http;
     }
-
-    /// <summary>Takes ownership of a client's connection.</summary>
-    public void Serve(Socket connection, HttpPort port) => sockets.Hand(connection, port);
 
     /// <summary>Takes ownership of a channel from another node.</summary>
     public void Serve(Stream channel) => sockets.Hand(channel);
 
-    /// <summary>Starts a service without waiting for a request.</summary>
-    public void Activate(string name)
-    {
-        var service = services.Single(service => service.Mount.Name == name);
-        service.Load();
-        service.Activate();
-    }
-
-    public async ValueTask<T?> GetAsync<T>(string service, CancellationToken cancellation)
-        where T : class => Find(service) is { } found ? (T)await found.GetAsync(cancellation).ConfigureAwait(false) : null;
-
+    /// <inheritdoc cref="IServiceDirectory.CallAsync"/>
     public Task<(int Status, byte[] Body)> CallAsync(string service, int nodeId, ServiceCall call, CancellationToken cancellation) =>
-        pipeline.Forwarder.CallAsync(Find(service)!.Mount.Prefix, nodeId, call, cancellation);
+        pipeline.Forwarder.CallAsync(services.First(one => one.Mount.Name == service).Mount.Prefix, nodeId, call, cancellation);
 
+    /// <summary>Stops the server, and the services while it drains.</summary>
     public async ValueTask DisposeAsync()
     {
-        using var drain = new CancellationTokenSource(DrainTimeout);
+        using var drain = host.Node.Time.Timeout(DrainTimeout);
         var stopped = server.StopAsync(drain.Token);
 
         // Short requests finish first. Streams and long polls end when their service stops.
-        await stopped.WaitAsync(DrainTimeout / 4).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await stopping.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await stopped.ConfigureAwait(false);
-        await Task.WhenAll(services.Select(static service => service.Completion)).WaitAsync(ServiceSupervisor.CleanupTimeout)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await stopped.WaitAsync(DrainTimeout / 4, host.Node.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(host.DisposeAsync().AsTask(), stopped).ConfigureAwait(false);
         server.Dispose();
         pipeline.Dispose();
-        meters.Dispose();
     }
 
-    private ServiceSupervisor? Find(string name) => Array.Find(services, service => service.Mount.Name == name);
-
-    private KestrelServerOptions Configure(HttpOptions options, ILogger logger)
+    private KestrelServerOptions Configure(HttpOptions options)
     {
         var settings = new KestrelServerOptions { AddServerHeader = false, ApplicationServices = new NoServices() };
         var limits = settings.Limits;
@@ -95,15 +74,13 @@ internal sealed class HttpHost : IServiceDirectory, IAsyncDisposable
         limits.KeepAliveTimeout = TimeSpan.FromMilliseconds(options.IdleTimeoutMs);
         limits.MinRequestBodyDataRate = limits.MinResponseDataRate =
             options.MinDataRate > 0 ? new MinDataRate(options.MinDataRate, DataRateGracePeriod) : null;
-        var versions = new HttpVersionSelector(options);
+        var versions = new HttpVersionSelector(options, host.Node.Time);
         foreach (var version in (HttpProtocols[])[HttpProtocols.Http1, HttpProtocols.Http2])
         {
             settings.Listen(sockets.EndPoint, listen =>
             {
                 listen.Protocols = version;
-                IConnectionBuilder middleware = listen;
-                middleware.Use(next => connection => EncryptedConnections.ServeAsync(connection, next, logger));
-                middleware.Use(next => versions.Register(version, next));
+                ((IConnectionBuilder)listen).Use(next => versions.Register(version, next));
             });
         }
 
@@ -112,21 +89,16 @@ internal sealed class HttpHost : IServiceDirectory, IAsyncDisposable
 
     private void DeclareMetrics(Meter meter)
     {
-        meter.CreateObservableGauge("actorbroker.http.connections", () => sockets.Open, description: "Open HTTP connections");
+        meter.CreateObservableGauge("actorbroker.http.connections", () => Listener.Open, description: "Open HTTP connections");
         meter.CreateObservableGauge(
             "actorbroker.http.buffered.bytes", () => pipeline.Limits.BufferedBytes, description: "Size of the request bodies in progress");
         meter.CreateObservableCounter(
             "actorbroker.http.responses",
             () => from service in services
                   from digit in Enumerable.Range(2, 4)
-                  select new Measurement<long>(Volatile.Read(ref service.Responses[digit]), TagOf(service), new("status", $"{digit}xx")),
+                  let tag = ServiceHost.TagOf(service.Mount.Name)
+                  select new Measurement<long>(Volatile.Read(ref service.Responses[digit]), tag, new("status", $"{digit}xx")),
             description: "HTTP responses, by service and status class");
-        meter.CreateObservableCounter(
-            "actorbroker.service.failures",
-            () => services.Select(static service => new Measurement<long>(service.Failures, TagOf(service))),
-            description: "Failures that caused a restart, by service");
-
-        static KeyValuePair<string, object?> TagOf(ServiceSupervisor service) => new("service", service.Mount.Name);
     }
 
     private sealed class NoServices : IServiceProvider

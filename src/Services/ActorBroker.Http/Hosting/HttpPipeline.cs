@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Http.Access;
 using ActorBroker.Http.Connections;
 using ActorBroker.Model.Options;
+using ActorBroker.Services.Runtime.Hosting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
@@ -18,20 +19,22 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
     private static readonly PathString HealthPrefix = new("/health");
 
     private readonly IServiceNode node;
-    private readonly ServiceSupervisor[] services;
-    private readonly ServiceSupervisor? console;
+    private readonly MountedService[] services;
+    private readonly MountedService? console;
     private readonly HostCheck hosts;
     private readonly Lazy<RequestForwarder> forwarder;
     private readonly ILogger logger;
+    private readonly HealthBoard health;
 
-    public HttpPipeline(IServiceNode node, ServiceSupervisor[] services, ILogger logger)
+    public HttpPipeline(ServiceHost host, MountedService[] services)
     {
-        (this.node, this.services, this.logger) = (node, services, logger);
+        (node, this.services, logger, health) = (host.Node, services, host.Logger, host.Health);
         console = Array.Find(services, static service => service.Mount.IsConsole);
         hosts = new HostCheck(node.Options.Console.Hosts);
         forwarder = new(() => new RequestForwarder(node));
-        Limits = new RequestLimits(Options);
-        Authenticator = new HttpAuthenticator(node, request => (console?.Current?.Service as IBrowserService)?.FindSession(request));
+        Limits = new RequestLimits(Options, node.Time);
+        Authenticator = new HttpAuthenticator(
+            host.Authenticator, node.Time, request => (console?.Current?.Service as IBrowserService)?.FindSession(request));
     }
 
     public HttpOptions Options => node.Options.Http;
@@ -116,7 +119,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         }
     }
 
-    private static void WriteHeaders(HttpContext http, HttpPeer peer, ServiceSupervisor? service)
+    private static void WriteHeaders(HttpContext http, HttpPeer peer, MountedService? service)
     {
         if (service is { Mount.IsConsole: false })
         {
@@ -158,7 +161,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
     }
 
     /// <summary>Returns the service that owns the port or the path, and makes the path relative to it.</summary>
-    private ServiceSupervisor? SelectService(HttpContext http, HttpPeer peer)
+    private MountedService? SelectService(HttpContext http, HttpPeer peer)
     {
         var path = new PathString(ServiceRouter.PathOf(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget));
         var owner = peer.Port?.Service;
@@ -182,9 +185,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         // Probes may use any host name, and are exempt from the limits.
         if (http.Request.Path.StartsWithSegments(HealthPrefix, out var probe))
         {
-            var (isReady, text) = node.Health;
-            http.Response.StatusCode = probe.Value switch { "/live" => 200, "/ready" => isReady ? 200 : 503, _ => 404 };
-            return WriteTextAsync(http, text);
+            return WriteProbeAsync(http, probe.Value);
         }
 
         if (console is null || peer.Port is not { Service: null })
@@ -196,7 +197,16 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         return (console.Load()?.Service as IBrowserService ?? throw console.Unavailable()).ServePageAsync(http);
     }
 
-    private async Task DispatchAsync(HttpContext http, HttpPeer peer, ServiceSupervisor service, ServiceInstance instance)
+    /// <summary>Probes need no authentication, so the response names an unhealthy service but not the cause.</summary>
+    private Task WriteProbeAsync(HttpContext http, string? probe)
+    {
+        var findings = health.Read(probe == "/services" ? null : HealthBoard.NodePart);
+        http.Response.StatusCode = probe switch { "/live" => 200, "/ready" or "/services" => findings is [] ? 200 : 503, _ => 404 };
+        var lines = findings.Select(static one => one.Part == HealthBoard.NodePart ? one.Text : $"the {one.Part} service is unhealthy");
+        return WriteTextAsync(http, string.Join('\n', lines.Distinct().DefaultIfEmpty(node.Health.Text)));
+    }
+
+    private async Task DispatchAsync(HttpContext http, HttpPeer peer, MountedService service, HttpInstance instance)
     {
         Admit(http.Request, peer, service.Mount.IsConsole);
         var route = await instance.Router.MatchAsync(http).ConfigureAwait(false);
@@ -250,7 +260,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         }
     }
 
-    private void PrepareError(HttpContext http, HttpProblem problem, ServiceSupervisor? service)
+    private void PrepareError(HttpContext http, HttpProblem problem, MountedService? service)
     {
         var response = http.Response;
         response.StatusCode = problem.Status;

@@ -3,17 +3,17 @@ namespace ActorBroker.Http.Hosting;
 /// <summary>A cancellation source that follows two tokens, and a condition that it checks every second.</summary>
 internal sealed class PolledCancellation : CancellationTokenSource
 {
-    private const int IntervalMs = 1000;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenRegistration first;
     private readonly CancellationTokenRegistration second;
-    private readonly Timer timer;
+    private readonly ITimer timer;
 
-    public PolledCancellation(Func<bool> mayContinue, CancellationToken one, CancellationToken other)
+    public PolledCancellation(Func<bool> mayContinue, TimeProvider time, CancellationToken one, CancellationToken other)
     {
         first = one.Register(Cancel);
         second = other.Register(Cancel);
-        timer = new Timer(_ => Poll(mayContinue), null, IntervalMs, IntervalMs);
+        timer = time.CreateTimer(_ => Poll(mayContinue), null, Interval, Interval);
     }
 
     protected override void Dispose(bool disposing)

@@ -45,7 +45,7 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
         using var ended = request.CreateStreamCancellation();
 
         // A node that loses power closes no connection, but the controller fences it.
-        using var fenced = new PolledCancellation(() => node.IsLive(nodeId), ended.Token, CancellationToken.None);
+        using var fenced = new PolledCancellation(() => node.IsLive(nodeId), node.Time, ended.Token, CancellationToken.None);
         using var message = CreateMessage(request, prefix, nodeId, body);
         try
         {
@@ -76,7 +76,7 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
 
     public async Task<(int Status, byte[] Body)> CallAsync(string prefix, int nodeId, ServiceCall call, CancellationToken cancellation)
     {
-        using var fenced = new PolledCancellation(() => node.IsLive(nodeId), cancellation, CancellationToken.None);
+        using var fenced = new PolledCancellation(() => node.IsLive(nodeId), node.Time, cancellation, CancellationToken.None);
         using var message = CreateMessage(prefix, nodeId, call);
         message.Content!.Headers.ContentType = new("application/json");
         try

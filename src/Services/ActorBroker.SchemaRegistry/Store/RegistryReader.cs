@@ -107,7 +107,8 @@ internal sealed class RegistryReader(SchemasTopic topic, int timeoutMs, ILogger 
     {
         var (known, partition, startedMs) = (state, topic.Locate(), Environment.TickCount64);
         var term = SchemasTopic.TermOf(partition);
-        using var replaced = new PolledCancellation(() => SchemasTopic.TermOf(topic.Locate()) == term, stopping, CancellationToken.None);
+        using var replaced = new PolledCancellation(
+            () => SchemasTopic.TermOf(topic.Locate()) == term, TimeProvider.System, stopping, CancellationToken.None);
         try
         {
             RegistryState? next = null;

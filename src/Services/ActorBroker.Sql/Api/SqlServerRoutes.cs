@@ -60,7 +60,10 @@ internal static class SqlServerRoutes
             SucceedsAsync(server.CatchUpAsync(null, session.Cancellation)),
             SucceedsAsync(session.Caller.Admin.DescribeClusterAsync(session.Cancellation)));
         var (metastore, kafka) = (new { isHealthy = checks[0] }, new { isHealthy = checks[1] });
-        var commandRunner = new { isHealthy = server.Problem is null };
+
+        // As in ksqlDB, a failing query does not take the server out of a load balancer.
+        var findings = server.Context.Health.Read(server.Context.Name);
+        var commandRunner = new { isHealthy = findings.All(static finding => finding.Check != HealthBoard.StateCheck) };
         var isHealthy = metastore.isHealthy && kafka.isHealthy && commandRunner.isHealthy;
         session.Request.Http.Response.StatusCode = isHealthy ? 200 : 503;
         return new { isHealthy, details = new { metastore, kafka, commandRunner } };

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Sql.Hosting;
 
 /// <summary>SQL inside a node. See docs/internals/sql.md.</summary>
-internal sealed class SqlService : INodeService
+internal sealed class SqlService : IHttpService
 {
     private SqlServer? server;
     private Task[] jobs = [];
@@ -14,12 +14,13 @@ internal sealed class SqlService : INodeService
     public IEnumerable<ServiceRoute> Routes =>
         [.. new SqlApi(() => server!).Routes.Select(AfterReplay), .. SqlServer.PeerRoutes(() => server!)];
 
-    public string? Problem => server?.Problem
-        ?? (server?.FailingQueries is > 0 and var count ? $"failing persistent queries: {count}; run SHOW QUERIES for their errors" : null);
+    public string? Problem => server?.Problem;
 
     public Task StartAsync(ServiceContext context, CancellationToken stopping)
     {
         server = new SqlServer(context, stopping);
+        context.ReportHealth("queries", () =>
+            server.FailingQueries is > 0 and var count ? $"failing persistent queries: {count}; run SHOW QUERIES for their errors" : null);
         return Task.CompletedTask;
     }
 

@@ -1,6 +1,5 @@
 using System.Net;
-using ActorBroker.Http;
-using ActorBroker.Http.Access;
+using ActorBroker.Services.Runtime.Access;
 
 namespace ActorBroker.Console.Tests.Hosting;
 

@@ -10,7 +10,8 @@ namespace ActorBroker.Console.Tests.Services;
 public sealed partial class EveryRouteTests(SecuredCluster cluster)
 {
     private static readonly Dictionary<string, ServiceRoute> Declared = ServiceCatalog.Of(new BrokerOptions())
-        .SelectMany(static service => ((INodeService)service.Create(static () => null)).Routes
+        .Where(static service => service.Prefix is not null)
+        .SelectMany(static service => ((IHttpService)service.Create(static () => null)).Routes
             .Select(route => KeyValuePair.Create($"{route.Method} {service.Prefix}{route.Pattern}", route)))
         .ToDictionary();
 

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Console.Tests.Services;
 
 /// <summary>A service that uses each facility of the host.</summary>
-internal sealed class SampleService(Action? onStart = null) : INodeService
+internal sealed class SampleService(Action? onStart = null) : IHttpService
 {
     private readonly TaskCompletionSource background = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ServiceContext context = null!;

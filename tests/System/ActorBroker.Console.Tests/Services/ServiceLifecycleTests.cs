@@ -23,6 +23,8 @@ public sealed class ServiceLifecycleTests
             using var client = new ScriptClient(kafka.Nodes[0].HttpAddress);
             using var scraper = new HttpClient();
             Assert.StartsWith("503 SERVICE_UNAVAILABLE", await client.CallAsync("GET", "/sample/topics"));
+            Assert.Equal("503 the sample service is unhealthy\n", await client.CallAsync("GET", "/health/services"));
+            Assert.StartsWith("200 ", await client.CallAsync("GET", "/health/ready"));
             Assert.Contains("orders", await client.GetStringAsync("/api/v1/topics"));
             Assert.Matches("service_failures_total{service=\"sample\"} [1-9]", await scraper.GetStringAsync($"http://{metrics}/metrics"));
 
@@ -106,7 +108,7 @@ public sealed class ServiceLifecycleTests
 
             var mapped = await File.ReadAllTextAsync($"/proc/{node.Id}/maps");
             Assert.Contains("ActorBroker.Services.dll", mapped);
-            Assert.DoesNotMatch(@"(ActorBroker\.(Http|Console|Rest|Schemas)|Microsoft\.AspNetCore\.[\w.]+)\.dll", mapped);
+            Assert.DoesNotMatch(@"(ActorBroker\.(Http|Console|Rest|Schemas|Services\.Runtime)|Microsoft\.AspNetCore\.[\w.]+)\.dll", mapped);
         }
         finally
         {

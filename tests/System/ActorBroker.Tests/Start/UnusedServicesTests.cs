@@ -72,6 +72,6 @@ public sealed partial class UnusedServicesTests
     }
 
     [GeneratedRegex(@"/(ActorBroker\.(Balancing|Client|Connect|Console|Http|Mirroring|Rest|Schema|Sql|Streams|Tiering)"
-        + @"|AWSSDK|Microsoft\.AspNetCore)[\w.]*\.dll")]
+        + @"|ActorBroker\.Services\.Runtime|AWSSDK|Microsoft\.AspNetCore)[\w.]*\.dll")]
     private static partial Regex ServiceAssembly();
 }

@@ -3,7 +3,7 @@ using ActorBroker.Schemas;
 namespace ActorBroker.WebConsole.Messages.Showing;
 
 /// <summary>The built-in or an external registry. A schema that does not exist is null.</summary>
-/// <remarks>An unavailable registry throws <see cref="ActorBroker.Http.HttpProblem"/>.</remarks>
+/// <remarks>An unavailable registry throws <see cref="HttpProblem"/>.</remarks>
 internal interface ISchemaLookup
 {
     /// <param name="subject">The subject that is likely to have the schema.</param>

@@ -1,16 +1,16 @@
-namespace ActorBroker.Http;
+namespace ActorBroker.Services.Runtime;
 
 /// <summary>Gives access to the services of this node and of other nodes.</summary>
 internal interface IServiceDirectory
 {
     /// <summary>Returns a local service, and starts it if necessary. It completes synchronously if the service is running.</summary>
     /// <returns>Null if the service is disabled.</returns>
-    /// <exception cref="HttpProblem">The node is not ready, or the service is restarting (503).</exception>
+    /// <exception cref="ServiceException">The node is not ready, or the service is restarting (503).</exception>
     ValueTask<T?> GetAsync<T>(string service, CancellationToken cancellation)
         where T : class;
 
     /// <summary>Calls a service on another node, which sees a forwarded request.</summary>
-    /// <exception cref="HttpProblem">The node is unreachable (503). It may have executed the request.</exception>
+    /// <exception cref="ServiceException">The node is unreachable (503). It may have executed the request.</exception>
     Task<(int Status, byte[] Body)> CallAsync(string service, int nodeId, ServiceCall call, CancellationToken cancellation);
 }
 

@@ -1,19 +1,20 @@
+using System.Collections.ObjectModel;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 
-namespace ActorBroker.Http;
+namespace ActorBroker.Services.Runtime;
 
-/// <summary>The node, as the HTTP host sees it. Implementations are thread-safe.</summary>
+/// <summary>The node, as its services see it. Implementations are thread-safe.</summary>
 internal interface IServiceNode
 {
     BrokerOptions Options { get; }
 
-    /// <summary>Gets the client listener whose authentication settings apply to HTTP callers.</summary>
+    /// <summary>Gets the client listener whose authentication settings apply to the services' clients.</summary>
     ListenerOptions ClientListener { get; }
 
     string ClusterId { get; }
 
-    /// <summary>Gets the clock of the node's services.</summary>
+    /// <summary>Gets the clock of the node's services, which a test can advance.</summary>
     TimeProvider Time { get; }
 
     /// <summary>Gets whether the node serves clients, and a description of its state.</summary>
@@ -30,6 +31,9 @@ internal interface IServiceNode
 
     /// <summary>Returns whether a broker or worker can respond to a forwarded request.</summary>
     bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId);
+
+    /// <summary>Returns the settings that a topic overrides, without I/O; empty if this node does not know the topic.</summary>
+    IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) => ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Joins the workers of one kind. On a node without the worker role, the group runs nothing.</summary>
     IWorkGroup JoinWorkers(WorkKind kind) => new LocalWorkGroup(kind);

@@ -3,7 +3,7 @@ using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Model.Services;
 
-namespace ActorBroker.Http;
+namespace ActorBroker.Services.Runtime;
 
 /// <summary>A principal at an address, with the in-process clients that act for it. This class is thread-safe.</summary>
 internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, string service) : IAsyncDisposable
@@ -51,14 +51,14 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     public bool Allows(AclOperation operation, AclResourceType type, string name = "") => Authorize(operation, type, name, audit: false);
 
     /// <summary>Checks a permission, and writes a denial to the audit log.</summary>
-    /// <exception cref="HttpProblem">The permission is denied (403).</exception>
+    /// <exception cref="ServiceException">The permission is denied (403).</exception>
     public void Demand(AclOperation operation, AclResourceType type, string name = "")
     {
         if (!Authorize(operation, type, name, audit: true))
         {
             var kind = JsonNamingPolicy.SnakeCaseUpper.ConvertName(type.ToString());
             var resource = type == AclResourceType.Cluster ? "the cluster" : $"{kind.ToLowerInvariant()} {name}";
-            throw new HttpProblem(
+            throw new ServiceException(
                 403, $"{kind}_AUTHORIZATION_FAILED",
                 $"{Principal} is not authorized to {operation.ToString().ToLowerInvariant()} {resource}.");
         }

@@ -4,12 +4,14 @@ using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using Microsoft.Extensions.Logging;
 
-namespace ActorBroker.Http;
+namespace ActorBroker.Services.Runtime;
 
 /// <summary>The node's facilities for one instance of a service.</summary>
 internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFactory loggers, IServiceDirectory services) : IAsyncDisposable
 {
     private readonly Lazy<Caller> self = new(() => new Caller(CallerIdentity.Node, node.Gateway!, name));
+
+    public string Name => name;
 
     public IServiceNode Node => node;
 
@@ -34,6 +36,17 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
 
     /// <summary>Gets the service's meters. Those named <c>ActorBroker.*</c> are exported with the node's metrics.</summary>
     public NodeMeters Meters { get; } = new() { Owner = node.Options };
+
+    /// <summary>Gets the health of the node and all its services.</summary>
+    public HealthBoard Health { get; init; } = new();
+
+    /// <summary>Gets a token that is canceled when this instance fails or the node stops.</summary>
+    public CancellationToken Stopping { get; init; }
+
+    /// <summary>Adds a check of this service to <see cref="Health"/>, until the instance stops.</summary>
+    /// <param name="problem">Returns what is wrong, or null. It must not block.</param>
+    public void ReportHealth(string check, Func<string?> problem) =>
+        Health.Add(name, check, () => problem() is { } text ? $"the {name} service is unhealthy: {text}" : null, Stopping);
 
     /// <summary>Creates a caller for work that outlives a request. The service must dispose it.</summary>
     public Caller CreateCaller(string principal, IPAddress address) =>

@@ -1,4 +1,4 @@
-namespace ActorBroker.Http.Access;
+namespace ActorBroker.Services.Runtime.Access;
 
 /// <summary>Limits password attempts per minute, for each address and in total. A successful attempt does not count.</summary>
 internal sealed class LoginLimit(TimeProvider time, int maxPerAddress = 10)
@@ -12,7 +12,7 @@ internal sealed class LoginLimit(TimeProvider time, int maxPerAddress = 10)
     private long started = time.GetTimestamp();
     private int total;
 
-    /// <exception cref="HttpProblem">The limit is reached.</exception>
+    /// <exception cref="ServiceException">The limit is reached.</exception>
     public void ThrowIfReached(string address)
     {
         lock (gate)
@@ -25,13 +25,13 @@ internal sealed class LoginLimit(TimeProvider time, int maxPerAddress = 10)
 
             if (attempts.GetValueOrDefault(address) >= maxPerAddress || total >= maxPerAddress * AddressesAtLimit)
             {
-                throw new HttpProblem(429, "TOO_MANY_LOGINS", "Too many failed logins (http.max-failed-logins). Try again in a minute.");
+                throw new ServiceException(429, "TOO_MANY_LOGINS", "Too many failed logins (http.max-failed-logins). Try again in a minute.");
             }
         }
     }
 
     /// <summary>Counts an attempt.</summary>
-    /// <exception cref="HttpProblem">The limit is reached.</exception>
+    /// <exception cref="ServiceException">The limit is reached.</exception>
     public void Enter(string address)
     {
         lock (gate)

@@ -1,10 +1,10 @@
 using ActorBroker.Schemas;
 
-namespace ActorBroker.Http;
+namespace ActorBroker.Services.Runtime;
 
 /// <summary>The node's schema registry, for other services and for record validation. Implementations are thread-safe.</summary>
 /// <remarks>
-/// A null caller skips the ACL check. Failures are <see cref="HttpProblem"/>s with Confluent's error code. The registry
+/// A null caller skips the ACL check. Failures are <see cref="ServiceException"/>s with Confluent's error code. The registry
 /// may restart, so get it from the <see cref="IServiceDirectory"/> for each operation.
 /// </remarks>
 internal interface ISchemaRegistry

@@ -2,12 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using ActorBroker.Http.Connections;
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 
-namespace ActorBroker.Http.Access;
+namespace ActorBroker.Services.Runtime.Access;
 
-/// <summary>Verifies Authorization headers and caches the results, because a SCRAM password takes milliseconds to check.</summary>
+/// <summary>Verifies passwords and tokens and caches the results, because a SCRAM password takes milliseconds to check.</summary>
 /// <remarks>Entries are keyed by an HMAC. Every use checks that the credential has not expired or changed.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
 internal sealed class CredentialCache(IServiceNode node)
@@ -19,36 +19,24 @@ internal sealed class CredentialCache(IServiceNode node)
     private readonly byte[] hashKey = RandomNumberGenerator.GetBytes(32);
     private readonly Lock gate = new();
     private readonly Dictionary<(IPAddress, string), Verification> entries = [];
-    private readonly LoginLimit limit = new(TimeProvider.System, node.Options.Http.MaxFailedLogins);
+    private readonly LoginLimit limit = new(node.Time, node.Options.Http.MaxFailedLogins);
 
     /// <summary>Keeps password hashing from taking every core from the broker.</summary>
     private readonly SemaphoreSlim hashing = new(Math.Max(1, Environment.ProcessorCount / 2));
 
-    public static bool IsValid(VerifiedCredential credential) =>
-        (credential.Expires is not { } expires || expires > DateTimeOffset.UtcNow) && credential.IsCurrent();
-
-    /// <returns>Null if the credentials are malformed or rejected.</returns>
-    /// <exception cref="HttpProblem">The address has too many failed logins.</exception>
-    public ValueTask<VerifiedCredential?> VerifyAsync(string header, HttpPeer peer) =>
-        // Kestrel reuses the string while a connection repeats a header.
-        peer.LastLogin is { } last && ReferenceEquals(last.Header, header) && Environment.TickCount64 < last.UntilMs
-            && IsValid(last.Credential)
-            ? new(last.Credential)
-            : LookUpAsync(header, peer);
-
-    private async ValueTask<VerifiedCredential?> LookUpAsync(string header, HttpPeer peer)
+    /// <param name="isRepeat">Whether the connection has already been accepted with this login.</param>
+    /// <returns>The credential, or null if it is rejected, and the time at which to verify it again.</returns>
+    /// <exception cref="ServiceException">The address has too many failed logins.</exception>
+    public async ValueTask<(VerifiedCredential? Credential, long UntilMs)> VerifyAsync(ServiceLogin login, IPAddress from, bool isRepeat)
     {
-        if (AuthorizationHeader.TryParse(header) is not var (user, secret))
+        var (user, secret) = login;
+        if (user is not null && !isRepeat)
         {
-            return null;
+            limit.ThrowIfReached(from.ToString()); // A cache hit would otherwise confirm a guess.
         }
 
-        if (user is not null && !ReferenceEquals(peer.LastLogin?.Header, header))
-        {
-            limit.ThrowIfReached(peer.Address.ToString()); // A cache hit would otherwise confirm a guess.
-        }
-
-        var key = (peer.Address, Convert.ToHexString(HMACSHA256.HashData(hashKey, MemoryMarshal.AsBytes(header.AsSpan()))));
+        var text = $"{user?.Length}:{user}{secret}";
+        var key = (from, Convert.ToHexString(HMACSHA256.HashData(hashKey, MemoryMarshal.AsBytes(text.AsSpan()))));
         Verification? entry;
         lock (gate)
         {
@@ -61,13 +49,11 @@ internal sealed class CredentialCache(IServiceNode node)
 
                 // A client that repeats an outdated password is not guessing, and must not lock out its neighbours.
                 var isGuess = entry is not { Result.IsCompletedSuccessfully: true };
-                entries[key] = entry = new Verification(Task.Run(() => CheckAsync(user, secret, peer.Address, isGuess)));
+                entries[key] = entry = new Verification(Task.Run(() => CheckAsync(user, secret, from, isGuess)), node.Time);
             }
         }
 
-        var credential = await entry.Result.ConfigureAwait(false);
-        peer.LastLogin = credential is null ? null : new(header, credential, entry.StartedMs + AcceptedMs);
-        return credential;
+        return (await entry.Result.ConfigureAwait(false), entry.StartedMs + AcceptedMs);
     }
 
     private async Task<VerifiedCredential?> CheckAsync(string? user, string secret, IPAddress address, bool isGuess)
@@ -100,16 +86,16 @@ internal sealed class CredentialCache(IServiceNode node)
         }
     }
 
-    private sealed record Verification(Task<VerifiedCredential?> Result)
+    private sealed record Verification(Task<VerifiedCredential?> Result, TimeProvider Time)
     {
-        public long StartedMs { get; } = Environment.TickCount64;
+        public long StartedMs { get; } = Time.NowMs();
 
         public bool IsStale => Result switch
         {
             { IsCompleted: false } => false,
             { IsCompletedSuccessfully: false } => true,
-            { Result: { } credential } => Environment.TickCount64 - StartedMs >= AcceptedMs || !IsValid(credential),
-            _ => Environment.TickCount64 - StartedMs >= RejectedMs,
+            { Result: { } credential } => Time.NowMs() - StartedMs >= AcceptedMs || !credential.IsValid(Time),
+            _ => Time.NowMs() - StartedMs >= RejectedMs,
         };
     }
 }

@@ -1,13 +1,13 @@
 using ActorBroker.Client;
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Http;
+namespace ActorBroker.Services.Runtime;
 
-/// <summary>Ends a request with an error response, which the service writes in its own format.</summary>
-internal class HttpProblem(int status, string error, string message, string? hint = null, Exception? cause = null)
+/// <summary>Ends a request or a connection with an error, which the service writes in its protocol's format.</summary>
+internal class ServiceException(int status, string error, string message, string? hint = null, Exception? cause = null)
     : Exception(message, cause)
 {
-    /// <summary>Gets the HTTP status code.</summary>
+    /// <summary>Gets the kind of error as an HTTP status code, which other protocols map to their own codes.</summary>
     public int Status => status;
 
     /// <summary>Gets Kafka's name for the error, or a name in the same style.</summary>
@@ -19,11 +19,11 @@ internal class HttpProblem(int status, string error, string message, string? hin
     /// <summary>Gets a service-specific numeric error code.</summary>
     public int? Code { get; init; }
 
-    public static HttpProblem From(KafkaException failure) =>
+    public static ServiceException From(KafkaException failure) =>
         new(StatusOf(failure.Error), failure.Error.KafkaName(), failure.Message, cause: failure);
 
     /// <param name="health">The description of the node's state.</param>
-    public static HttpProblem NotServing(string health) =>
+    public static ServiceException NotServing(string health) =>
         new(503, "NOT_SERVING", health, "Startup can take a while with many partitions. You can use any other node.");
 
     public static int StatusOf(ErrorCode error) => error switch

@@ -1,0 +1,83 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Model.Metrics;
+using ActorBroker.Services.Runtime.Access;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Services.Runtime.Hosting;
+
+/// <summary>Supervises a node's services, and holds what all their protocols share.</summary>
+internal sealed class ServiceHost : IServiceDirectory, IAsyncDisposable
+{
+    /// <summary>The name of the logger and the meter. Users filter by it, so it stays although the host serves every protocol.</summary>
+    private const string Category = "ActorBroker.Http";
+
+    private readonly CancellationTokenSource stopping = new();
+    private readonly Dictionary<string, ServiceSupervisor> services = [];
+    private readonly NodeMeters meters;
+    private readonly Lazy<Task> stopped;
+
+    public ServiceHost(IServiceNode node, IEnumerable<(string Name, Func<INodeService> Create)> catalog, ILoggerFactory loggers)
+    {
+        (Node, Loggers, Logger) = (node, loggers, loggers.CreateLogger(Category));
+        Authenticator = new(node);
+        stopped = new(StopAsync);
+        Health.Add(HealthBoard.NodePart, "ready", () => node.Health is (false, var state) ? state : null);
+        foreach (var (name, create) in catalog)
+        {
+            var supervisor = services[name] = new ServiceSupervisor(
+                name, create, lifetime => new(name, node, loggers, this) { Health = Health, Stopping = lifetime }, node, Logger,
+                stopping.Token);
+            Health.Add(name, "restarts", () => supervisor.Problem);
+        }
+
+        meters = new NodeMeters { Owner = node.Options };
+        Meter = meters.Create(Category);
+        Meter.CreateObservableCounter(
+            "actorbroker.service.failures",
+            () => services.Values.Select(static service => new Measurement<long>(service.Failures, TagOf(service.Name))),
+            description: "Failures that caused a restart, by service");
+    }
+
+    public IServiceNode Node { get; }
+
+    public ILoggerFactory Loggers { get; }
+
+    public ILogger Logger { get; }
+
+    public Meter Meter { get; }
+
+    public ServiceAuthenticator Authenticator { get; }
+
+    public HealthBoard Health { get; } = new();
+
+    /// <summary>Gets the transport of <see cref="CallAsync"/>; null outside a cluster.</summary>
+    public Func<string, int, ServiceCall, CancellationToken, Task<(int Status, byte[] Body)>>? Transport { get; init; }
+
+    public ServiceSupervisor this[string service] => services[service];
+
+    public static KeyValuePair<string, object?> TagOf(string service) => new("service", service);
+
+    /// <summary>Starts a service without waiting for a client.</summary>
+    public void Activate(string service)
+    {
+        this[service].Load();
+        this[service].Activate();
+    }
+
+    public async ValueTask<T?> GetAsync<T>(string service, CancellationToken cancellation)
+        where T : class => services.TryGetValue(service, out var found) ? (T)await found.GetAsync(cancellation).ConfigureAwait(false) : null;
+
+    public Task<(int Status, byte[] Body)> CallAsync(string service, int nodeId, ServiceCall call, CancellationToken cancellation) =>
+        (Transport ?? throw new NotSupportedException("These services do not run in a cluster."))(service, nodeId, call, cancellation);
+
+    /// <summary>Stops the services. Later calls wait for the first.</summary>
+    public ValueTask DisposeAsync() => new(stopped.Value);
+
+    private async Task StopAsync()
+    {
+        await stopping.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(services.Values.Select(static service => service.Completion))
+            .WaitAsync(ServiceSupervisor.CleanupTimeout, Node.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        meters.Dispose();
+    }
+}

@@ -1,0 +1,72 @@
+using System.Net;
+using ActorBroker.Model;
+using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Access;
+using ActorBroker.Services.Runtime.Hosting;
+
+namespace ActorBroker.Services.Runtime.Listeners;
+
+/// <summary>A client's connection to an <see cref="IConnectionService"/>.</summary>
+internal sealed class ServiceConnection(
+    AcceptedConnection accepted, ServiceSupervisor supervisor, ServiceInstance instance, ServiceAuthenticator authenticator)
+    : IAsyncDisposable
+{
+    private readonly CancellationTokenSource closing = CancellationTokenSource.CreateLinkedTokenSource(instance.Stopping);
+    private readonly long openedMs = instance.Context.Time.NowMs();
+    private volatile VerifiedCredential? credential;
+    private Caller? caller;
+
+    /// <summary>Gets the decrypted bytes. One read and one write may be in progress concurrently.</summary>
+    public Stream Stream => accepted.Stream;
+
+    public IPEndPoint RemoteEndPoint => accepted.RemoteEndPoint;
+
+    /// <summary>
+    /// Gets a token that is canceled when the service stops, the login times out, or the credential expires or is
+    /// revoked. The service then has a moment to notify the client.
+    /// </summary>
+    public CancellationToken Closing => closing.Token;
+
+    /// <summary>Authenticates the client and starts the service. A later call renews the credential of the same principal.</summary>
+    /// <param name="login">Null to use the client certificate, or the anonymous user if the node requires no authentication.</param>
+    /// <returns>The caller, which is disposed with the connection.</returns>
+    /// <exception cref="ServiceException">The client is rejected, or the service is unavailable.</exception>
+    public async Task<Caller> AuthenticateAsync(ServiceLogin? login = null)
+    {
+        if (authenticator.RequiresCertificate && accepted.CertificatePrincipal is null)
+        {
+            throw new ServiceException(401, "LOGIN_REQUIRED", $"The listener {authenticator.Listener.Name} requires a client certificate.");
+        }
+
+        var verified = authenticator.UsesSasl && login is { } given
+            ? (await authenticator.VerifyAsync(given, accepted.Address).ConfigureAwait(false)).Credential
+                ?? throw new ServiceException(401, "SASL_AUTHENTICATION_FAILED", "The credentials are invalid.")
+            : authenticator.WithoutLogin(accepted.CertificatePrincipal)
+                ?? throw new ServiceException(401, "LOGIN_REQUIRED", "A password or a token is required.");
+        if (credential is { } previous && previous.Principal != verified.Principal)
+        {
+            throw new ServiceException(401, "SASL_AUTHENTICATION_FAILED", "A connection cannot change its principal.");
+        }
+
+        credential = verified;
+        await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
+        return caller ??= instance.Context.CreateCaller(verified.Principal, accepted.Address);
+    }
+
+    /// <summary>Cancels <see cref="Closing"/> if the client has no valid credential after the login timeout, or has lost it.</summary>
+    public void CloseIfExpired(int loginTimeoutMs)
+    {
+        var time = instance.Context.Time;
+        if (credential is { } current ? !current.IsValid(time) : time.NowMs() - openedMs > loginTimeoutMs)
+        {
+            _ = closing.CancelAsync(); // Unlike Cancel, this does not throw if the connection was just disposed.
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await closing.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (caller is null ? Task.CompletedTask : supervisor.CloseAsync(caller)).ConfigureAwait(false);
+        closing.Dispose();
+    }
+}

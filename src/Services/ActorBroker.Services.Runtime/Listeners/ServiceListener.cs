@@ -1,0 +1,108 @@
+using System.Net;
+using System.Net.Sockets;
+using ActorBroker.Model;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Services.Runtime.Listeners;
+
+/// <summary>Takes the connections of one protocol, from any number of ports, through the connection limit and TLS.</summary>
+/// <param name="serve">Serves a connection, which is closed when the task completes.</param>
+internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnection, Task> serve, ILogger logger)
+{
+    /// <summary>The number of connections beyond the limit that get an error response. Any more are closed immediately.</summary>
+    private const int MaxRejecting = 256;
+
+    private readonly Lock gate = new();
+    private int open;
+    private int rejecting;
+
+    /// <summary>Gets the number of connections within the limit, including those in their TLS handshake.</summary>
+    public int Open => Volatile.Read(ref open);
+
+    /// <summary>Takes ownership of a socket, and returns without waiting for its client.</summary>
+    public void Accept(Socket socket, ServiceEndpoint endpoint)
+    {
+        if (DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.ClientCeiling) || !TryAdmit(out var isOverLimit))
+        {
+            socket.Dispose();
+            return;
+        }
+
+        _ = Task.Run(() => ServeAsync(socket, endpoint, isOverLimit));
+    }
+
+    private bool TryAdmit(out bool isOverLimit)
+    {
+        lock (gate)
+        {
+            isOverLimit = open >= maxConnections;
+            if (isOverLimit && rejecting >= MaxRejecting)
+            {
+                return false;
+            }
+
+            (isOverLimit ? ref rejecting : ref open)++;
+            return true;
+        }
+    }
+
+    private async Task ServeAsync(Socket socket, ServiceEndpoint endpoint, bool isOverLimit)
+    {
+        try
+        {
+            socket.NoDelay = true;
+            var plain = new AcceptedConnection(new NetworkStream(socket, ownsSocket: true), socket, endpoint, isOverLimit);
+            if (await EncryptAsync(plain).ConfigureAwait(false) is { } connection)
+            {
+                await using (connection.Stream.ConfigureAwait(false))
+                {
+                    await serve(connection).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (Exception error) when (error is SocketException or IOException)
+        {
+            ServiceTrace.AcceptFailed(logger, error.Message); // The client has already reset the connection.
+        }
+        finally
+        {
+            socket.Dispose();
+            lock (gate)
+            {
+                (isOverLimit ? ref rejecting : ref open)--;
+            }
+        }
+    }
+
+    /// <returns>Null if the handshake fails.</returns>
+    private async Task<AcceptedConnection?> EncryptAsync(AcceptedConnection plain)
+    {
+        if (plain.Endpoint.Handshake is not { } handshake)
+        {
+            return plain;
+        }
+
+        try
+        {
+            var (stream, principal) = await handshake(plain.Stream).ConfigureAwait(false);
+            return plain with { Stream = stream, CertificatePrincipal = principal };
+        }
+        catch (IOException error)
+        {
+            ServiceTrace.NotEncrypted(logger, plain.RemoteEndPoint, error.Message);
+            return null;
+        }
+    }
+}
+
+/// <param name="Stream">The decrypted bytes.</param>
+/// <param name="IsOverLimit">Whether the connection was accepted only to report that there are too many.</param>
+internal sealed record AcceptedConnection(Stream Stream, Socket Socket, ServiceEndpoint Endpoint, bool IsOverLimit)
+{
+    public IPEndPoint RemoteEndPoint { get; } = (IPEndPoint)Socket.RemoteEndPoint!;
+
+    /// <summary>Gets the client's address as ACLs and quotas name it.</summary>
+    public IPAddress Address => RemoteEndPoint.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : RemoteEndPoint.Address;
+
+    public string? CertificatePrincipal { get; init; }
+}

@@ -1,0 +1,23 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Services.Runtime;
+
+/// <summary>The log events of the services' host and listeners.</summary>
+internal static partial class ServiceTrace
+{
+    [LoggerMessage(7001, LogLevel.Debug, "TLS handshake with the client at {Address} failed: {Reason}")]
+    public static partial void NotEncrypted(ILogger logger, EndPoint? address, string reason);
+
+    [LoggerMessage(7100, LogLevel.Error, "The {Service} service failed; restarting it in {Milliseconds} ms")]
+    public static partial void ServiceFailed(ILogger logger, string service, int milliseconds, Exception error);
+
+    [LoggerMessage(7101, LogLevel.Warning, "Failed to release resources of the {Service} service")]
+    public static partial void CleanupFailed(ILogger logger, string service, Exception error);
+
+    [LoggerMessage(7102, LogLevel.Debug, "Failed to accept a connection: {Reason}")]
+    public static partial void AcceptFailed(ILogger logger, string reason);
+
+    [LoggerMessage(7103, LogLevel.Error, "The {Service} service failed to serve the client at {Address}")]
+    public static partial void ConnectionFailed(ILogger logger, string service, EndPoint address, Exception error);
+}
