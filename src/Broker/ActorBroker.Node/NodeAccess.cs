@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Node.Status;
 using ActorBroker.Server;
@@ -88,7 +89,8 @@ internal sealed class NodeAccess : IAsyncDisposable
     private static StandardAuthorizer AuthorizerOf(BrokerOptions options, Broker broker) =>
         new(options.Authorizer, () => broker.Cluster.Image.Acls)
         {
-            ProtectedTopics = [options.Connect.ConfigTopic, options.Sql.CommandTopic],
+            ProtectedTopics =
+                [.. Inventory.Of(options).OwnedTopics().Where(static one => one.Topic.IsPrivileged).Select(static one => one.Topic.Name)],
         };
 
     private static AuditTrail StartAudit(AuditOptions options, NodeParts node, NodeEnvironment environment)

@@ -29,6 +29,9 @@ internal interface IServiceNode
     /// <summary>Gets the ids of the cluster's members that have the worker role, in ascending order.</summary>
     IReadOnlyList<int> LiveWorkers => [Options.Node.Id.Value];
 
+    /// <summary>Gets the names of the services whose activation topic exists, including those that are disabled on this node.</summary>
+    IEnumerable<string> ServicesWithState => [];
+
     /// <summary>Returns whether a broker or worker can respond to a forwarded request.</summary>
     bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId);
 

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -26,6 +27,9 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
 
     /// <inheritdoc cref="IServiceNode.Time"/>
     public TimeProvider Time => node.Time;
+
+    /// <summary>Gets the services' part of the inventory. <see cref="ClusterInventory"/> reads all of it.</summary>
+    public Inventory Inventory { get; } = Inventory.Of(node.Options);
 
     public ILoggerFactory Loggers => loggers;
 

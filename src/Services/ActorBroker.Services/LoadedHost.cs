@@ -27,7 +27,7 @@ internal sealed class LoadedHost : IAsyncDisposable
     {
         this.catalog = catalog;
         var factories = catalog.Select(entry => (entry.Name, (Func<INodeService>)(() => (INodeService)entry.Create(owner.FindNode))));
-        services = new ServiceHost(new ServiceNode(owner.Options, owner.Time, owner.FindNode), factories, loggers)
+        services = new ServiceHost(new ServiceNode(owner.Options, owner.Catalog, owner.Time, owner.FindNode), factories, loggers)
         {
             Transport = (service, node, call, cancellation) => Http.CallAsync(service, node, call, cancellation),
         };

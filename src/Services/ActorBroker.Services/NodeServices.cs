@@ -24,7 +24,7 @@ internal sealed class NodeServices : IAsyncDisposable
     /// <summary>Opens the ports. A port that cannot be opened is logged, and the node runs without it.</summary>
     public NodeServices(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, ILoggerFactory loggers)
     {
-        (Options, Time, this.loggers, logger) = (options, time, loggers, loggers.CreateLogger("ActorBroker.Console"));
+        (Options, Catalog, Time, this.loggers, logger) = (options, catalog, time, loggers, loggers.CreateLogger("ActorBroker.Console"));
         var isBroker = options.Node.Roles.HasFlag(NodeRoles.Broker);
         services = Array.FindAll(catalog, service => service.IsEnabled && (isBroker || options.Node.IsWorker));
         if (!isBroker)
@@ -54,6 +54,9 @@ internal sealed class NodeServices : IAsyncDisposable
     }
 
     public BrokerOptions Options { get; }
+
+    /// <summary>Gets all services, including those that this node does not run.</summary>
+    public ServiceEntry[] Catalog { get; }
 
     public TimeProvider Time { get; }
 

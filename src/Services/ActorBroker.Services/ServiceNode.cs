@@ -8,7 +8,8 @@ namespace ActorBroker.Services;
 
 /// <summary>Adapts a broker node to its services.</summary>
 /// <param name="find">Returns the node once it has opened its logs.</param>
-internal sealed class ServiceNode(BrokerOptions options, TimeProvider time, Func<BrokerNode?> find) : IServiceNode
+internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, Func<BrokerNode?> find)
+    : IServiceNode
 {
     public BrokerOptions Options => options;
 
@@ -27,6 +28,10 @@ internal sealed class ServiceNode(BrokerOptions options, TimeProvider time, Func
     public INodeGateway? Gateway => find()?.Gateway;
 
     public IReadOnlyList<int> LiveWorkers => find()?.Workers.Live ?? [];
+
+    public IEnumerable<string> ServicesWithState => catalog
+        .Where(entry => entry.ActivationTopic is { } topic && find()?.Image?.Topics.ContainsKey(topic) == true)
+        .Select(static entry => entry.Name);
 
     public bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId) || find()?.Workers.TunnelAddressOf(new(nodeId)) is not null;
 

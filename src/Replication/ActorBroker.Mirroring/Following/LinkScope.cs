@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Mirroring.Following;
@@ -10,19 +11,17 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     private readonly Regex topics = WholeName(settings.Topics);
     private readonly Regex groups = WholeName(settings.Groups);
 
-    /// <summary>This cluster must be able to write these topics, and must not run the source's connectors and queries.</summary>
-    private readonly string?[] serviceTopics =
-    [
-        options.Audit.Topic, options.Connect.ConfigTopic, options.Connect.OffsetTopic, options.Connect.StatusTopic,
-        options.Sql.CommandTopic, options.Sql.ProcessingLogTopic,
-    ];
+    private readonly Dictionary<string, string> owners = Inventory.Of(options).OwnedTopics()
+        .DistinctBy(static one => one.Topic.Name).ToDictionary(static one => one.Topic.Name, static one => one.Owner.Name);
 
     /// <summary>Returns the name of a source topic's mirror; null if the link does not select the topic.</summary>
     public string? LocalNameOf(string sourceTopic)
     {
         var name = settings.Prefix + sourceTopic;
-        var isReserved = IsInternal(sourceTopic) || IsInternal(name) || serviceTopics.Contains(name);
-        return !isReserved && (name == options.Registry.Topic || MatchesPattern(sourceTopic)) ? name : null;
+
+        // Mirrors need their schemas. The other services must be able to write their topics, and must not run the source's work.
+        var isSelected = owners.TryGetValue(name, out var owner) ? owner == Inventory.Registry : MatchesPattern(sourceTopic);
+        return isSelected && !IsInternal(sourceTopic) && !IsInternal(name) ? name : null;
     }
 
     public bool MatchesPattern(string sourceTopic) => topics.IsMatch(sourceTopic);

@@ -7,6 +7,8 @@ using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
 using ActorBroker.Http;
+using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Services.Runtime.Access;
@@ -14,7 +16,7 @@ using ActorBroker.Services.Runtime.Access;
 namespace ActorBroker.Connect.Hosting;
 
 /// <summary>The distributed worker inside a node.</summary>
-internal sealed class ConnectService : ConnectApiService
+internal sealed class ConnectService : ConnectApiService, IInventorySource
 {
     private const string WorkerPrefix = "node-";
     private const string UnitsPath = "/internal/units";
@@ -33,6 +35,12 @@ internal sealed class ConnectService : ConnectApiService
     {
         placing = Worker.RunAsync(stopping);
         return Task.WhenAny(placing, store!.RunAsync(stopping)).Unwrap();
+    }
+
+    public async Task<IEnumerable<InventoryObject>> ListInventoryAsync(CancellationToken cancellation)
+    {
+        using var timeout = Context.Time.Timeout(Context.Options.Connect.RequestTimeoutMs, cancellation);
+        return await ConnectorInventory.ListAsync(Worker, timeout.Token).ConfigureAwait(false);
     }
 
     public override async ValueTask DisposeAsync()

@@ -1,11 +1,13 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Model.Figures;
+using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.WebConsole.Cluster;
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, UseStringEnumConverter = true)]
 [JsonSerializable(typeof(Overview))]
+[JsonSerializable(typeof(Inventory))]
 [JsonSerializable(typeof(Rates))]
 [JsonSerializable(typeof(IReadOnlyList<History>))]
 [JsonSerializable(typeof(IReadOnlyList<Node>))]

@@ -61,11 +61,12 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
         };
         var findings = BrokerChecks.Judge(WithoutStartingClocks(health), topics).Concat(replicas.Replicas()).Concat(lastSlow.Findings)
             .OrderBy(static finding => finding.Level).ToArray();
+        var userTopics = topics.Count(topic => !services.IsInternal(topic));
         var offline = partitions.Count(static one => one.State.Leader < 0);
         return new Overview(
-            findings.Length == 0 ? "ok" : LevelOf(findings[0]), SentenceOf(findings, cluster.Brokers.Count, topics.Count(static topic => !topic.IsInternal)), [.. findings.Select(Of)],
+            findings.Length == 0 ? "ok" : LevelOf(findings[0]), SentenceOf(findings, cluster.Brokers.Count, userTopics), [.. findings.Select(Of)],
             quorum?.LeaderId is >= 0 and var leader ? leader : null, lastSlow.MetadataVersion, [.. services.Node.Nodes.Select(static one => new OverviewNode(one.Id, one.IsAlive, one.Roles, one.Rack, one.Listeners.Count > 0 ? one.Listeners[0].Address : ""))],
-            quorum is null ? null : Of(quorum), topics.Count(static topic => !topic.IsInternal), partitions.Length, groups?.Count ?? 0,
+            quorum is null ? null : Of(quorum), userTopics, partitions.Length, groups?.Count ?? 0,
             partitions.Count(static one => one.State.Isr.Count < one.State.Replicas.Count), offline,
             partitions.Count(one => lastSlow.MinInSync.TryGetValue(one.Name, out var least) && one.State.Isr.Count < least), [.. lastSlow.Disks.Select(Of)]);
     }

@@ -23,6 +23,7 @@ internal static class ApiRoutes
         var registries = new RecordRegistries();
         SessionEndpoints.Map(routes);
         OverviewEndpoints.Map(routes);
+        InventoryEndpoints.Map(routes);
         HistoryEndpoints.Map(routes);
         NodeEndpoints.Map(routes);
         ClientEndpoints.Map(routes);

@@ -37,13 +37,15 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     public Task StartAsync(ServiceContext context, CancellationToken stopping)
     {
         var sessions = new SessionTable(context.Node, node, asksForCertificates);
-
-        // The settings of connectors contain passwords.
-        var secrets = MaskingRule.TryParse($"{context.Options.Connect.ConfigTopic}:value.properties")!;
-        var options = context.Options.Console with { Masking = [.. context.Options.Console.Masking, secrets] };
+        var secrets = from owned in context.Inventory.OwnedTopics()
+                      where owned.Topic.Secrets is not null
+                      select MaskingRule.TryParse($"{owned.Topic.Name}:{owned.Topic.Secrets}")!;
+        var options = context.Options.Console with { Masking = [.. context.Options.Console.Masking, .. secrets] };
         services = new ConsoleServices(options, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
         {
             RegistryHost = context.Options.Registry.Enabled && context.Node is not ExternalNode ? context : null,
+            Host = context.Node is ExternalNode ? null : context,
+            Inventory = context.Inventory,
             Time = context.Time,
             HasConfiguredMasks = context.Options.Console.Masking.Count > 0,
             HasSql = context.Options.Sql.Enabled && context.Node is not ExternalNode,

@@ -1,4 +1,6 @@
+using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using Microsoft.Extensions.Logging;
 
@@ -15,9 +17,18 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
     /// <summary>Gets whether <c>console.masking</c> is set. <see cref="Options"/> always includes a built-in mask.</summary>
     public bool HasConfiguredMasks { get; init; }
 
+    /// <summary>Gets the context inside a node; null for a <c>ConsoleServer</c>.</summary>
+    public ServiceContext? Host { get; init; }
+
+    /// <inheritdoc cref="ServiceContext.Inventory"/>
+    public required Inventory Inventory { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     public bool HasConnect { get; init; }
 
     public bool HasSql { get; init; }
+
+    /// <summary>Returns whether a topic belongs to the broker or to a service, and not to a user.</summary>
+    public bool IsInternal(TopicDescription topic) => topic.IsInternal || Inventory.FindOwned(topic.Name) is not null;
 }

@@ -39,7 +39,8 @@ internal static class TopicEndpoints
     private static async Task<IReadOnlyList<TopicRow>> ListAsync(ConsoleRequest request)
     {
         var traffic = request.Figures().TrafficSoonAsync();
-        return TopicTable.Of(await request.Watch().LookAsync(request.Cancellation).ConfigureAwait(false), await traffic.ConfigureAwait(false));
+        var picture = await request.Watch().LookAsync(request.Cancellation).ConfigureAwait(false);
+        return TopicTable.Of(picture, await traffic.ConfigureAwait(false), request.Services.IsInternal);
     }
 
     private static async Task<CreatedTopicRow> CreateAsync(ConsoleRequest request, NewTopicBody body)
@@ -70,7 +71,7 @@ internal static class TopicEndpoints
         return new TopicDetails(
             topic.Name,
             new TopicId(topic.TopicId).ToString(),
-            topic.IsInternal,
+            request.Services.IsInternal(topic),
             [.. topic.Partitions.Select(partition => Row(new TopicPartition(topic.Name, partition.Partition), partition, begins.Result, ends.Result, stable.Result, places.Result, segments.Result))],
             [.. (picture.Result.Groups ?? []).Where(group => group.Lag.ContainsKey(topic.Name)).Select(group =>
                 new TopicReader(group.Group.Description.GroupId, group.Group.Description.Type, group.Group.Description.State, group.Lag[topic.Name]))]);

@@ -7,7 +7,7 @@ namespace ActorBroker.WebConsole.Topics;
 internal static class TopicTable
 {
     /// <param name="traffic">Of all topics, also those that the picture leaves out; null for not known yet.</param>
-    public static IReadOnlyList<TopicRow> Of(ClusterPicture picture, Traffic? traffic)
+    public static IReadOnlyList<TopicRow> Of(ClusterPicture picture, Traffic? traffic, Func<TopicDescription, bool> isInternal)
     {
         var worst = WorstLags(picture.Groups ?? []);
         return [.. picture.Topics.Select(topic =>
@@ -16,7 +16,7 @@ internal static class TopicTable
             var settings = picture.Settings?.GetValueOrDefault(topic.Name);
             return new TopicRow(
                 topic.Name,
-                topic.IsInternal,
+                isInternal(topic),
                 topic.Partitions.Count,
                 topic.Partitions.Count == 0 ? 0 : topic.Partitions[0].Replicas.Count,
                 figures?.SizeBytes,

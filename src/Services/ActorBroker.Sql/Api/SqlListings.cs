@@ -89,12 +89,8 @@ internal sealed class SqlListings(SqlApiSession session)
         isWindowed = source.Window is not null,
     };
 
-    private bool IsHidden(string topic)
-    {
-        var options = session.Server.Context.Options;
-        return topic.StartsWith("_confluent", StringComparison.Ordinal) || topic == options.Registry.Topic
-            || topic == options.Connect.ConfigTopic || topic == options.Connect.OffsetTopic || topic == options.Connect.StatusTopic;
-    }
+    private bool IsHidden(string topic) => topic.StartsWith("_confluent", StringComparison.Ordinal)
+        || session.Server.Context.Inventory.FindOwned(topic) is { IsState: true };
 
     private IEnumerable<object> Sources(bool tables) => session.VisibleSources.Where(source => source.IsTable == tables).Select(Summarize);
 

@@ -1,4 +1,5 @@
 using ActorBroker.Http;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Sql.Api;
 using ActorBroker.Sql.Runtime;
 using Microsoft.AspNetCore.Http;
@@ -6,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Sql.Hosting;
 
 /// <summary>SQL inside a node. See docs/internals/sql.md.</summary>
-internal sealed class SqlService : IHttpService
+internal sealed class SqlService : IHttpService, IInventorySource
 {
     private SqlServer? server;
     private Task[] jobs = [];
@@ -25,6 +26,12 @@ internal sealed class SqlService : IHttpService
     }
 
     public Task RunAsync(CancellationToken stopping) => Task.WhenAny(jobs = server!.StartJobs(stopping)).Unwrap();
+
+    public async Task<IEnumerable<InventoryObject>> ListInventoryAsync(CancellationToken cancellation)
+    {
+        await server!.CatchUpAsync(null, cancellation);
+        return SqlQueryInventory.Of(server.State, Inventory.QueryPrefixOf(server.Options));
+    }
 
     public Task WriteErrorAsync(HttpContext http, HttpProblem problem) => SqlApi.WriteErrorAsync(http, problem);
 

@@ -1,6 +1,7 @@
 using ActorBroker.Connect.Hosting;
 using ActorBroker.Connect.Serdes;
 using ActorBroker.Http;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Language.Diagnostics;
@@ -37,7 +38,7 @@ internal sealed class SqlQueryEnvironment : IDisposable
     /// <summary>Gets the other live brokers and workers.</summary>
     public IEnumerable<int> Peers => Context.LiveBrokers.Union(Context.Node.LiveWorkers).Where(node => node != Context.NodeId);
 
-    public string ApplicationIdOf(string queryId) => $"_confluent-ksql-{Options.ServiceId}query_{queryId}";
+    public string ApplicationIdOf(string queryId) => Inventory.QueryPrefixOf(Options) + queryId;
 
     public IConverterRegistry? RegistryOf(Caller caller) =>
         Context.Options.Registry.Enabled ? new NodeConverterRegistry(Context, caller) : null;

@@ -49,6 +49,8 @@ internal sealed class SqlServer : IDisposable
     public CancellationToken Stopping { get; }
 
     /// <summary>Gets this node's copy of the catalogue.</summary>
+    public SqlLogState State => Log.State;
+
     public SqlCatalog Catalog => Log.State.Catalog;
 
     /// <summary>Gets the reason why statements cannot be executed, if any.</summary>

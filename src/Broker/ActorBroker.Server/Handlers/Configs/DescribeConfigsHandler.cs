@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -50,6 +51,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(NodeHealthEntry.Name, ConfigType.List, () => NodeHealthEntry.Format(broker.Cluster.Health));
             AddIfRequested(
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
+            AddIfRequested(InventoryEntry.Name, ConfigType.String, () => InventoryEntry.Format(Inventory.Of(broker.Options)));
             AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");
             AddIfRequested(RemoteStoreEntries.Problems, ConfigType.String, () => ServiceProblemsEntry.Format(broker.RemoteStoreProblems));
             AddIfRequested(

@@ -64,7 +64,9 @@ internal sealed class ConnectorSpec
     /// <summary>Gets the source's separate offsets topic, or null if it uses the worker's store.</summary>
     public string? OwnOffsetsTopic => Source.OffsetsTopic is { Length: > 0 } topic && topic != runtime.Options.OffsetTopic ? topic : null;
 
-    public string SinkGroup => Clients.GroupId ?? $"connect-{Name}";
+    public string SinkGroup => Clients.GroupId ?? DefaultGroupOf(Name);
+
+    public static string DefaultGroupOf(string connector) => $"connect-{connector}";
 
     public static JavaRegex? ReadPattern(ConnectorSettingsReader reader, string setting, string pattern)
     {

@@ -1,0 +1,56 @@
+using ActorBroker.Model.Options;
+using static ActorBroker.Model.Inventories.InventoryResourceType;
+using static ActorBroker.Model.Inventories.InventoryUse;
+
+namespace ActorBroker.Model.Inventories;
+
+/// <summary>The objects of a cluster and what each owns, reads and writes. See docs/internals/services.md.</summary>
+internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
+{
+    public const string Registry = "registry";
+
+    /// <summary>Gets a sentence for each kind of object that could not be listed.</summary>
+    public IReadOnlyList<string> Omissions { get; init; } = [];
+
+    /// <summary>Returns the services. Disabled ones are included, because other nodes may run them.</summary>
+    public static Inventory Of(BrokerOptions options)
+    {
+        var (connect, sql) = (options.Connect, options.Sql);
+        InventoryResource[] audit = options.Audit.Topic is { } topic ? [new(Owns, Topic, topic)] : [];
+        return new(
+        [
+            Service("audit", audit),
+            Service(Registry, State("registry.topic", options.Registry.Topic)),
+            Service(
+                "connect",
+                State("connect.config-topic", connect.ConfigTopic) with { IsPrivileged = true, Secrets = "value.properties" },
+                State("connect.offset-topic", connect.OffsetTopic),
+                State("connect.status-topic", connect.StatusTopic),
+                new(Owns, TransactionalId, $"{connect.GroupId}-", InventoryMatch.Prefix)),
+            Service(
+                "sql",
+                State("sql.service-id", sql.CommandTopic) with { IsPrivileged = true },
+                new(Owns, Topic, sql.ProcessingLogTopic),
+                State("sql.service-id", QueryPrefixOf(sql)) with { Match = InventoryMatch.Prefix },
+                new(Owns, Group, QueryPrefixOf(sql), InventoryMatch.Prefix),
+                new(Owns, TransactionalId, QueryPrefixOf(sql), InventoryMatch.Prefix)),
+        ]);
+
+        static InventoryObject Service(string name, params InventoryResource[] resources) => new(InventoryObject.Service, name, resources);
+
+        static InventoryResource State(string setting, string topic) => new(Owns, Topic, topic) { IsState = true, Setting = setting };
+    }
+
+    /// <summary>Returns the start of the application ids of persistent queries.</summary>
+    public static string QueryPrefixOf(SqlOptions sql) => $"_confluent-ksql-{sql.ServiceId}query_";
+
+    /// <summary>Returns the topics that the objects own by their whole name.</summary>
+    public IEnumerable<(InventoryObject Owner, InventoryResource Topic)> OwnedTopics() =>
+        Objects.SelectMany(static owner => owner.Resources
+            .Where(static resource => resource is { Use: Owns, Type: Topic, Match: InventoryMatch.Literal })
+            .Select(resource => (owner, resource)));
+
+    /// <summary>Returns the entry by which an object owns a topic; null if the topic is a user's.</summary>
+    public InventoryResource? FindOwned(string topic) => Objects.SelectMany(static owner => owner.Resources)
+        .FirstOrDefault(resource => resource is { Use: Owns, Type: Topic } && resource.Covers(topic));
+}
