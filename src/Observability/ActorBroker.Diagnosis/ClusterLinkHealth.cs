@@ -8,19 +8,8 @@ internal static class ClusterLinkHealth
     private const int MaxLagSeconds = 60;
 
     /// <summary>Returns no findings for a cluster without links, such as Apache Kafka.</summary>
-    public static async Task<List<Finding>> RunAsync(KafkaAdmin admin, CancellationToken cancellation)
-    {
-        try
-        {
-            return await admin.Links.IsSupportedAsync(cancellation)
-                ? [.. (await admin.Links.DescribeAsync(null, cancellation)).SelectMany(Of)]
-                : [];
-        }
-        catch (KafkaException error)
-        {
-            return [Finding.Warning($"failed to check the cluster links: {Clause(error.Message)}", "Run actorbroker links --describe")];
-        }
-    }
+    public static async Task<IEnumerable<Finding>> RunAsync(KafkaAdmin admin, CancellationToken cancellation) =>
+        await admin.Links.IsSupportedAsync(cancellation) ? (await admin.Links.DescribeAsync(null, cancellation)).SelectMany(Of) : [];
 
     public static IEnumerable<Finding> Of(ClusterLinkDescription link)
     {

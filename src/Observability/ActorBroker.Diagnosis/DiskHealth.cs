@@ -12,6 +12,8 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan VerySoon = TimeSpan.FromDays(1);
 
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
     public async Task<IReadOnlyList<Finding>> RunAsync(TimeProvider time, CancellationToken cancellation) => Judge(await ForecastAsync(cancellation), time);
 
     /// <summary>What is wrong with directories that were looked at.</summary>
@@ -43,7 +45,7 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
     /// <summary>When each directory is full.</summary>
     public async Task<IReadOnlyList<DirectoryForecast>> ForecastAsync(CancellationToken cancellation)
     {
-        var parts = await WrittenPartsAsync(TimeProvider.System.GetUtcNow() - Window, cancellation);
+        var parts = await WrittenPartsAsync(Time.GetUtcNow() - Window, cancellation);
         var limits = parts.Count == 0 ? [] : await LimitsAsync([.. parts.Keys.Select(static partition => partition.Topic).Distinct()], cancellation);
         return [.. directories.Select(directory =>
         {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using static ActorBroker.Cli.Connectors.ConnectorSummary;
+using static ActorBroker.Diagnosis.ConnectorHealth;
 
 namespace ActorBroker.Cli.Connectors;
 

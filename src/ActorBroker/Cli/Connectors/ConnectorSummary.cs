@@ -20,14 +20,6 @@ internal sealed record ConnectorSummary(
 
     public static IEnumerable<JsonObject> Items(JsonNode? list) => (list as JsonArray)?.OfType<JsonObject>() ?? [];
 
-    /// <summary>Returns the first line without control characters, because messages can quote records and servers.</summary>
-    public static string FirstLine(object? text) =>
-        string.Concat($"{text}".Split('\n')[0].Select(static letter => char.IsControl(letter) ? ' ' : letter)).TrimEnd();
-
-    /// <summary>Returns the message of a stack trace, without the exception's class.</summary>
-    public static string CauseIn(string? trace) =>
-        FirstLine(trace?.Split("Exception: ", 2) is [var type, var message] && !type.Contains(' ') ? message : trace);
-
     private static ConnectorSummary Of(string name, JsonObject? expanded)
     {
         var (status, metrics) = (expanded?["status"], expanded?["metrics"]);

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.Options;
-using ActorBroker.Cli.Transactions;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Node.Status;
+using BrokerOptions = ActorBroker.Model.Options.BrokerOptions;
 using DiskCondition = ActorBroker.Model.DiskCondition;
 
 namespace ActorBroker.Cli.Support;
@@ -12,9 +13,6 @@ namespace ActorBroker.Cli.Support;
 /// <summary><c>doctor</c>: what is wrong with a cluster and with a node on this machine, and what to do.</summary>
 internal sealed class DoctorCommand(CommandContext context)
 {
-    /// <summary>Minutes, as for <c>transactions --find-hanging</c>: what wrote later may still be ended.</summary>
-    private const int LongestTransactionMinutes = 15;
-
     private readonly ClusterAccess access = new();
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
@@ -39,20 +37,17 @@ internal sealed class DoctorCommand(CommandContext context)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var found = new List<Finding>();
-        if (node.IsGiven(arguments))
+        var options = node.IsGiven(arguments) ? node.Load(arguments) : null;
+        var report = options?.Storage.DataDirs.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);
+        if (options is not null)
         {
-            found.AddRange(Node(arguments));
+            found.AddRange(Node(options, report));
         }
 
         var settings = access.Settings(arguments).Admin();
         try
         {
-            await using var admin = new KafkaAdmin(settings, inTurn: true);
-            var watched = TimeSpan.FromMilliseconds(arguments.GetValue(watch) ?? 10_000);
-            if (await LookAsync(admin, settings.Security?.Tls is not null, watched, found, cancellation))
-            {
-                found.AddRange(await CheckConnectorsAsync(admin, settings, arguments, cancellation));
-            }
+            await LookAsync(settings, arguments, options, found, cancellation);
         }
         catch (KafkaException problem)
         {
@@ -61,16 +56,19 @@ internal sealed class DoctorCommand(CommandContext context)
                 "Start its nodes, or specify other brokers with --bootstrap-server"));
         }
 
+        if (report is not null && !ServiceChecks.IsReported(report.NodeId, found))
+        {
+            found.AddRange((report.ServiceProblems ?? []).Select(problem => ServiceChecks.Of(report.NodeId, problem)));
+        }
+
         context.EndProgress();
         Show([.. found.OrderBy(static one => one.Level)], arguments.GetValue(json));
         return found.Exists(static one => one.Level == FindingLevel.Problem) ? ExitCode.Failed : ExitCode.Ok;
     }
 
     /// <summary>The node of this machine, which need not run.</summary>
-    private IEnumerable<Finding> Node(ParseResult arguments)
+    private static IEnumerable<Finding> Node(BrokerOptions options, NodeReport? report)
     {
-        var options = node.Load(arguments);
-        var report = options.Storage.DataDirs.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);
         if (report is null)
         {
             yield return Finding.Problem(
@@ -81,11 +79,6 @@ internal sealed class DoctorCommand(CommandContext context)
             yield return Finding.Warning(
                 $"node {report.NodeId} is not serving clients yet: it has been in phase {report.Phase} for {report.PhaseSeconds:F0} s",
                 "Run actorbroker status --wait to follow its progress");
-        }
-
-        foreach (var problem in report?.ServiceProblems ?? [])
-        {
-            yield return ServiceChecks.Of(report!.NodeId, problem);
         }
 
         foreach (var directory in report?.Directories.Where(static directory => directory.Strays > 0) ?? [])
@@ -101,83 +94,48 @@ internal sealed class DoctorCommand(CommandContext context)
         }
     }
 
-    /// <returns>False if further requests could wait for a hung disk.</returns>
-    private async Task<bool> LookAsync(
-        KafkaAdmin admin, bool isEncrypted, TimeSpan watched, List<Finding> found, CancellationToken cancellation)
+    /// <summary>Runs the common checks, and those that depend on this machine's network or take a while.</summary>
+    private async Task LookAsync(
+        ClientOptions settings, ParseResult arguments, BrokerOptions? local, List<Finding> found, CancellationToken cancellation)
     {
         context.Progress("checking brokers");
+        await using var admin = new KafkaAdmin(settings, inTurn: true);
         var cluster = await admin.DescribeClusterAsync(cancellation);
+        var isEncrypted = settings.Security?.Tls is not null;
         var unreachable = await AddressHealth.RunAsync(cluster.Brokers, isEncrypted, TimeProvider.System, cancellation);
         found.AddRange(unreachable);
         var brokers = await BrokerChecks.ReadSettledAsync(admin, cancellation);
         var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
-        found.AddRange(BrokerChecks.Judge(brokers, topics));
+        var worker = arguments.GetValue(connectUrl);
+        var checkup = new ClusterCheckup(admin, cluster, topics, brokers)
+        {
+            Consumer = worker is null ? () => access.Settings(arguments).With("enable.auto.commit", false).Consumer() : null,
+            AssumedInventory = local is null ? null : Inventory.Of(local),
+            SkipsBrokers = unreachable.Any(static one => one.Level == FindingLevel.Problem),
+        };
         if (brokers.Any(static broker => broker.Disk == DiskCondition.Hung))
         {
-            var reduced = new ClusterHealth(admin, cluster, topics, []) { Brokers = brokers };
-            found.AddRange(reduced.Replicas());
-            found.AddRange(await reduced.SettingsAsync(cancellation));
+            found.AddRange(checkup.Immediate([]));
+            found.AddRange(await new ClusterHealth(admin, cluster, topics, []).SettingsAsync(cancellation));
             found.Add(Finding.Warning(
                 "the remaining checks were skipped, because they could wait for the hung disk",
                 "Run the command again once the disk has recovered, or its broker is stopped"));
-            return false;
+            return;
         }
 
-        // The rest asks all brokers, and would fail at the first that cannot be reached.
-        var directories = unreachable.Any(static one => one.Level == FindingLevel.Problem) ? [] : await admin.DescribeLogDirsAsync(cancellation: cancellation);
-        var health = new ClusterHealth(admin, cluster, topics, directories) { Brokers = brokers };
-        found.AddRange(await health.ControllersAsync(TimeProvider.System, cancellation));
-        found.AddRange(health.Replicas());
-        found.AddRange(await health.UpgradeAsync(cancellation));
-        found.AddRange(await health.SettingsAsync(cancellation));
-        found.AddRange(await ClusterLinkHealth.RunAsync(admin, cancellation));
-        if (directories.Count == 0)
-        {
-            return true;
-        }
-
-        found.AddRange(await health.AuthenticationAsync(cancellation));
-        var unreported = cluster.Brokers.Where(broker => !ServiceChecks.IsReported(broker.NodeId, found));
-        found.AddRange(await ServiceChecks.OfBrokersAsync(admin, unreported, cancellation));
-        found.AddRange(await TieringHealth.RunAsync(admin, cluster.Brokers, cancellation));
-        context.Progress("checking disks and transactions");
-        found.AddRange(await new DiskHealth(admin, topics, directories).RunAsync(TimeProvider.System, cancellation));
-        var search = new HangingTransactionSearch(admin, TimeSpan.FromMinutes(LongestTransactionMinutes));
-        var (led, _) = await search.PartitionsAsync(null, null, null, cancellation);
-        found.AddRange((await search.RunAsync(led, cancellation)).Select(static one => Finding.Problem(
-            $"a transaction is hanging in {one.Partition}: read_committed consumers are blocked at offset "
-            + $"{one.Producer.TransactionStartOffset}",
-            $"Run actorbroker transactions --abort --topic {one.Partition.Topic} --partition {one.Partition.Partition} "
-            + $"--start-offset {one.Producer.TransactionStartOffset} to abort it")));
-
+        context.Progress("checking disks, transactions and services");
+        var report = await checkup.RunAsync(TimeProvider.System, cancellation);
+        cancellation.ThrowIfCancellationRequested();
+        found.AddRange([.. checkup.Immediate(report.Disks), .. report.Findings, .. report.Skipped.Select(static check => check.Finding)]);
+        found.AddRange(worker is null ? [] : await ConnectChecks.OfWorkerAsync(worker, settings, cancellation));
         var groups = new GroupHealth(admin);
-        if (await groups.LookAsync(cancellation) is { Count: > 0 } before)
+        if (!checkup.SkipsBrokers && await groups.LookAsync(cancellation) is { Count: > 0 } before)
         {
+            var watched = TimeSpan.FromMilliseconds(arguments.GetValue(watch) ?? 10_000);
             context.Progress($"watching {before.Count} group(s) for {watched.TotalSeconds:F0} s");
             await Task.Delay(watched, cancellation);
             found.AddRange(GroupHealth.Compare(before, await groups.LookAsync(cancellation), watched));
         }
-
-        return true;
-    }
-
-    private async Task<List<Finding>> CheckConnectorsAsync(
-        KafkaAdmin admin, ClientOptions settings, ParseResult arguments, CancellationToken cancellation)
-    {
-        if (arguments.GetValue(connectUrl) is { } url)
-        {
-            return await ConnectChecks.OfWorkerAsync(url, settings, cancellation);
-        }
-
-        var name = (node.IsGiven(arguments) ? node.Load(arguments).Connect : new()).StatusTopic;
-        if ((await admin.ListTopicsAsync(includeInternal: true, cancellation)).FirstOrDefault(one => one.Name == name) is not { } topic)
-        {
-            return [];
-        }
-
-        context.Progress("checking connectors");
-        var consumer = access.Settings(arguments).With("enable.auto.commit", false).Consumer();
-        return await ConnectChecks.OfStatusTopicAsync(consumer, topic, cancellation);
     }
 
     private void Show(Finding[] found, bool asJson)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Diagnosis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -156,8 +157,10 @@ internal sealed class TransactionsCommand(CommandContext context)
             throw CommandException.Usage("--partition needs --topic.");
         }
 
-        var search = new HangingTransactionSearch(admin, TimeSpan.FromMinutes(arguments.GetValue(maxTimeout) ?? DefaultMaxTimeoutMinutes));
-        var led = await search.PartitionsAsync(arguments.GetValue(topic), arguments.GetValue(partition), arguments.GetValue(brokerId), cancellation);
+        var search = new HangingTransactionSearch(
+            admin, TimeSpan.FromMinutes(arguments.GetValue(maxTimeout) ?? DefaultMaxTimeoutMinutes), TimeProvider.System);
+        var led = await SearchedPartitionsAsync(
+            admin, arguments.GetValue(topic), arguments.GetValue(partition), arguments.GetValue(brokerId), cancellation);
         foreach (var absent in led.WithoutLeader)
         {
             context.Error.WriteLine($"Warning: {absent} has no leader and is not searched.");
@@ -229,4 +232,18 @@ internal sealed class TransactionsCommand(CommandContext context)
     private static string Known(long number) => Text(OrNull(number));
 
     private static string Time(long milliseconds) => milliseconds < 0 ? "-" : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+
+    /// <summary>The partitions to search, internal ones too, apart from those that nobody can be asked about.</summary>
+    private static async Task<(List<TopicPartition> Partitions, List<TopicPartition> WithoutLeader)> SearchedPartitionsAsync(
+        KafkaAdmin admin, string? topic, int? partition, int? leader, CancellationToken cancellation)
+    {
+        var topics = topic is null ? await admin.ListTopicsAsync(includeInternal: true, cancellation) : await admin.DescribeTopicsAsync([topic], cancellation);
+        var found = topics.SelectMany(one => one.Partitions.Where(each => partition is null || each.Partition == partition).Select(each => (Name: new TopicPartition(one.Name, each.Partition), each.Leader))).ToList();
+        if (topic is not null && found.Count == 0)
+        {
+            throw new CommandException(partition is { } number ? $"there is no partition {new TopicPartition(topic, number)}." : $"there is no topic '{topic}'.");
+        }
+
+        return ([.. found.Where(one => one.Leader >= 0 && (leader is null || one.Leader == leader)).Select(one => one.Name)], [.. found.Where(one => one.Leader < 0).Select(one => one.Name)]);
+    }
 }

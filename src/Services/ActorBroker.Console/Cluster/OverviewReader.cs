@@ -4,6 +4,7 @@ using ActorBroker.Diagnosis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Cluster;
 
@@ -20,7 +21,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     private readonly Shared<Overview> overview =
         new(services.Time, TimeSpan.FromSeconds(1.5), static overview => TimeSpan.FromMilliseconds(0.1 * overview.Partitions));
     private readonly Shared<Slow> slow = new(services.Time, TimeSpan.FromSeconds(30));
-    private Slow lastSlow = new([], [], new Dictionary<string, int>(), "");
+    private Slow lastSlow = new(new(), [], "");
     private IReadOnlyList<BrokerCondition> lastHealth = [];
 
     /// <summary>The timestamp of the first of the consecutive reads that found an unconfirmed clock.</summary>
@@ -32,7 +33,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     public async Task<IReadOnlyList<DirectoryForecast>> DisksAsync()
     {
         await GetAsync().ConfigureAwait(false);
-        return lastSlow.Disks;
+        return lastSlow.Report.Disks;
     }
 
     /// <summary>Returns the health of the brokers that report it, with the overview's findings about each.</summary>
@@ -55,12 +56,9 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
         lastSlow = await TryAsync(() => slow.GetAsync(() => ReadSlowAsync(cluster, topics))).ConfigureAwait(false) ?? lastSlow;
 
         var partitions = topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Name, State: partition))).ToArray();
-        var replicas = new ClusterHealth(admin, cluster, topics, [.. lastSlow.Disks.Select(static disk => disk.Directory)])
-        {
-            Brokers = health,
-        };
-        var findings = BrokerChecks.Judge(WithoutStartingClocks(health), topics).Concat(replicas.Replicas()).Concat(lastSlow.Findings)
-            .OrderBy(static finding => finding.Level).ToArray();
+        var immediate = new ClusterCheckup(admin, cluster, topics, WithoutStartingClocks(health)).Immediate(lastSlow.Report.Disks);
+        Finding[] findings = [.. immediate.Concat(lastSlow.Report.Findings).OrderBy(static finding => finding.Level)];
+        findings = findings is [] ? lastSlow.Unchecked : findings;
         var userTopics = topics.Count(topic => !services.IsInternal(topic));
         var offline = partitions.Count(static one => one.State.Leader < 0);
         return new Overview(
@@ -68,7 +66,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
             quorum?.LeaderId is >= 0 and var leader ? leader : null, lastSlow.MetadataVersion, [.. services.Node.Nodes.Select(static one => new OverviewNode(one.Id, one.IsAlive, one.Roles, one.Rack, one.Listeners.Count > 0 ? one.Listeners[0].Address : ""))],
             quorum is null ? null : Of(quorum), userTopics, partitions.Length, groups?.Count ?? 0,
             partitions.Count(static one => one.State.Isr.Count < one.State.Replicas.Count), offline,
-            partitions.Count(one => lastSlow.MinInSync.TryGetValue(one.Name, out var least) && one.State.Isr.Count < least), [.. lastSlow.Disks.Select(Of)]);
+            partitions.Count(one => lastSlow.Report.MinInSync.TryGetValue(one.Name, out var least) && one.State.Isr.Count < least), [.. lastSlow.Report.Disks.Select(Of)]);
     }
 
     /// <summary>Treats unconfirmed clocks as confirmed until <see cref="BrokerChecks.ConfirmationTimeout"/> has passed.</summary>
@@ -85,22 +83,20 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     private async Task<Slow> ReadSlowAsync(ClusterDescription cluster, IReadOnlyList<TopicDescription> topics)
     {
         using var patience = time.Timeout(Patience);
-        var directories = await TryAsync(() => admin.DescribeLogDirsAsync(cancellation: patience.Token)).ConfigureAwait(false) ?? [];
-        var disks = await TryAsync(() => new DiskHealth(admin, topics, directories).ForecastAsync(patience.Token)).ConfigureAwait(false) ?? [.. directories.Select(static directory => new DirectoryForecast(directory, null, 0))];
-        var health = new ClusterHealth(admin, cluster, topics, directories) { Brokers = lastHealth };
-        var least = await TryAsync(() => health.MinInSyncAsync(patience.Token)).ConfigureAwait(false) ?? new Dictionary<string, int>();
-        var features = await TryAsync(() => admin.Features.DescribeAsync(patience.Token)).ConfigureAwait(false);
-        Finding[] findings =
-        [
-            .. await TryAsync(() => health.ControllersAsync(time, patience.Token)).ConfigureAwait(false) ?? [],
-            .. DiskHealth.Judge(disks, time),
-            .. health.Settings(least),
-            .. await TryAsync(async () => (await health.UpgradeAsync(patience.Token).ConfigureAwait(false)).ToArray()).ConfigureAwait(false) ?? [],
-            .. (await TryAsync(() => admin.Links.DescribeAsync(null, patience.Token)).ConfigureAwait(false) ?? [])
-                .SelectMany(ClusterLinkHealth.Of),
-            .. await TryAsync(() => TieringHealth.RunAsync(admin, cluster.Brokers, patience.Token)).ConfigureAwait(false) ?? [],
-        ];
-        return new Slow(findings, disks, least, features?.FirstOrDefault(static feature => feature.Name == "metadata.version")?.Level.ToString(CultureInfo.InvariantCulture) ?? "");
+        var checkup = new ClusterCheckup(admin, cluster, topics, lastHealth)
+        {
+            Consumer = user.Consumer,
+            AssumedInventory = services.Inventory,
+        };
+        var describing = TryAsync(() => admin.Features.DescribeAsync(patience.Token));
+        var report = await checkup.RunAsync(time, patience.Token).ConfigureAwait(false);
+        var features = await describing.ConfigureAwait(false);
+
+        // A single failure is normal while a leader moves. After two, the overview must not call the cluster healthy.
+        var failing = report.Skipped.Where(check => !check.IsDenied && lastSlow.Report.Skipped.Any(last => last.Subject == check.Subject));
+        return new Slow(
+            report, [.. failing.Select(static check => check.Finding with { Level = FindingLevel.Warning })],
+            features?.FirstOrDefault(static feature => feature.Name == "metadata.version")?.Level.ToString(CultureInfo.InvariantCulture) ?? "");
     }
 
     /// <returns>Null for what the user may not see, or nobody answers for now.</returns>
@@ -154,6 +150,6 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     internal static long? FullAtOf(DirectoryForecast disk, TimeProvider time) =>
         disk.TimeUntilFull is { } left && left < TimeSpan.FromDays(3650) ? (time.GetUtcNow() + left).ToUnixTimeMilliseconds() : null;
 
-    /// <param name="MinInSync">By topic.</param>
-    private sealed record Slow(IReadOnlyList<Finding> Findings, IReadOnlyList<DirectoryForecast> Disks, IReadOnlyDictionary<string, int> MinInSync, string MetadataVersion);
+    /// <param name="Unchecked">The checks that keep failing.</param>
+    private sealed record Slow(CheckupReport Report, Finding[] Unchecked, string MetadataVersion);
 }

@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Security;
 
@@ -57,7 +58,7 @@ internal static class AuditEndpoints
         }
 
         var user = request.User;
-        var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = user.BootstrapServers, Security = user.Security, Connect = user.Connect, ClientId = user.ClientId, EnableAutoCommit = false, AllowAutoCreateTopics = false });
+        var consumer = new KafkaConsumer(user.Consumer());
         await using (consumer.ConfigureAwait(false))
         {
             consumer.Assign(from);

@@ -20,6 +20,17 @@ internal static class UserClients
         RequestTimeoutMs = ApiTimeoutMs,
     };
 
+    /// <summary>Returns the settings of a consumer that has no group.</summary>
+    public static ConsumerOptions Consumer(this ConsoleUser user) => new()
+    {
+        BootstrapServers = user.BootstrapServers,
+        Security = user.Security,
+        Connect = user.Connect,
+        ClientId = user.ClientId,
+        EnableAutoCommit = false,
+        AllowAutoCreateTopics = false,
+    };
+
     /// <summary>For records of any size that the cluster takes.</summary>
     /// <param name="transactionalId">Null for a producer without transactions.</param>
     /// <param name="isBulk">Enables batching and idempotence, so that retries neither reorder nor duplicate records.</param>

@@ -1,7 +1,6 @@
 using ActorBroker.Client;
-using Finding = ActorBroker.Diagnosis.Finding;
 
-namespace ActorBroker.Cli.Support;
+namespace ActorBroker.Diagnosis;
 
 /// <summary>Reports services that have failed or could not open their port.</summary>
 internal static class ServiceChecks

@@ -2,7 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Cli.Transactions;
+namespace ActorBroker.Diagnosis;
 
 /// <summary>A transaction that is open in a partition.</summary>
 internal sealed record PartitionTransaction(TopicPartition Partition, ActiveProducer Producer);
@@ -11,24 +11,11 @@ internal sealed record PartitionTransaction(TopicPartition Partition, ActiveProd
 /// Finds transactions that are open in partitions while no coordinator will end them there: none has a transaction of that producer, or the one that it has lacks the partition (KIP-664).
 /// </summary>
 /// <param name="maxTimeout">A producer that wrote later than this may still have its transaction ended, and is left alone.</param>
-internal sealed class HangingTransactionSearch(KafkaAdmin admin, TimeSpan maxTimeout)
+internal sealed class HangingTransactionSearch(KafkaAdmin admin, TimeSpan maxTimeout, TimeProvider time)
 {
-    /// <summary>The partitions to search, internal ones too, apart from those that nobody can be asked about.</summary>
-    public async Task<(List<TopicPartition> Partitions, List<TopicPartition> WithoutLeader)> PartitionsAsync(string? topic, int? partition, int? leader, CancellationToken cancellation)
-    {
-        var topics = topic is null ? await admin.ListTopicsAsync(includeInternal: true, cancellation) : await admin.DescribeTopicsAsync([topic], cancellation);
-        var found = topics.SelectMany(one => one.Partitions.Where(each => partition is null || each.Partition == partition).Select(each => (Name: new TopicPartition(one.Name, each.Partition), each.Leader))).ToList();
-        if (topic is not null && found.Count == 0)
-        {
-            throw new CommandException(partition is { } number ? $"there is no partition {new TopicPartition(topic, number)}." : $"there is no topic '{topic}'.");
-        }
-
-        return ([.. found.Where(one => one.Leader >= 0 && (leader is null || one.Leader == leader)).Select(one => one.Name)], [.. found.Where(one => one.Leader < 0).Select(one => one.Name)]);
-    }
-
     public async Task<List<PartitionTransaction>> RunAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
     {
-        var latest = (DateTimeOffset.UtcNow - maxTimeout).ToUnixTimeMilliseconds();
+        var latest = (time.GetUtcNow() - maxTimeout).ToUnixTimeMilliseconds();
         var open = new List<PartitionTransaction>();
         foreach (var one in await admin.Transactions.DescribeProducersAsync(partitions, cancellation: cancellation))
         {
