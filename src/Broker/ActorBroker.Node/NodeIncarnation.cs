@@ -261,7 +261,7 @@ internal sealed class NodeIncarnation : IDisposable
     private void ServeWork(NodeLinks links, ClusterState cluster)
     {
         var authorizer = options.Authorizer.Enabled ? new StandardAuthorizer(options.Authorizer, () => cluster.Image.Acls) : null;
-        var peers = new PeerTunnels(links.Network, cluster, workers.TunnelAddressOf);
+        var peers = new PeerTunnels(links.Network, cluster, workers.TunnelAddressOf).WatchBrokers();
         WorkerTarget = new WorkerTarget(cluster, peers, authorizer, environment.AcceptServiceChannel);
         links.Network.Tunnels.Handler = WorkerTarget.Accept;
         status.Explain(DescribeActors);
@@ -329,7 +329,7 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         host.Start();
-        var peers = new PeerTunnels(start.Links?.Network, metadata.Cluster, workers.TunnelAddressOf);
+        var peers = new PeerTunnels(start.Links?.Network, metadata.Cluster, workers.TunnelAddressOf).WatchBrokers();
         var target = GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel);
         start.Links?.AcceptTunnels(target);
         mirroring.FollowLinks();

@@ -23,7 +23,7 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
     private const int MaxKeepAliveSeconds = 3600;
 
     private readonly ConcurrentDictionary<NodeId, SemaphoreSlim> handshakes = new();
-    private readonly List<Socket> sockets = [];
+    private readonly List<(Socket Socket, NodeId Target)> sockets = [];
     private bool isClosed;
 
     /// <summary>Gets or sets the handler that takes ownership of accepted tunnels. While it is null, they are closed.</summary>
@@ -56,7 +56,7 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
         {
             if (Handler is { } handler)
             {
-                Track(tunnel.Transport.Socket);
+                Track(tunnel.Transport.Socket, NodeId.None);
                 tunnel.Transport.EndHandshake();
                 handler(tunnel);
                 return;
@@ -78,7 +78,16 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
             isClosed = true;
         }
 
-        sockets.ForEach(static socket => socket.Dispose());
+        sockets.ForEach(static tracked => tracked.Socket.Dispose());
+    }
+
+    /// <summary>Closes the tunnels that this node has opened to another node, so that their requests fail immediately.</summary>
+    public void Disconnect(NodeId node)
+    {
+        lock (sockets)
+        {
+            sockets.FindAll(tracked => tracked.Target == node).ForEach(static tracked => tracked.Socket.Dispose());
+        }
     }
 
     private Stream Open(NodeId node, HostPort address, byte[] header, CancellationToken cancellation)
@@ -88,8 +97,8 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
         {
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             using var abort = cancellation.Register(socket.Dispose);
+            Track(socket, node);
             Sockets.Connect(socket, address.Host, address.Port, options.HandshakeLimit);
-            Track(socket);
             var (transport, _) = network.Handshake.Greet(socket, node, header);
             transport.EndHandshake();
             return transport.ToStream();
@@ -103,7 +112,7 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
         }
     }
 
-    private void Track(Socket socket)
+    private void Track(Socket socket, NodeId target)
     {
         // The carried protocol may be idle for a long time, so TCP has to detect a peer that has lost power.
         var seconds = (int)Math.Clamp(options.KeepAlive.TotalSeconds, 1, MaxKeepAliveSeconds);
@@ -118,8 +127,8 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
                 throw new IOException("this node is stopping");
             }
 
-            sockets.RemoveAll(static tracked => tracked.SafeHandle.IsClosed);
-            sockets.Add(socket);
+            sockets.RemoveAll(static tracked => tracked.Socket.SafeHandle.IsClosed);
+            sockets.Add((socket, target));
         }
     }
 }

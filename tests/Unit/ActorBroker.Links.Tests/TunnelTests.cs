@@ -49,6 +49,20 @@ public sealed class TunnelTests
         Assert.False(accepted.Task.IsCompleted);
     }
 
+    [Fact]
+    public async Task Disconnecting_a_node_fails_the_reads_that_wait_for_it()
+    {
+        await using var nodes = new TestNodes();
+        var (one, two) = await nodes.StartPair(options => options with { Cookie = "secret" });
+        await using var client = await OpenAsync(one, two);
+        await using var server = (await accepted.Task.WaitAsync(Eventually.Deadline)).Transport.ToStream();
+        var read = client.ReadExactlyAsync(new byte[1]).AsTask();
+
+        one.Links.Tunnels.Disconnect(two.Id);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => read.WaitAsync(Eventually.Deadline));
+    }
+
     private Task<Stream> OpenAsync(TestNode from, TestNode to)
     {
         to.Links.Tunnels.Handler = accepted.SetResult;

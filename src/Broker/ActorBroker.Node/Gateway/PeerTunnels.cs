@@ -9,6 +9,26 @@ namespace ActorBroker.Node.Gateway;
 /// <param name="findWorker">Returns the link address of a worker that is not a broker.</param>
 internal sealed class PeerTunnels(LinkNetwork? links, ClusterState cluster, Func<NodeId, HostPort?> findWorker)
 {
+    /// <summary>Closes the tunnels to each broker that is fenced from now on, so that no request waits for its timeout there.</summary>
+    public PeerTunnels WatchBrokers()
+    {
+        var known = cluster.Image.Brokers;
+        cluster.Follow(() =>
+        {
+            var current = cluster.Image.Brokers;
+            foreach (var broker in ReferenceEquals(known, current) ? [] : known.Values.Where(static broker => !broker.Fenced))
+            {
+                if (current.GetValueOrDefault(broker.Id) is not { Fenced: false })
+                {
+                    links?.Tunnels.Disconnect(broker.Id);
+                }
+            }
+
+            known = current;
+        });
+        return this;
+    }
+
     /// <exception cref="IOException">The node is unknown or unreachable, or accepts no tunnels.</exception>
     public Task<Stream> OpenAsync(NodeId node, byte[] header, CancellationToken cancellation)
     {
@@ -30,6 +50,8 @@ internal sealed class PeerTunnels(LinkNetwork? links, ClusterState cluster, Func
             throw new IOException(reason);
         }
 
-        return links.Tunnels.OpenAsync(node, new HostPort(endpoint.Host, endpoint.Port), header, cancellation);
+        return broker.Fenced
+            ? throw new IOException($"node {node} is fenced")
+            : links.Tunnels.OpenAsync(node, new HostPort(endpoint.Host, endpoint.Port), header, cancellation);
     }
 }
