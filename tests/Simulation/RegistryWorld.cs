@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.SchemaRegistry.Decisions;
 using ActorBroker.SchemaRegistry.State;
+using ActorBroker.Services.Runtime.State;
 
 namespace Simulation;
 
@@ -14,7 +15,7 @@ internal sealed class RegistryWorld(int seed, Action<string>? trace = null)
     private readonly Random random = new(seed);
     private readonly StoredSchemaParser parser = new();
     private readonly RegistryState[] states = [new(), new(), new()];
-    private readonly RegistryReplay?[] replays = new RegistryReplay?[3];
+    private readonly StateRead<RegistryState>?[] replays = new StateRead<RegistryState>?[3];
     private readonly List<Proposal> inFlight = [];
     private readonly List<Proposal> uncommitted = [];
     private readonly List<RegistryRecord> log = [];
@@ -84,8 +85,9 @@ internal sealed class RegistryWorld(int seed, Action<string>? trace = null)
 
     private void Read(int node)
     {
-        var replay = replays[node] ??= new RegistryReplay(states[node], term);
-        var records = log.Where(record => record.Offset >= replay.Position).Take(random.Next(1, 40)).ToList();
+        var replay = replays[node] ??= new(states[node], term, RegistryReplay.Edit);
+        var records = log.Where(record => record.Offset >= replay.Position).Take(random.Next(1, 40))
+            .Select(RegistryReplay.ToStateRecord).ToList();
         var next = records is [.., var last] ? last.Offset + 1 : highWatermark;
         if (replay.Accept(new(records, next, 0, highWatermark, records.Count < next - replay.Position)) is { } state)
         {

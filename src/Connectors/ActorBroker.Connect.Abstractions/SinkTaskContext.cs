@@ -52,6 +52,12 @@ public abstract class SinkTaskContext : ConnectorTaskContext
     /// <summary>Commits an offset now. It throws if the group has replaced this task, so it can fence an external write.</summary>
     public abstract ValueTask CommitAsync(SinkPartition partition, SinkCheckpoint checkpoint, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Waits until the task may write, and throws if another worker may have taken it over; let that exception stop the task.
+    /// The worker checks before each call. Check again before each request of a long call, and just before a commit.
+    /// </summary>
+    public virtual ValueTask ConfirmLeaseAsync(CancellationToken cancellationToken) => default;
+
     /// <summary>Produces a report with a record's key and position. It is stored before the record's offset is committed.</summary>
     internal virtual Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>
         throw new NotSupportedException("Only a task that runs in a worker can write to a report topic.");

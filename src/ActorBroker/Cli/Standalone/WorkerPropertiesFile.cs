@@ -41,7 +41,7 @@ internal sealed class WorkerPropertiesFile
             Excluded = [path, offsets ?? path, .. options.PluginPath],
         };
         var declared = List("config.providers").Distinct().ToDictionary(static name => name, ReadProvider);
-        Host = new WorkerHost(options, ReadAccess(), files, new(declared))
+        Host = new WorkerHost(options, ReadAccess(), files, new(declared), TimeProvider.System)
         {
             OffsetFile = offsets,
         };

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Model.Services;
@@ -11,6 +12,10 @@ namespace ActorBroker.Node.Workers;
 [SuppressMessage("Design", "CA1001", Justification = "The service disposes the runner through its participation.")]
 internal sealed class ShardedWork
 {
+    /// <summary>Covers a failover, but not a later fault of the restarted node.</summary>
+    private const int ExitMemoryMs = 15_000;
+
+    private readonly ConcurrentDictionary<int, long> exitedAtMs = [];
     private readonly Lock gate = new();
     private readonly HashSet<string> hosted = [];
     private LocalWorkGroup? runner;
@@ -30,6 +35,8 @@ internal sealed class ShardedWork
             return new Participation(this, runner);
         }
     }
+
+    public void OnExited(int node) => exitedAtMs[node] = Environment.TickCount64;
 
     public void Host(string unit)
     {
@@ -78,6 +85,8 @@ internal sealed class ShardedWork
     private sealed class Participation(ShardedWork work, LocalWorkGroup runner) : IWorkGroup
     {
         public void Set(IEnumerable<string> units) => work.Publish(runner, [.. units]);
+
+        public bool HasExited(int node) => work.exitedAtMs.TryGetValue(node, out var atMs) && Environment.TickCount64 - atMs < ExitMemoryMs;
 
         public async ValueTask DisposeAsync()
         {

@@ -1,4 +1,6 @@
 using ActorBroker.Engine;
+using ActorBroker.Engine.Remoting;
+using ActorBroker.Model;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
@@ -22,7 +24,7 @@ internal sealed class WorkRegionActor : HandlerActor, IWithTimers
     /// <summary>Sharding gives an entity five seconds less than this to stop.</summary>
     private static readonly TimeSpan HandOffTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>Units are fenced where they write, so a new coordinator need not wait. Zero would select the cluster's margin.</summary>
+    /// <summary>Units hold leases or are fenced, so a new coordinator need not wait. Zero would select the cluster's margin.</summary>
     private static readonly TimeSpan RemovalMargin = TimeSpan.FromMilliseconds(1);
 
     private readonly string kind;
@@ -44,6 +46,7 @@ internal sealed class WorkRegionActor : HandlerActor, IWithTimers
         Receive<Akka.Actor.Status.Failure>(OnStartFailed);
         Receive<ActorIdentity>(entity => unitsByEntity[Context.Watch(entity.Subject)] = (string)entity.MessageId);
         Receive<Terminated>(OnTerminated);
+        Receive<PeerEnded>(ended => work.OnExited((ended.Node ?? NodeId.None).Value));
     }
 
     private sealed record Reconcile;
@@ -54,6 +57,7 @@ internal sealed class WorkRegionActor : HandlerActor, IWithTimers
 
     protected override void PreStart()
     {
+        Context.System.EventStream.Subscribe(Self, typeof(PeerEnded));
         work.UnitsChanged += notify;
         notify();
     }

@@ -3,9 +3,6 @@ namespace ActorBroker.Model.Services;
 /// <summary>Runs every listed unit in this process. A unit that is listed again first waits for its previous run.</summary>
 internal sealed class LocalWorkGroup(WorkKind kind) : IWorkGroup
 {
-    private const int MinBackoffMs = 250;
-    private const int MaxBackoffMs = 30_000;
-
     private readonly Lock gate = new();
     private readonly Dictionary<string, (CancellationTokenSource Stop, Task Run)> running = [];
     private readonly Dictionary<string, Task> stopping = [];
@@ -38,7 +35,7 @@ internal sealed class LocalWorkGroup(WorkKind kind) : IWorkGroup
                 var stop = new CancellationTokenSource();
                 var previous = stopping.GetValueOrDefault(unit, Task.CompletedTask);
                 using var detached = ExecutionContext.SuppressFlow();
-                running[unit] = (stop, Task.Run(() => SuperviseAsync(unit, previous, stop.Token)));
+                running[unit] = (stop, Task.Run(() => RunAsync(unit, previous, stop.Token)));
             }
         }
     }
@@ -69,30 +66,20 @@ internal sealed class LocalWorkGroup(WorkKind kind) : IWorkGroup
         }
     }
 
-    private async Task SuperviseAsync(string unit, Task previous, CancellationToken stop)
+    private async Task RunAsync(string unit, Task previous, CancellationToken stop)
     {
         await previous.ConfigureAwait(false);
-        var backoffMs = 0;
-        while (!stop.IsCancellationRequested)
+        try
         {
-            var startedMs = Environment.TickCount64;
-            try
-            {
-                await kind.RunAsync(unit, stop).ConfigureAwait(false);
-                return;
-            }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception error)
+            stop.ThrowIfCancellationRequested();
+            await kind.RunAsync(unit, stop).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            if (error is not OperationCanceledException || !stop.IsCancellationRequested)
             {
                 kind.OnFailure(unit, error);
             }
-
-            var wasStable = Environment.TickCount64 - startedMs > MaxBackoffMs;
-            backoffMs = wasStable ? MinBackoffMs : Math.Clamp(backoffMs * 2, MinBackoffMs, MaxBackoffMs);
-            await Task.Delay(backoffMs, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -100,7 +87,7 @@ internal sealed class LocalWorkGroup(WorkKind kind) : IWorkGroup
     {
         try
         {
-            await Task.WhenAll(stop.CancelAsync(), run).WaitAsync(kind.StopTimeout).ConfigureAwait(false);
+            await Task.WhenAll(stop.CancelAsync(), run).WaitAsync(kind.StopTimeout, kind.Time).ConfigureAwait(false);
             stop.Dispose();
         }
         catch (TimeoutException)

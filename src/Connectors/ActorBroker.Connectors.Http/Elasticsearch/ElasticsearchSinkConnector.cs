@@ -42,7 +42,7 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
 
     public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
     {
-        (this.task, rejected) = (task, new(Context, task));
+        (this.task, rejected, client!.Owner) = (task, new(Context, task), task);
         return default;
     }
 

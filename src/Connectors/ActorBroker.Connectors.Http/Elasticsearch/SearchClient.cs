@@ -47,6 +47,9 @@ internal sealed class SearchClient : IDisposable
         sender = new(outbound, options.ConnectTimeout + options.ReadTimeout);
     }
 
+    /// <summary>Gets or sets the task whose lease is confirmed before each request.</summary>
+    public SinkTaskContext? Owner { get; set; }
+
     public async Task CheckConnectionAsync(CancellationToken cancellationToken)
     {
         // A user who may only write gets 403 here.
@@ -91,6 +94,7 @@ internal sealed class SearchClient : IDisposable
         body = options.Compression && !body.IsEmpty ? Compress(body.Span) : body;
         for (var retries = 0; ; retries++)
         {
+            await (Owner?.ConfirmLeaseAsync(cancellationToken) ?? default);
             var reply = await SendOnceAsync(method, path, body, cancellationToken);
             if (!reply.IsTransient)
             {

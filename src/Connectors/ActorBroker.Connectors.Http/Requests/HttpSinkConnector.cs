@@ -133,6 +133,7 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
             return;
         }
 
+        await task.ConfirmLeaseAsync(cancellationToken);
         var reply = await client!.SendAsync(batch, cancellationToken);
         var records = batch.ConvertAll(static part => part.Source);
 

@@ -156,6 +156,9 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
                 rows.ToArray(), (row, error) => ReportAsync(row.Record, Explain(row, error), cancellationToken), cancellationToken)
             : writer.WriteAsync(
                 rows.GroupBy(static row => row.Write.Table).SelectMany(static table => table).ToArray(), cancellationToken));
+
+        // The rows are locked by now. If the task pauses after this check, its successor's writes to them wait for the commit.
+        await task.ConfirmLeaseAsync(cancellationToken);
         await database.CommitAsync(cancellationToken);
     }
 

@@ -88,7 +88,7 @@ internal static class ConnectorOffsetRoutes
                 return connector;
             }
 
-            await Task.Delay(StopPollMs, call.Cancellation).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(StopPollMs), call.Worker.Host.Time, call.Cancellation).ConfigureAwait(false);
         }
 
         throw ConnectorEditor.BadRequest(

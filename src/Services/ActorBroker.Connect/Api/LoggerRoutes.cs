@@ -33,7 +33,7 @@ internal static class LoggerRoutes
 
         if (!"cluster".Equals(call.Query("scope"), StringComparison.OrdinalIgnoreCase))
         {
-            return loggers.Set(name, level).ToJsonArray();
+            return loggers.Set(name, level, call.Worker.Host.Time.GetUtcNow()).ToJsonArray();
         }
 
         await call.Worker.Store.WriteAsync(_ => [ConfigRecord.Logger(name, text.ToUpperInvariant())], call.Cancellation)

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.Plugins;
 using ActorBroker.Connect.State;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connect.Api;
 
@@ -25,8 +26,7 @@ internal static class MonitoringRoutes
     {
         var tasks = connectors is [] ? [] : await GatherAsync(call, WorkerCommand.Describe, null).ConfigureAwait(false);
         var byConnector = tasks.ToLookup(static task => (string?)task["connector"]);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
-        timeout.CancelAfter(LagTimeoutMs);
+        using var timeout = call.Worker.Host.Time.Timeout(LagTimeoutMs, call.Cancellation);
         var results = new JsonObject[connectors.Count];
         var limits = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentLagReads };
         await Parallel.ForAsync(0, connectors.Count, limits, async (index, _) =>

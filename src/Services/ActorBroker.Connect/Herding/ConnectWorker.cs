@@ -28,14 +28,14 @@ internal sealed class ConnectWorker : IAsyncDisposable
     private readonly Lazy<PluginCatalog> catalog;
     private readonly Lazy<TaskRuntime> runtime;
     private IWorkGroup? group;
-    private Timer? sampler;
+    private ITimer? sampler;
 
     public ConnectWorker(WorkerHost host, WorkerStore store, WorkerLoggers loggers)
     {
         (Host, Store, Loggers, Logger) = (host, store, loggers, loggers.Get(WorkerLoggers.Category));
         loggers.Get(WorkerLoggers.Root); // Kafka always lists it.
         catalog = new(() => new PluginCatalog(host.Options.PluginPath, Logger));
-        runtime = new(() => new TaskRuntime(host.Options, host.Access, Catalog, host.Meter, host.OffsetFile));
+        runtime = new(() => new TaskRuntime(host.Options, host.Access, Catalog, host.Time, host.Meter, host.OffsetFile));
     }
 
     public WorkerHost Host { get; }
@@ -93,8 +93,10 @@ internal sealed class ConnectWorker : IAsyncDisposable
         .Where(task => task.Key >= remainingTasks && new SecretSettings(Catalog, task.Value).Secrets.Any())
         .Select(task => new ConfigRecord($"{ConfigRecord.TaskPrefix}{connector.Name}-{task.Key}", null));
 
-    public bool NeedsFencing(StoredConnector connector) =>
-        Host.Options.ExactlyOnceSources && !connector.IsFenced && FindPlugin(connector)?.Kind == PluginKind.Source;
+    public bool IsExactlyOnce(StoredConnector connector) =>
+        Host.Options.ExactlyOnceSources && FindPlugin(connector)?.Kind == PluginKind.Source;
+
+    public bool NeedsFencing(StoredConnector connector) => !connector.IsFenced && IsExactlyOnce(connector);
 
     /// <summary>Fences the producers of a source's earlier tasks, and records that the current tasks may start (KIP-618).</summary>
     public async Task FenceAsync(string name, CancellationToken cancellation)
@@ -151,12 +153,12 @@ internal sealed class ConnectWorker : IAsyncDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         await Store.Changed.UntilAsync(() => Store.IsActive, stopping).ConfigureAwait(false);
-        sampler = new Timer(
+        sampler = Host.Time.CreateTimer(
             _ => Units.OfType<TaskUnit>().ToList().ForEach(static task => task.SampleRate()), null, default, SampleInterval);
-        group = Host.Join(new WorkKind("connect", RunUnitAsync, (unit, error) => HerderTrace.UnitFailed(Logger, unit, error.Message))
-        {
-            StopTimeout = StopTimeout + TimeSpan.FromSeconds(1),
-        });
+        var kind = SupervisedWork.Create(
+            WorkerPeers.ServiceName, RunUnitAsync, (unit, error) => HerderTrace.UnitFailed(Logger, unit, error.Message), Host.Time);
+        group = Host.Join(kind with { StopTimeout = StopTimeout + TimeSpan.FromSeconds(1) });
+        Store.Leases?.HasExited = group.HasExited;
         for (var position = Store.StartPosition; ;)
         {
             var (changed, state) = (Store.Changed.Next, Store.State);
@@ -165,7 +167,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
             {
                 if (request.Offset >= position && WorkerLoggers.ParseLevel(request.Level) is { } level)
                 {
-                    Loggers.Set(name, level);
+                    Loggers.Set(name, level, Host.Time.GetUtcNow());
                 }
             }
 
@@ -192,7 +194,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
     {
         while (true)
         {
-            await changed.WaitAsync(SampleInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(SampleInterval, Host.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stopping.ThrowIfCancellationRequested();
             if (changed.IsCompleted)
             {
@@ -216,7 +218,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
         }
         finally
         {
-            (unit as IDisposable)?.Dispose();
+            await (unit is TaskUnit task ? task.DisposeAsync() : default).ConfigureAwait(false);
             if (units.TryRemove(KeyValuePair.Create(id, unit)))
             {
                 Store.Statuses.Release(id, stillExists: Find(id) is not null);

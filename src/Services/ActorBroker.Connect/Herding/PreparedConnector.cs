@@ -38,6 +38,7 @@ internal sealed class PreparedConnector
 
                 return real;
             },
+            Time = host.Time,
             Services = host.ServicesOf(stored.Owner),
         };
         Setup = new ConnectorSetup(context, host.AccessOf(stored.Owner)) { Redact = redactor.Redact };

@@ -1,5 +1,6 @@
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.Herding;
 
@@ -27,12 +28,14 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
 
     protected ConnectWorker Worker => worker;
 
+    protected TimeProvider Time => worker.Host.Time;
+
     public void RequestRestart() => restartRequested.Raise();
 
     /// <summary>Runs until the unit is removed or moved.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        var stopped = Task.Delay(Timeout.Infinite, stop);
+        var stopped = Task.Delay(Timeout.InfiniteTimeSpan, Time, stop);
         while (!stop.IsCancellationRequested)
         {
             var (changed, restart) = (worker.Store.Changed.Next, restartRequested.Next);
@@ -44,7 +47,7 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
 
             using var cancellation = new CancellationTokenSource();
             version = worker.FindPlugin(started)?.Version;
-            var running = Task.Run(() => RetryAsync(started, cancellation.Token), CancellationToken.None);
+            var running = Task.Run(() => SuperviseAsync(started, cancellation.Token), CancellationToken.None);
             for (var known = started; await Task.WhenAny(stopped, restart, changed).ConfigureAwait(false) == changed;)
             {
                 changed = worker.Store.Changed.Next;
@@ -58,7 +61,7 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
             }
 
             OnStopping(isMoving: stop.IsCancellationRequested && worker.Find(id) is not null);
-            await Task.WhenAll(cancellation.CancelAsync(), running).WaitAsync(worker.StopTimeout, CancellationToken.None)
+            await Task.WhenAll(cancellation.CancelAsync(), running).WaitAsync(worker.StopTimeout, Time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!stop.IsCancellationRequested)
             {
@@ -106,30 +109,29 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
             || (before.IfFailed != after.IfFailed && State == UnitStatus.Failed);
     }
 
-    private async Task RetryAsync(StoredConnector connector, CancellationToken cancellation)
+    private Task SuperviseAsync(StoredConnector connector, CancellationToken cancellation)
     {
-        var options = worker.Host.Options;
-        for (var backoffMs = 0L; ; Restarts++)
+        var (options, isRestart) = (worker.Host.Options, false);
+        var supervisor = new Supervisor(new(options.RestartBackoffMs, options.RestartBackoffMaxMs), Time)
         {
-            var startedMs = Environment.TickCount64;
-            NextRestartMs = null;
-            try
+            IsPermanent = _ => options.RestartBackoffMs == 0 || options.RestartBackoffMaxMs == 0,
+        };
+        return supervisor.RunAsync(
+            token =>
             {
-                await AttemptAsync(connector, cancellation).ConfigureAwait(false);
-                return;
-            }
-            catch (Exception error) when (!cancellation.IsCancellationRequested)
-            {
-                Failures++;
-                var wasStable = Environment.TickCount64 - startedMs > options.RestartBackoffMaxMs;
-                backoffMs = Math.Min(Math.Max(wasStable ? 0 : backoffMs * 2, options.RestartBackoffMs), options.RestartBackoffMaxMs);
-                NextRestartMs = backoffMs == 0 ? null : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + backoffMs;
-                var trace = redact(error is PluginSettingsException ? error.Message : error.ToString());
-                HerderTrace.UnitFailed(worker.Logger, id.ToString(), redact(error.Message));
-                Report(UnitStatus.Failed, trace[..Math.Min(trace.Length, MaxTraceLength)]);
-            }
+                (Restarts, NextRestartMs, isRestart) = (Restarts + (isRestart ? 1 : 0), null, true);
+                return AttemptAsync(connector, token);
+            },
+            OnFailure,
+            cancellation);
+    }
 
-            await Task.Delay(backoffMs == 0 ? Timeout.Infinite : (int)backoffMs, cancellation).ConfigureAwait(false);
-        }
+    private void OnFailure(WorkFailure failure)
+    {
+        Failures++;
+        NextRestartMs = (Time.GetUtcNow() + failure.RestartDelay)?.ToUnixTimeMilliseconds();
+        var trace = redact(failure.Error is PluginSettingsException ? failure.Error.Message : failure.Error.ToString());
+        HerderTrace.UnitFailed(worker.Logger, id.ToString(), redact(failure.Error.Message));
+        Report(UnitStatus.Failed, trace[..Math.Min(trace.Length, MaxTraceLength)]);
     }
 }

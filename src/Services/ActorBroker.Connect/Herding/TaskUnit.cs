@@ -2,11 +2,13 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.State;
+using ActorBroker.Connect.Store;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connect.Herding;
 
-/// <summary>Runs one task, once its settings are current and its predecessors are fenced.</summary>
-internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit(worker, id), IDisposable
+/// <summary>Runs one task, once its settings are current, and its predecessors are fenced or their leases have ended.</summary>
+internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit(worker, id), IAsyncDisposable
 {
     /// <summary>How long a restarted task must run before it is no longer reported as failed, so that its status does not flap.</summary>
     /// <remarks>It exceeds a group's initial rebalance delay of 3 s, during which a sink receives no record to fail on.</remarks>
@@ -16,7 +18,8 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
     private volatile TaskHandle? handle;
     private volatile TaskCompletionSource started = new();
     private (long Version, Dictionary<string, string> Placeholders) createdFrom;
-    private (long TimeMs, long Records) sample = (Environment.TickCount64, 0);
+    private (long TimeMs, long Records) sample = (worker.Host.Time.NowMs(), 0);
+    private volatile TaskLeases.TaskLease? lease;
     private double recordsPerSecond;
 
     /// <summary>The state to report unless the connector is paused; null while the task is starting, failed or stopping.</summary>
@@ -26,7 +29,7 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
 
     public void SampleRate()
     {
-        var next = (TimeMs: Environment.TickCount64, Records: handle?.Snapshot().RecordsWritten ?? 0);
+        var next = (TimeMs: Time.NowMs(), Records: handle?.Snapshot().RecordsWritten ?? 0);
         recordsPerSecond = Math.Max(0, next.Records - sample.Records) * 1000.0 / Math.Max(1000, next.TimeMs - sample.TimeMs);
         sample = next;
     }
@@ -50,7 +53,11 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
         return task.WithoutNulls();
     }
 
-    public void Dispose() => handle?.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        handle?.Dispose();
+        return lease?.DisposeAsync() ?? default;
+    }
 
     protected override bool IsOutdated(StoredConnector known, StoredConnector current) =>
         known.TasksVersion != current.TasksVersion || known.IsFenced != current.IsFenced;
@@ -72,22 +79,47 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
 
     protected override async Task AttemptAsync(StoredConnector connector, CancellationToken cancellation)
     {
+        while (true)
+        {
+            try
+            {
+                await RunTaskAsync(connector, cancellation).ConfigureAwait(false);
+                return;
+            }
+            catch (LeaseLostException error) when (!cancellation.IsCancellationRequested)
+            {
+                // If the task has moved, this worker learns that during the wait. Otherwise it takes the task back.
+                HerderTrace.LeaseLost(Worker.Logger, Id.ToString(), error.Message);
+                Report(UnitStatus.Unassigned);
+                await (Interlocked.Exchange(ref lease, null)?.DisposeAsync() ?? default).ConfigureAwait(false);
+                await Worker.Store.Leases!.WaitForReleaseAsync(Id, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task RunTaskAsync(StoredConnector connector, CancellationToken cancellation)
+    {
         try
         {
             if (!connector.HasCurrentTasks || Worker.NeedsFencing(connector))
             {
                 Enter(UnitStatus.Unassigned);
-                await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(false);
+                await Task.Delay(Timeout.InfiniteTimeSpan, Time, cancellation).ConfigureAwait(false);
             }
 
+            // The transactional id fences an exactly-once source, without a wait.
+            var isLeased = Worker.Store.Leases is not null && !Worker.IsExactlyOnce(connector);
+            await (isLeased ? TakeLeaseAsync(Worker.Store.Leases!, connector, cancellation) : Task.CompletedTask).ConfigureAwait(false);
             var task = await new TaskThreads(connector.Name).RunAsync(() => Task.FromResult(Open(connector))).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
+            task.Lease = isLeased ? lease : null;
             started = new(TaskCreationOptions.RunContinuationsAsynchronously);
             OnChanged();
             var running = task.RunAsync(cancellation);
             await Task.WhenAny(running, started.Task).ConfigureAwait(false);
             var probationMs = State == UnitStatus.Failed ? Math.Min(Worker.Host.Options.RestartBackoffMs * 5L, MaxProbationMs) : 0;
-            if (await Task.WhenAny(running, Task.Delay((int)probationMs, CancellationToken.None)).ConfigureAwait(false) != running)
+            var probation = Task.Delay(TimeSpan.FromMilliseconds(probationMs), Time, CancellationToken.None);
+            if (await Task.WhenAny(running, probation).ConfigureAwait(false) != running)
             {
                 Enter(UnitStatus.Running);
             }
@@ -98,6 +130,22 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
         {
             Enter(null);
         }
+    }
+
+    private async Task TakeLeaseAsync(TaskLeases leases, StoredConnector connector, CancellationToken cancellation)
+    {
+        lease ??= await leases.AcquireAsync(Id, cancellation).ConfigureAwait(false);
+
+        // Task 0 hands the partitions of removed tasks to the others, so it first ends the leases that those tasks still hold.
+        var removed = Worker.Store.State.Leases.Keys
+            .Where(task => Id.Task == 0 && task.Connector == Id.Connector && task.Task >= connector.Tasks.Count);
+        await Task.WhenAll(removed.Select(async task =>
+        {
+            if (!await leases.WaitForReleaseAsync(task, cancellation).ConfigureAwait(false))
+            {
+                await (await leases.AcquireAsync(task, cancellation).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+            }
+        })).ConfigureAwait(false);
     }
 
     private static JsonNode? ParsePosition(string? text)
@@ -137,7 +185,7 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
         return handle = Worker.Runtime.CreateTask(new TaskSetup(prepared.Setup, task, connector.Tasks.Count, prepared.AssignmentOf(task))
         {
             OnStarted = () => started.TrySetResult(),
-            OnTopic = Worker.Host.Options.TopicTracking ? topic => Worker.Store.Statuses.AddTopic(Id, topic) : null,
+            OnTopic = Worker.Host.Options.TopicTracking ? topic => Worker.Store.Statuses.AddTopic(Id, topic, Time.GetUtcNow()) : null,
             IsCurrentAsync = async cancellation =>
                 (await Worker.Store.ReadAsync(cancellation).ConfigureAwait(false))
                     .Find(connector.Name)?.TasksVersion == connector.TasksVersion,

@@ -10,7 +10,8 @@ namespace ActorBroker.Connect.Herding;
 
 /// <summary>What a node or the standalone program provides to its worker. The defaults are those of the standalone program.</summary>
 /// <param name="Access">The worker's own access to Kafka.</param>
-internal sealed record WorkerHost(ConnectOptions Options, ClientAccess Access, PathPolicy Files, SettingProviders Providers)
+internal sealed record WorkerHost(
+    ConnectOptions Options, ClientAccess Access, PathPolicy Files, SettingProviders Providers, TimeProvider Time)
 {
     /// <summary>Gets the owner of the connectors on a standalone worker's command line.</summary>
     public static ConnectorOwner Operator { get; } = new("Operator", "");

@@ -46,7 +46,7 @@ internal sealed class WorkerLoggers(ILoggerFactory factory)
     }
 
     /// <summary>Sets the level of a logger and those below it, and returns their names. The broker's loggers are not affected.</summary>
-    public string[] Set(string name, LogLevel level)
+    public string[] Set(string name, LogLevel level, DateTimeOffset now)
     {
         lock (gate)
         {
@@ -54,7 +54,7 @@ internal sealed class WorkerLoggers(ILoggerFactory factory)
             var affected = loggers.Keys.Where(other => IsWithin(other, name)).Order(StringComparer.Ordinal).ToArray();
             foreach (var other in affected)
             {
-                (loggers[other].Level, loggers[other].ModifiedMs) = (level, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+                (loggers[other].Level, loggers[other].ModifiedMs) = (level, now.ToUnixTimeMilliseconds());
                 if (IsWithin(other, Category) && level <= LogLevel.Error)
                 {
                     (factory as ILogLevelControl)?.SetLevel(other, (LogSeverity)level);

@@ -7,6 +7,7 @@ using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Connect.Hosting;
@@ -85,8 +86,8 @@ internal abstract class ConnectApiService : IHttpService
         }
 
         var timeoutMs = Worker.Host.Options.RequestTimeoutMs;
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, lifetime);
-        deadline.CancelAfter(timeoutMs);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, lifetime);
+        using var deadline = Context.Time.Timeout(timeoutMs, ended.Token);
         JsonNode? body;
         try
         {

@@ -27,7 +27,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource
     public override IEnumerable<ServiceRoute> Routes =>
     [
         .. base.Routes,
-        Internal(ConfigAppender.Path, body => ConfigAppender.AppendLocallyAsync(Context, body)),
+        Internal(WorkerPeers.AppendPath, body => WorkerPeers.ServeAppendAsync(store!.Configs, body)),
         Internal(UnitsPath, body => Task.FromResult<JsonNode>(Worker.Execute(body))),
     ];
 
@@ -56,14 +56,14 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource
         var options = Context.Options.Connect;
         string[] excluded = [.. Context.Options.Storage.DataDirs, .. options.PluginPath];
         var files = new PathPolicy("connect.allowed-paths", options.AllowedPaths) { Excluded = excluded };
-        var host = new WorkerHost(options, AccessOf(Context.Self), files, ProvidersOf(options, excluded))
+        var host = new WorkerHost(options, AccessOf(Context.Self), files, ProvidersOf(options, excluded), Context.Time)
         {
             Meter = Context.Meters.Create(WorkerLoggers.Category),
             AccessOf = owner => AccessOf(CallerOf(owner)),
             ServicesOf = owner => new NodePluginServices(Context, CallerOf(owner)),
             Join = Context.Node.JoinWorkers,
             LiveWorkers = () => [.. Context.Node.LiveWorkers.Select(static node => WorkerPrefix + node)],
-            CallAsync = (worker, call, cancellation) => ConfigAppender.CallAsync(
+            CallAsync = (worker, call, cancellation) => WorkerPeers.CallAsync(
                 Context, int.Parse(worker.AsSpan(WorkerPrefix.Length), CultureInfo.InvariantCulture), UnitsPath, call, cancellation),
         };
         var loggers = new WorkerLoggers(Context.Loggers);

@@ -4,7 +4,8 @@ using ActorBroker.Model;
 namespace ActorBroker.Connect.Offsets;
 
 /// <summary>Source offsets in a compacted topic. Each read continues where the previous one ended.</summary>
-internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, ProducerOptions writing) : ISourceOffsetStore
+internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, ProducerOptions writing, TimeProvider time)
+    : ISourceOffsetStore
 {
     private const int BatchRecords = 1000;
     private const int WaitMs = 100;
@@ -23,8 +24,7 @@ internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, Pr
     public async Task PrefetchAsync(CancellationToken cancellation)
     {
         // If the topic is replaced meanwhile, its end is never reached.
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(reading.ApiTimeoutMs);
+        using var timeout = time.Timeout(reading.ApiTimeoutMs, cancellation);
         await ReadAsync(stableOnly: true, timeout.Token);
     }
 
@@ -74,7 +74,7 @@ internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, Pr
     /// <summary>Retries for an unknown topic. Taking stale metadata for an empty store would restart sources from the beginning.</summary>
     private async Task<TopicDescription> DescribeAsync(CancellationToken cancellation)
     {
-        var deadline = Environment.TickCount64 + reading.ApiTimeoutMs;
+        var deadline = time.NowMs() + reading.ApiTimeoutMs;
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -83,9 +83,9 @@ internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, Pr
                 KafkaException.ThrowIf(description.Error, $"failed to describe the offsets topic {topic}");
                 return description;
             }
-            catch (KafkaException error) when (error.IsRetriable && Environment.TickCount64 < deadline)
+            catch (KafkaException error) when (error.IsRetriable && time.NowMs() < deadline)
             {
-                await Task.Delay(reading.RetryPause(attempt), cancellation);
+                await Task.Delay(reading.RetryPause(attempt), time, cancellation);
             }
         }
     }

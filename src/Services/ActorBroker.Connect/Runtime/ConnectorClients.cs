@@ -40,14 +40,14 @@ internal sealed class ConnectorClients : IDisposable
 
     /// <summary>Opens an offsets topic with the connection settings of the given clients. Their tuning could lose offsets.</summary>
     public static TopicOffsetStore OpenOffsetsTopic(
-        ClientAccess access, string topic, Dictionary<string, string> consumer, Dictionary<string, string> producer)
+        ClientAccess access, string topic, Dictionary<string, string> consumer, Dictionary<string, string> producer, TimeProvider time)
     {
         var reading = Connection(consumer);
         reading["isolation.level"] = "read_committed";
         reading["auto.offset.reset"] = "earliest";
         reading["receive.buffer.bytes"] = "-1";
         reading["fetch.max.wait.ms"] = "100";
-        return new TopicOffsetStore(topic, access.CreateConsumerOptions(reading), access.CreateProducerOptions(Connection(producer)));
+        return new(topic, access.CreateConsumerOptions(reading), access.CreateProducerOptions(Connection(producer)), time);
 
         static Dictionary<string, string> Connection(Dictionary<string, string> settings) =>
             new(settings.Where(static one => !ClientPropertyNames.Records.Contains(one.Key))) { ["allow.auto.create.topics"] = "false" };
@@ -101,7 +101,7 @@ internal sealed class ConnectorClients : IDisposable
         }
 
         var clientId = $"connector-offsets-{Spec.Name}";
-        var own = OpenOffsetsTopic(setup.Access, topic, Spec.Clients.Consumer(clientId), Spec.Clients.Producer(clientId));
+        var own = OpenOffsetsTopic(setup.Access, topic, Spec.Clients.Consumer(clientId), Spec.Clients.Producer(clientId), runtime.Time);
         return new SourceOffsetTable(Spec.Name, topic, runtime.SharedOffsets, own);
     }
 

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connect.Offsets;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connect.Runtime;
 
@@ -22,12 +23,12 @@ internal record struct RecordRetries(int Count, long StartedMs);
 /// <summary>Applies a connector's <c>errors.*</c> settings (KIP-298). This class is thread-safe.</summary>
 internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
 {
-    private const double FirstBackoffMs = 300;
+    private const int FirstBackoffMs = 300;
 
     /// <summary>Returns the delay that the error asks for, or one that doubles up to a limit and is then random below it.</summary>
-    public static TimeSpan Backoff(RetriableConnectException error, int attempt, TimeSpan max)
+    public static TimeSpan RetryDelay(RetriableConnectException error, int attempt, TimeSpan max)
     {
-        var doubled = TimeSpan.FromMilliseconds(FirstBackoffMs * Math.Pow(2, Math.Min(attempt - 1, 30)));
+        var doubled = new Backoff(FirstBackoffMs, int.MaxValue).Delay(attempt);
         var delay = error.RetryAfter ?? (doubled <= max ? doubled : max * Random.Shared.NextDouble());
         return TimeSpan.FromMilliseconds(Math.Clamp(delay.TotalMilliseconds, 1, int.MaxValue));
     }
@@ -39,7 +40,7 @@ internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
     /// <summary>Returns the delay before a record is tried again, or null if it has failed permanently.</summary>
     public TimeSpan? PlanRetry(Exception error, ref RecordRetries retries)
     {
-        var now = Environment.TickCount64;
+        var now = run.Time.NowMs();
         retries = new RecordRetries(retries.Count + 1, retries.Count == 0 ? now : retries.StartedMs);
         var leftMs = options.RetryTimeoutMs < 0 ? long.MaxValue : options.RetryTimeoutMs - (now - retries.StartedMs);
         if (error is not RetriableConnectException retriable || leftMs <= 0)
@@ -47,7 +48,7 @@ internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
             return null;
         }
 
-        var delayMs = Math.Min(leftMs, (long)Backoff(retriable, retries.Count, options.MaxRetryDelay).TotalMilliseconds);
+        var delayMs = Math.Min(leftMs, (long)RetryDelay(retriable, retries.Count, options.MaxRetryDelay).TotalMilliseconds);
         run.Statistics.Add(TaskCounter.Failures);
         run.Statistics.Add(TaskCounter.Retries);
         TaskTrace.Retrying(run.Log, run.Handle.Name, delayMs, run.Sanitize(error.Message));
@@ -82,7 +83,7 @@ internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
     }
 
     private TaskErrorEntry CreateEntry(ErrorStage stage, Exception error) =>
-        new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), stage.Name, run.Sanitize(error.Message))
+        new(run.Time.GetUtcNow().ToUnixTimeMilliseconds(), stage.Name, run.Sanitize(error.Message))
         {
             IsSkipped = options.Tolerance == ErrorTolerance.All,
         };

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Connect.Plugins;
+using ActorBroker.Connect.Store;
 
 namespace ActorBroker.Connect.Runtime;
 
@@ -16,7 +17,10 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
     /// <summary>Gets or sets whether the task is a source or a sink, which is known once it has started.</summary>
     public PluginKind Kind { get; set; }
 
-    public TaskStatistics Statistics { get; } = new();
+    public TaskStatistics Statistics { get; } = new(runtime.Time);
+
+    /// <summary>Gets or sets the lease that the task needs to write; null if it needs none. Set it before a run.</summary>
+    public TaskLeases.TaskLease? Lease { get; set; }
 
     /// <summary>Gets or sets whether a stopping sink stays in its group, so that it can move without a rebalance.</summary>
     public bool KeepsMembership { get; set; }
@@ -56,7 +60,7 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
             catch (RetriableConnectException error)
             {
                 attempt = Statistics[TaskCounter.Batches] > batches ? 1 : attempt;
-                await Task.Delay(run.PlanRetry(error, attempt), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(run.PlanRetry(error, attempt), runtime.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

@@ -2,7 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using ActorBroker.Client;
 using ActorBroker.Connect.Plugins;
+using ActorBroker.Connect.Store;
+using ActorBroker.Model;
 using ActorBroker.Protocol;
+using ActorBroker.Services.Runtime.State;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connect.Runtime;
@@ -22,11 +25,13 @@ internal sealed class TaskRun
     private readonly TaskCompletionSource<Exception?> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskThreads threads;
     private readonly PoolCompensation compensation = new();
+    private readonly TaskLeases.TaskLease? lease;
     private bool hasExternalCode;
+    private int writes;
 
     public TaskRun(TaskRuntime runtime, TaskHandle handle)
     {
-        (Runtime, Handle) = (runtime, handle);
+        (Runtime, Handle, lease) = (runtime, handle, handle.Lease);
         threads = new TaskThreads($"task-{handle.Name}") { OnUnhandled = Fail };
     }
 
@@ -37,6 +42,8 @@ internal sealed class TaskRun
     public TaskSetup Setup => Handle.Setup;
 
     public TaskStatistics Statistics => Handle.Statistics;
+
+    public TimeProvider Time => Runtime.Time;
 
     public ILogger Log => Setup.Connector.Context.Logger;
 
@@ -50,12 +57,13 @@ internal sealed class TaskRun
     {
         using var registration = stop.Register(() => outcome.TrySetResult(null));
         var running = SpawnAsync(RunConnectorAsync);
+        _ = lease is null ? Task.CompletedTask : WatchLeaseAsync(lease);
         var failure = await outcome.Task.ConfigureAwait(false);
         var timeoutMs = Runtime.Options.TaskShutdownTimeoutMs;
         Cancel(stopping);
-        await running.WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), CancellationToken.None).ConfigureAwait(Quietly);
+        await running.WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), Time, CancellationToken.None).ConfigureAwait(Quietly);
         Cancel(aborting);
-        await running.WaitAsync(TimeSpan.FromMilliseconds(AbortGraceMs), CancellationToken.None).ConfigureAwait(Quietly);
+        await running.WaitAsync(TimeSpan.FromMilliseconds(AbortGraceMs), Time, CancellationToken.None).ConfigureAwait(Quietly);
         if (!running.IsCompleted)
         {
             TaskTrace.Abandoned(Log, Handle.Name, timeoutMs);
@@ -88,6 +96,24 @@ internal sealed class TaskRun
         }
     });
 
+    /// <inheritdoc cref="TaskLeases.TaskLease.ConfirmAsync"/>
+    public Task ConfirmLeaseAsync(CancellationToken cancellation) => lease?.ConfirmAsync(cancellation) ?? Task.CompletedTask;
+
+    /// <summary>Starts a write once the lease allows it. The run is aborted if the lease expires before the write ends.</summary>
+    public async ValueTask WriteAsync(Func<ValueTask> write)
+    {
+        await ConfirmLeaseAsync(Aborting);
+        Interlocked.Increment(ref writes);
+        try
+        {
+            await write();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref writes);
+        }
+    }
+
     /// <summary>Stops the run with an error, unless it is already stopping.</summary>
     public void Fail(Exception error)
     {
@@ -109,7 +135,7 @@ internal sealed class TaskRun
     /// <summary>Reports a temporary failure of the connector, and returns the delay before the next attempt.</summary>
     public TimeSpan PlanRetry(RetriableConnectException error, int attempt)
     {
-        var delay = RecordErrorPolicy.Backoff(error, attempt, MaxBackoff);
+        var delay = RecordErrorPolicy.RetryDelay(error, attempt, MaxBackoff);
         Statistics.Add(TaskCounter.Retries);
         AddTaskError(error);
         TaskTrace.Retrying(Log, Handle.Name, (long)delay.TotalMilliseconds, Sanitize(error.Message));
@@ -119,8 +145,7 @@ internal sealed class TaskRun
     /// <summary>Runs a commit within the flush timeout. Returns false after a failure that a later commit can make up for.</summary>
     public async Task<bool> TryCommitAsync(Func<CancellationToken, Task> commit)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Aborting);
-        timeout.CancelAfter(Runtime.Options.OffsetFlushTimeoutMs);
+        using var timeout = Time.Timeout(Runtime.Options.OffsetFlushTimeoutMs, Aborting);
         try
         {
             Aborting.ThrowIfCancellationRequested();
@@ -142,6 +167,18 @@ internal sealed class TaskRun
     private static void Cancel(CancellationTokenSource source) =>
         _ = Task.Factory.StartNew(source.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>An idle task outlasts an expired lease, so that a brief outage of the config topic causes no duplicates.</summary>
+    private async Task WatchLeaseAsync(TaskLeases.TaskLease watched)
+    {
+        await watched.UntilAsync(state => state == LeaseState.Lost || (state == LeaseState.Expired && IsBusy()), Aborting)
+            .ConfigureAwait(false);
+        outcome.TrySetResult(new LeaseLostException());
+        Cancel(aborting);
+
+        bool IsBusy() => Volatile.Read(ref writes) > 0 || Stopping.IsCancellationRequested
+            || (Handle.Kind == PluginKind.Source && Statistics[TaskCounter.Active] > 0);
+    }
+
     /// <summary>Built-in plug-ins do not block the shared pool, so more threads would only add context switches.</summary>
     private void CompensateExternalCode()
     {
@@ -156,6 +193,11 @@ internal sealed class TaskRun
         var topic = Runtime.Options.OffsetTopic;
         for (var cause = error; cause is not null; cause = cause.InnerException)
         {
+            if (cause is LeaseLostException)
+            {
+                return cause;
+            }
+
             switch ((cause as KafkaException)?.Error)
             {
                 case ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch:
@@ -174,7 +216,7 @@ internal sealed class TaskRun
     }
 
     private void AddTaskError(Exception error) => Statistics.AddError(new TaskErrorEntry(
-        DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Handle.Kind == PluginKind.Sink ? ErrorStage.TaskPut : ErrorStage.TaskPoll,
+        Time.GetUtcNow().ToUnixTimeMilliseconds(), Handle.Kind == PluginKind.Sink ? ErrorStage.TaskPut : ErrorStage.TaskPoll,
         Sanitize(error.Message)));
 
     private async Task RunConnectorAsync()

@@ -10,20 +10,22 @@ namespace ActorBroker.Connect.Runtime;
 /// <summary>Runs the tasks of one worker and manages their offsets. It uses only the Kafka protocol, and is thread-safe.</summary>
 internal sealed class TaskRuntime : IAsyncDisposable
 {
-    private const int PrefetchIntervalMs = 10_000;
+    private static readonly TimeSpan PrefetchInterval = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource closing = new();
     private readonly Task prefetching = Task.CompletedTask;
 
     /// <param name="worker">Connects as the worker, which owns the shared offsets topic and fences tasks.</param>
     /// <param name="offsetFile">The offsets file of a standalone worker; null to use the offsets topic, which the caller creates.</param>
-    public TaskRuntime(ConnectOptions options, ClientAccess worker, PluginCatalog catalog, Meter? meter = null, string? offsetFile = null)
+    public TaskRuntime(
+        ConnectOptions options, ClientAccess worker, PluginCatalog catalog, TimeProvider time, Meter? meter = null,
+        string? offsetFile = null)
     {
-        (Options, Worker, Catalog, OffsetFile) = (options, worker, catalog, offsetFile);
+        (Options, Worker, Catalog, Time, OffsetFile) = (options, worker, catalog, time, offsetFile);
         Memory = new TaskMemoryBudget(options.MemoryBudgetBytes);
         Metrics = new TaskMetrics(meter);
         SharedOffsets = offsetFile is null
-            ? ConnectorClients.OpenOffsetsTopic(worker, options.OffsetTopic, ClientSettings, ClientSettings)
+            ? ConnectorClients.OpenOffsetsTopic(worker, options.OffsetTopic, ClientSettings, ClientSettings, time)
             : new FileOffsetStore(offsetFile);
         if (SharedOffsets is TopicOffsetStore topic)
         {
@@ -36,6 +38,8 @@ internal sealed class TaskRuntime : IAsyncDisposable
     public ClientAccess Worker { get; }
 
     public PluginCatalog Catalog { get; }
+
+    public TimeProvider Time { get; }
 
     public string? OffsetFile { get; }
 
@@ -115,7 +119,7 @@ internal sealed class TaskRuntime : IAsyncDisposable
         {
             // A task that needs the offsets reports the error.
             await topic.PrefetchAsync(closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.Delay(PrefetchIntervalMs, closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PrefetchInterval, Time, closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

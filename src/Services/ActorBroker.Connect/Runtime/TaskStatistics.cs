@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ActorBroker.Connect.Runtime;
 
 /// <summary>An error of a task, with the place of its record if it has one.</summary>
@@ -46,7 +44,7 @@ internal enum TaskCounter
 }
 
 /// <summary>The counters and latest errors of a task. This class is thread-safe.</summary>
-internal sealed class TaskStatistics
+internal sealed class TaskStatistics(TimeProvider time)
 {
     private const int MaxErrors = 10;
 
@@ -61,18 +59,18 @@ internal sealed class TaskStatistics
 
     public void Add(TaskCounter counter, long amount = 1) => Interlocked.Add(ref counters[(int)counter], amount);
 
-    /// <param name="started">The <see cref="Stopwatch"/> timestamp of the call to the connector.</param>
+    /// <param name="started">The timestamp of the call to the connector.</param>
     public void AddBatch(long started)
     {
         Add(TaskCounter.Batches);
-        Add(TaskCounter.ConnectorMicroseconds, (long)Stopwatch.GetElapsedTime(started).TotalMicroseconds);
+        Add(TaskCounter.ConnectorMicroseconds, (long)time.GetElapsedTime(started).TotalMicroseconds);
     }
 
     public void AddCommit(long started)
     {
         Add(TaskCounter.Commits);
-        Add(TaskCounter.CommitMicroseconds, (long)Stopwatch.GetElapsedTime(started).TotalMicroseconds);
-        this[TaskCounter.LastCommitMs] = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        Add(TaskCounter.CommitMicroseconds, (long)time.GetElapsedTime(started).TotalMicroseconds);
+        this[TaskCounter.LastCommitMs] = time.GetUtcNow().ToUnixTimeMilliseconds();
     }
 
     public void AddError(TaskErrorEntry error)

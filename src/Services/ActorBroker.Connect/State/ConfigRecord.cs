@@ -1,6 +1,9 @@
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Records;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.State;
 
@@ -25,6 +28,11 @@ internal sealed record ConfigRecord(string Key, string? Value)
     public const string RestartPrefix = "restart-connector-";
     public const string FencingPrefix = "tasks-fencing-";
     public const string LoggerPrefix = "logger-cluster-";
+    public const string LeasePrefix = "lease-";
+
+    private const string WriteHeader = "actorbroker.write";
+    private const string PrincipalHeader = "actorbroker.principal";
+    private const string AddressHeader = "actorbroker.address";
 
     private static readonly JsonSerializerOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -61,6 +69,28 @@ internal sealed record ConfigRecord(string Key, string? Value)
     public static ConfigRecord Fencing(string name, int tasks) => Create(FencingPrefix + name, new() { ["task-count"] = tasks });
 
     public static ConfigRecord Logger(string name, string level) => Create(LoggerPrefix + name, new() { ["level"] = level });
+
+    /// <param name="claim">Null to release the lease.</param>
+    public static ConfigRecord Lease(UnitId task, LeaseClaim? claim) => new(
+        $"{LeasePrefix}{task.Connector}-{task.Task}",
+        claim is null ? null : Format(new JsonObject { ["node"] = claim.Node, ["token"] = claim.Token, ["takeover"] = claim.IsTakeover }));
+
+    public static ConfigRecord Decode(StateRecord record)
+    {
+        var owner = Header(PrincipalHeader) is { } principal ? new ConnectorOwner(principal, Header(AddressHeader) ?? "") : null;
+        return new(Text(record.Key) ?? "", Text(record.Value)) { Owner = owner, IsForeign = Header(WriteHeader) is null };
+
+        string? Header(string name) => Text(Array.Find(record.Headers, header => header.Key == name).Value?.ToArray());
+        static string? Text(byte[]? bytes) => bytes is null ? null : Encoding.UTF8.GetString(bytes);
+    }
+
+    public StateRecord Encode(Guid writeId, long timestampMs)
+    {
+        (string Key, string Value)[] owner = Owner is null ? [] : [(PrincipalHeader, Owner.Principal), (AddressHeader, Owner.Address)];
+        var headers = owner.Prepend((Key: WriteHeader, Value: writeId.ToString("N")))
+            .Select(static header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value)));
+        return new(Encoding.UTF8.GetBytes(Key), Value is null ? null : Encoding.UTF8.GetBytes(Value), timestampMs, [.. headers]);
+    }
 
     private static ConfigRecord Create(string key, JsonObject value) => new(key, Format(value));
 }

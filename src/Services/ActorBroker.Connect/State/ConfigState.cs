@@ -1,17 +1,20 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.State;
 
 /// <summary>The result of replaying the config topic. It is immutable and does no I/O.</summary>
-internal sealed record ConfigState
+internal sealed record ConfigState : ITopicState<ConfigState>
 {
     private static readonly string[] Prefixes =
     [
         ConfigRecord.ConnectorPrefix, ConfigRecord.TaskPrefix, ConfigRecord.CommitPrefix, ConfigRecord.TargetPrefix,
-        ConfigRecord.RestartPrefix, ConfigRecord.FencingPrefix, ConfigRecord.LoggerPrefix,
+        ConfigRecord.RestartPrefix, ConfigRecord.FencingPrefix, ConfigRecord.LoggerPrefix, ConfigRecord.LeasePrefix,
     ];
+
+    public LogTerm Term { get; init; }
 
     /// <summary>Gets the offset of the next record.</summary>
     public long Position { get; init; }
@@ -24,6 +27,9 @@ internal sealed record ConfigState
 
     public ImmutableDictionary<string, (string Level, long Offset)> Loggers { get; private init; } = [];
 
+    /// <summary>Gets the holder of each task's lease, even if the task has been removed since.</summary>
+    public ImmutableDictionary<UnitId, LeaseClaim> Leases { get; private init; } = [];
+
     public IEnumerable<StoredConnector> Connectors => Entries.Values.Where(static entry => entry.Version >= 0);
 
     /// <summary>Includes names without settings, because a connector's other records can precede them.</summary>
@@ -34,6 +40,8 @@ internal sealed record ConfigState
 
     /// <summary>Returns the target state that a new connector would inherit from a creation that a Java worker did not finish.</summary>
     public TargetState TargetOf(string name) => Entry(name).Target;
+
+    public ConfigState Restart(LogTerm term) => new() { Term = term };
 
     public ConfigState Apply(ConfigRecord record, long offset)
     {
@@ -80,9 +88,13 @@ internal sealed record ConfigState
 
     private ConfigState Apply(string prefix, string name, ConfigRecord record, long offset)
     {
-        if (prefix == ConfigRecord.TaskPrefix)
+        if (prefix is ConfigRecord.TaskPrefix or ConfigRecord.LeasePrefix)
         {
-            return ApplyTask(name, record.Value);
+            var hyphen = name.LastIndexOf('-');
+            var (connector, task) = (name[..hyphen], int.Parse(name.AsSpan(hyphen + 1), CultureInfo.InvariantCulture));
+            return prefix == ConfigRecord.TaskPrefix
+                ? ApplyTask(Entry(connector), task, record.Value)
+                : ApplyLease(new(connector, task), record.Value);
         }
 
         var entry = Entry(name);
@@ -117,10 +129,15 @@ internal sealed record ConfigState
         }
     }
 
-    private ConfigState ApplyTask(string name, string? value)
+    private ConfigState ApplyLease(UnitId task, string? value) => this with
     {
-        var hyphen = name.LastIndexOf('-');
-        var (entry, id) = (Entry(name[..hyphen]), int.Parse(name.AsSpan(hyphen + 1), CultureInfo.InvariantCulture));
+        Leases = value is not null && JsonElement.Parse(value) is var claim
+            ? Leases.SetItem(task, new(claim.GetProperty("node").GetInt32(), $"{claim.GetProperty("token")}", IsSet(claim, "takeover")))
+            : Leases.Remove(task),
+    };
+
+    private ConfigState ApplyTask(StoredConnector entry, int id, string? value)
+    {
         if (value is null)
         {
             return With(entry with { TaskRecords = entry.TaskRecords.Remove(id) });

@@ -28,4 +28,7 @@ internal static partial class HerderTrace
 
     [LoggerMessage(7407, LogLevel.Information, "The standalone worker is ready; its REST API is at http://{Address}")]
     public static partial void Listening(ILogger logger, string address);
+
+    [LoggerMessage(7408, LogLevel.Warning, "Stopped {Unit}. {Reason}")]
+    public static partial void LeaseLost(ILogger logger, string unit, string reason);
 }

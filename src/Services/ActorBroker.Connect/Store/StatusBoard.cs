@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.State;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.Store;
 
@@ -97,7 +98,7 @@ internal sealed class StatusBoard(string workerId, bool isShared)
         }
     }
 
-    public void AddTopic(UnitId task, string topic)
+    public void AddTopic(UnitId task, string topic, DateTimeOffset now)
     {
         lock (gate)
         {
@@ -108,7 +109,7 @@ internal sealed class StatusBoard(string workerId, bool isShared)
                     ["name"] = topic,
                     ["connector"] = task.Connector,
                     ["task"] = task.Task,
-                    ["discoverTimestamp"] = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+                    ["discoverTimestamp"] = now.ToUnixTimeMilliseconds(),
                 };
                 Write(TopicKey(task.Connector, topic), ConfigRecord.Format(new JsonObject { ["topic"] = used }));
             }

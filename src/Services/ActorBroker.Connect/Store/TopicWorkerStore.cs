@@ -1,33 +1,49 @@
-using ActorBroker.Client;
 using ActorBroker.Connect.State;
-using ActorBroker.Http;
+using ActorBroker.Services.Runtime.State;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connect.Store;
 
-/// <summary>The store of a distributed worker. It opens no client until the config topic exists.</summary>
-internal sealed class TopicWorkerStore(ServiceContext context, string workerId, ILogger logger)
-    : WorkerStore(new StatusBoard(workerId, isShared: true)), IAsyncDisposable
+/// <summary>The store of a distributed worker. It creates its topics at the first write.</summary>
+internal sealed class TopicWorkerStore : WorkerStore, IAsyncDisposable
 {
-    private const int MaxBackoffMs = 250;
-    private const int StatusIntervalMs = 50;
+    private const int MaxBatchBytes = 8 << 20;
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly WorkerTopics topics = new(context);
+    private readonly ServiceContext context;
+    private readonly ILogger logger;
+    private readonly StatusTopic statuses;
     private readonly SemaphoreSlim writing = new(1);
-    private readonly ChangeSignal needed = new();
-    private readonly string configTopic = context.Options.Connect.ConfigTopic;
-    private readonly TaskCompletionSource<TopicFollower> opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private KafkaProducer? producer;
-    private ConfigState replayed = new();
-    private volatile string? unconfirmedWrite;
+    private readonly TaskCompletionSource opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Outlasts the service's token, because stopping tasks need their leases to flush.</summary>
+    private readonly CancellationTokenSource closing = new();
     private volatile string? blocker;
+    private long reportedOffset = -1;
+
+    public TopicWorkerStore(ServiceContext context, string workerId, ILogger logger)
+        : base(new StatusBoard(workerId, isShared: true))
+    {
+        (this.context, this.logger, statuses) = (context, logger, new(context, Statuses, logger));
+        var options = new StateTopicOptions(context.Options.Connect.ConfigTopic, WorkerPeers.ClientId)
+        {
+            Replicas = context.Options.Connect.ReplicationFactor,
+            MaxBatchBytes = MaxBatchBytes,
+            SizeHint = "It includes the settings of all tasks, so lower tasks.max.",
+            ReadsCommitted = true,
+            ForwardAsync = (node, batch, cancellation) => WorkerPeers.AppendAsync(context, node, batch, cancellation),
+        };
+        Configs = new(context, options, State, Edit) { OnRead = (_, next, _) => Publish(next) };
+        Leases = context.Options.Cluster.IsClustered ? new(this, context.NodeId, context.Time) : null;
+    }
+
+    public StateTopic<ConfigState> Configs { get; }
 
     public override bool IsActive => opened.Task.IsCompleted && blocker is null;
 
-    public override string? Problem => blocker ?? topics.Find(configTopic) switch
+    public override string? Problem => blocker ?? Configs.Locate() switch
     {
-        { Leader: < 0 } => $"{configTopic} has no leader",
+        { Leader: < 0 } => $"{Configs.Name} has no leader",
         not null when !context.Node.Gateway!.ReachesAllNodes =>
             "some brokers accept no requests from services; set cluster.cookie or cluster.tls on all nodes, and finish any upgrade",
         _ => null,
@@ -35,10 +51,9 @@ internal sealed class TopicWorkerStore(ServiceContext context, string workerId, 
 
     public override async Task<ConfigState> ReadAsync(CancellationToken cancellation)
     {
-        if (opened.Task.IsCompleted || topics.Find(configTopic) is not null)
+        if ((await Configs.ReadAsync(cancellation).ConfigureAwait(false)).Term != default)
         {
-            var configs = await OpenAsync(cancellation).ConfigureAwait(false);
-            await configs.CatchUpAsync(cancellation).ConfigureAwait(false);
+            await opened.Task.WaitAsync(cancellation).ConfigureAwait(false);
         }
 
         return State;
@@ -50,7 +65,7 @@ internal sealed class TopicWorkerStore(ServiceContext context, string workerId, 
         try
         {
             var state = await ReadAsync(cancellation).ConfigureAwait(false);
-            while (decide(state) is [_, ..] records && !await TryWriteAsync(records, state.Position, cancellation).ConfigureAwait(false))
+            while (decide(state) is [_, ..] records && !await TryWriteAsync(state, records, cancellation).ConfigureAwait(false))
             {
                 state = State;
             }
@@ -62,91 +77,73 @@ internal sealed class TopicWorkerStore(ServiceContext context, string workerId, 
     }
 
     /// <summary>Follows the topics until it is canceled or fails.</summary>
-    public async Task RunAsync(CancellationToken stopping)
-    {
-        for (var request = needed.Next; topics.Find(configTopic) is null; request = needed.Next)
-        {
-            await request.WaitAsync(CheckInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            stopping.ThrowIfCancellationRequested();
-        }
-
-        var found = await topics.CreateAsync(stopping).ConfigureAwait(false);
-        var configs = new TopicFollower(context, configTopic, found.Configs);
-        var statuses = new TopicFollower(context, context.Options.Connect.StatusTopic, found.Statuses);
-        await Task.WhenAny(
-            configs.RunAsync(Replay, position => Publish(replayed = replayed with { Position = position }), stopping),
-            statuses.RunAsync(record => Statuses.Replay(record.KeyText ?? "", record.ValueText), static _ => { }, stopping),
-            WatchAsync(configs, statuses, stopping),
-            WriteStatusesAsync(stopping)).Unwrap().ConfigureAwait(false);
-    }
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAny(
+        Configs.RunAsync(closing.Token), Configs.FailWhenDeletedAsync(stopping), OpenAsync(stopping)).Unwrap();
 
     public async ValueTask DisposeAsync()
     {
-        if (producer is not null)
-        {
-            // A lost final status is harmless: the units of a worker that is not live count as unassigned.
-            await CloseAsync(producer).WaitAsync(CheckInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        async Task CloseAsync(KafkaProducer closing)
-        {
-            await FlushStatusesAsync(CancellationToken.None).ConfigureAwait(false);
-            await closing.DisposeAsync().ConfigureAwait(false);
-        }
+        await closing.CancelAsync().ConfigureAwait(false);
+        await statuses.DisposeAsync().ConfigureAwait(false);
+        Configs.Dispose();
     }
 
-    private Task<TopicFollower> OpenAsync(CancellationToken cancellation)
+    private StateEditor<ConfigState> Edit(ConfigState state) => new(
+        record =>
+        {
+            state = state.Apply(ConfigRecord.Decode(record), record.Offset);
+            if (state.SkippedOffset > reportedOffset)
+            {
+                HerderTrace.Skipped(logger, reportedOffset = state.SkippedOffset, Configs.Name);
+            }
+        },
+        (position, _) => state with { Position = position });
+
+    private async Task CreateTopicsAsync(CancellationToken cancellation)
     {
-        needed.Raise();
-        return opened.Task.WaitAsync(cancellation);
+        var options = context.Options.Connect;
+        var configs = ServiceTopics.Compacted.Append(new("unclean.leader.election.enable", "false"));
+        await context.CreateTopicAsync(options.OffsetTopic, options.OffsetPartitions, options.ReplicationFactor, configs, cancellation)
+            .ConfigureAwait(false);
+        await context.CreateTopicAsync(options.StatusTopic, options.StatusPartitions, options.ReplicationFactor, configs, cancellation)
+            .ConfigureAwait(false);
+
+        // The config topic comes last, because it activates the other nodes.
+        await Configs.CreateAsync(cancellation).ConfigureAwait(false);
     }
 
-    private void Replay(ConsumeResult consumed)
-    {
-        var (record, writeId) = ConfigAppender.Decode(consumed);
-        replayed = replayed.Apply(record, consumed.Offset);
-        Interlocked.CompareExchange(ref unconfirmedWrite, null, unconfirmedWrite is { } own && own == writeId ? own : null);
-        if (replayed.SkippedOffset == consumed.Offset)
-        {
-            HerderTrace.Skipped(logger, consumed.Offset, configTopic);
-        }
-    }
-
-    /// <summary>Repeats an append until some batch has the position. The write id then shows whether it is this one.</summary>
-    private async Task<bool> TryWriteAsync(ConfigRecord[] records, long position, CancellationToken cancellation)
+    private async Task<bool> TryWriteAsync(ConfigState basis, ConfigRecord[] records, CancellationToken cancellation)
     {
         if (!opened.Task.IsCompleted)
         {
-            await topics.CreateAsync(cancellation).ConfigureAwait(false);
+            await CreateTopicsAsync(cancellation).ConfigureAwait(false);
+            await ReadAsync(cancellation).ConfigureAwait(false);
         }
 
-        var configs = await OpenAsync(cancellation).ConfigureAwait(false);
-        if (blocker is { } reason)
-        {
-            throw new HttpProblem(409, "WORKER_BLOCKED", $"Connectors cannot be changed: {reason}.");
-        }
+        var (writeId, nowMs) = (Guid.NewGuid(), context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        return blocker is { } reason
+            ? throw new HttpProblem(409, "WORKER_BLOCKED", $"Connectors cannot be changed: {reason}.")
+            : await Configs.TryAppendAsync(basis, [.. records.Select(record => record.Encode(writeId, nowMs))], cancellation)
+                .ConfigureAwait(false);
+    }
 
-        var batch = ConfigAppender.Encode(records, unconfirmedWrite = Guid.NewGuid().ToString("N"));
-        for (var backoffMs = 0; State.Position == position; backoffMs = Math.Clamp(backoffMs * 2, 5, MaxBackoffMs))
-        {
-            await Task.Delay(backoffMs, cancellation).ConfigureAwait(false);
-            await ConfigAppender.TryAppendAsync(context, configs.TopicId, position, batch, cancellation).ConfigureAwait(false);
-            await configs.CatchUpAsync(cancellation).ConfigureAwait(false);
-        }
-
-        return unconfirmedWrite is null;
+    private async Task OpenAsync(CancellationToken stopping)
+    {
+        await Changed.UntilAsync(() => State.Term != default, stopping).ConfigureAwait(false);
+        StartPosition = State.Position;
+        await CreateTopicsAsync(stopping).ConfigureAwait(false);
+        var renewing = Leases?.RunAsync(closing.Token) ?? Task.Delay(Timeout.InfiniteTimeSpan, context.Time, stopping);
+        await Task.WhenAny(statuses.RunAsync(stopping), WatchAsync(stopping), renewing).Unwrap().ConfigureAwait(false);
     }
 
     /// <summary>Opens the store, and keeps it inactive while its topics are unsafe or belong to running Java workers.</summary>
-    private async Task WatchAsync(TopicFollower configs, TopicFollower statuses, CancellationToken stopping)
+    private async Task WatchAsync(CancellationToken stopping)
     {
-        await Task.WhenAll(configs.CatchUpAsync(stopping), statuses.CatchUpAsync(stopping)).ConfigureAwait(false);
-        StartPosition = State.Position;
+        await statuses.Loaded.WaitAsync(stopping).ConfigureAwait(false);
         Statuses.ReleaseStale();
         while (true)
         {
             var foreign = State.ForeignOffset;
-            var reason = await topics.FindProblemAsync(stopping).ConfigureAwait(false)
+            var reason = await FindUnsafeTopicAsync(stopping).ConfigureAwait(false)
                 ?? (foreign < 0 ? null : await FindJavaWorkersAsync(stopping).ConfigureAwait(false));
             if (reason is not null && reason != blocker)
             {
@@ -154,13 +151,31 @@ internal sealed class TopicWorkerStore(ServiceContext context, string workerId, 
             }
 
             blocker = reason;
-            opened.TrySetResult(configs);
+            opened.TrySetResult();
             Changed.Raise();
             await (reason is null
                 ? Changed.UntilAsync(() => State.ForeignOffset != foreign, stopping)
-                : Task.Delay(CheckInterval, stopping))
+                : Task.Delay(CheckInterval, context.Time, stopping))
                 .ConfigureAwait(false);
         }
+    }
+
+    private async Task<string?> FindUnsafeTopicAsync(CancellationToken cancellation)
+    {
+        if (Configs.Locate() is { PartitionCount: > 1 })
+        {
+            return $"{Configs.Name} has more than one partition; set connect.config-topic to a topic with one partition";
+        }
+
+        foreach (var topic in (string[])[Configs.Name, context.Options.Connect.OffsetTopic, context.Options.Connect.StatusTopic])
+        {
+            if (await context.VerifyTopicAsync(topic, ServiceTopics.Compacted, cancellation).ConfigureAwait(false) is { } missing)
+            {
+                return $"retention can delete records from {topic}; set {missing} on it";
+            }
+        }
+
+        return null;
     }
 
     private async Task<string?> FindJavaWorkersAsync(CancellationToken cancellation)
@@ -169,45 +184,5 @@ internal sealed class TopicWorkerStore(ServiceContext context, string workerId, 
         return (await context.Self.Admin.DescribeGroupsAsync([group], cancellation).ConfigureAwait(false))[0].Members.Count > 0
             ? $"Java workers are still members of the group {group}; stop them to move their connectors here"
             : null;
-    }
-
-    private async Task WriteStatusesAsync(CancellationToken stopping)
-    {
-        producer = new KafkaProducer(new ProducerOptions
-        {
-            BootstrapServers = context.Self.BootstrapServers,
-            Connect = context.Self.Connect,
-            ClientId = WorkerTopics.ClientId,
-            AllowAutoCreateTopics = false,
-            PushMetrics = false,
-            RequestTimeoutMs = WorkerTopics.RequestTimeoutMs,
-            DeliveryTimeoutMs = 2 * WorkerTopics.RequestTimeoutMs,
-            MaxBlockMs = WorkerTopics.RequestTimeoutMs,
-        });
-        while (true)
-        {
-            await Statuses.Changed.UntilAsync(() => Statuses.GetUnwritten().Length > 0, stopping).ConfigureAwait(false);
-            var isWritten = await FlushStatusesAsync(stopping).ConfigureAwait(false);
-            await Task.Delay(isWritten ? StatusIntervalMs : WorkerTopics.RequestTimeoutMs, stopping).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<bool> FlushStatusesAsync(CancellationToken cancellation)
-    {
-        var topic = context.Options.Connect.StatusTopic;
-        try
-        {
-            await Task.WhenAll(Statuses.GetUnwritten().Select(async status =>
-            {
-                await producer!.ProduceAsync(new(topic, status.Key, status.Value), cancellation).ConfigureAwait(false);
-                Statuses.MarkWritten(status.Key, status.Value);
-            })).ConfigureAwait(false);
-            return true;
-        }
-        catch (KafkaException error)
-        {
-            HerderTrace.StatusFailed(logger, topic, error.Message);
-            return false;
-        }
     }
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Connect.State;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.Store;
 
@@ -21,6 +22,9 @@ internal abstract class WorkerStore(StatusBoard statuses)
     public long StartPosition { get; protected set; }
 
     public virtual string? Problem => null;
+
+    /// <summary>Gets the leases of this worker's tasks; null if there can be no other worker.</summary>
+    public TaskLeases? Leases { get; protected init; }
 
     /// <summary>Returns a state with every change that was acknowledged before the call.</summary>
     public abstract Task<ConfigState> ReadAsync(CancellationToken cancellation);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.SchemaRegistry.State;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.SchemaRegistry.Api;
 

@@ -1,4 +1,5 @@
 using ActorBroker.SchemaRegistry.State;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.SchemaRegistry.Decisions;
 

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.SchemaRegistry.State;
 
-/// <summary>A topic during one leader epoch, in which committed records are never truncated. The default means no topic.</summary>
-internal readonly record struct LogTerm(Guid TopicId, int LeaderEpoch);
-
 /// <summary>An immutable snapshot of the registry: the result of replaying the topic up to <see cref="Position"/>.</summary>
-internal sealed record RegistryState
+internal sealed record RegistryState : ITopicState<RegistryState>
 {
     public LogTerm Term { get; init; }
 

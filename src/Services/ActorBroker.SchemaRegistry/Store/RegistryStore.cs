@@ -6,14 +6,12 @@ namespace ActorBroker.SchemaRegistry.Store;
 /// <summary>The parts of a running registry.</summary>
 internal sealed class RegistryStore : IDisposable
 {
-    private readonly SchemasTopic topic;
-
     public RegistryStore(ServiceContext context, CancellationToken stopping)
     {
         var logger = context.Loggers.CreateLogger("ActorBroker.SchemaRegistry");
-        (Context, topic) = (context, new SchemasTopic(context));
-        Reader = new RegistryReader(topic, context.Options.Registry.RequestTimeoutMs, logger, stopping);
-        Writer = new RegistryWriter(context, topic, Reader, Work, logger);
+        Context = context;
+        Reader = new RegistryReader(context, logger, stopping);
+        Writer = new RegistryWriter(context, Reader, Work, logger);
 
         var meter = context.Meters.Create("ActorBroker.SchemaRegistry");
         meter.CreateObservableGauge(
@@ -24,7 +22,7 @@ internal sealed class RegistryStore : IDisposable
         meter.CreateObservableGauge(
             "actorbroker.registry.skipped.records", () => Reader.State.SkippedCount, description: "Invalid records in the schemas topic");
         meter.CreateObservableGauge(
-            "actorbroker.registry.writer", () => topic.Locate()?.Leader == context.NodeId ? 1 : 0,
+            "actorbroker.registry.writer", () => Reader.Topic.Locate()?.Leader == context.NodeId ? 1 : 0,
             description: "1 on the node that writes");
         meter.CreateObservableCounter("actorbroker.registry.writes", () => Writer.Writes, description: "Changes that this node committed");
     }
@@ -40,5 +38,5 @@ internal sealed class RegistryStore : IDisposable
     /// <summary>Gets the gate for parsing and checking, which bounds the CPU and memory that concurrent requests use.</summary>
     public RegistryGate Work { get; } = new(Math.Clamp(Environment.ProcessorCount / 2, 2, 4));
 
-    public void Dispose() => topic.Dispose();
+    public void Dispose() => Reader.Dispose();
 }

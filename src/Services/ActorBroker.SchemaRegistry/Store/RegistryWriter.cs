@@ -1,9 +1,11 @@
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.SchemaRegistry.Decisions;
 using ActorBroker.SchemaRegistry.State;
+using ActorBroker.Services.Runtime.State;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.SchemaRegistry.Store;
@@ -18,14 +20,16 @@ internal sealed record RegistryWrite(
 }
 
 /// <summary>Executes changes on the topic's leader. See docs/decisions/0031-the-registry-appends-conditionally.md.</summary>
-internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic, RegistryReader reader, RegistryGate work, ILogger logger)
+internal sealed class RegistryWriter(ServiceContext context, RegistryReader reader, RegistryGate work, ILogger logger)
 {
     public const string MaxIdsPath = "/v1/metadata/max-ids";
 
-    private const int MaxBackoffMs = 250;
     private const int PeerTimeoutMs = 5000;
     private const string UnknownOutcome = "The change may have been stored; check before you retry.";
 
+    private static readonly Backoff Retries = new(5, 250);
+
+    private readonly StateTopic<RegistryState> topic = reader.Topic;
     private readonly RegistryGate exclusive = new(1);
     private (LogTerm Term, long LogStartOffset) rescued;
     private long writes;
@@ -35,12 +39,11 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
     /// <returns>The response, which is an error only if another node produced it.</returns>
     public async Task<(int Status, byte[] Body)> ExecuteAsync(RegistryWrite write, CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(context.Options.Registry.RequestTimeoutMs);
+        using var deadline = context.Time.Timeout(context.Options.Registry.RequestTimeoutMs, cancellation);
         string? reason = null;
         try
         {
-            for (var backoffMs = 5; ; backoffMs = Math.Min(backoffMs * 2, MaxBackoffMs))
+            for (var failures = 1; ; failures++)
             {
                 var attempt = topic.Locate() is { Leader: >= 0 and var leader } && leader != context.NodeId
                     ? await ForwardAsync(write, leader, deadline.Token).ConfigureAwait(false)
@@ -51,7 +54,7 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
                 }
 
                 reason = attempt.RetryReason;
-                await Task.Delay(backoffMs, deadline.Token).ConfigureAwait(false);
+                await Task.Delay(Retries.Delay(failures), context.Time, deadline.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -130,7 +133,7 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
                 return new(null, decision.Result(state));
             }
 
-            var batch = RegistryBatch.Of(state, decision.Records, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            var batch = RegistryBatch.Of(state, decision.Records, context.Time.GetUtcNow().ToUnixTimeMilliseconds());
             var body = decision.Result(batch.Next);
             return await AppendAsync(batch, write.IsIdempotent, cancellation).ConfigureAwait(false) is { } failed
                 ? new(failed)
@@ -166,21 +169,25 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
                     RegistryCode.NotPermitted,
                     $"The registry is read-only while the cluster link {link} mirrors {topic.Name}. Make the change at the source, "
                     + $"or run 'actorbroker links --promote --link {link} --topic {topic.Name}'.");
-            case var partition when partition.Leader != context.NodeId || SchemasTopic.TermOf(partition) != state.Term:
+            case var found when found.Leader != context.NodeId || new LogTerm(found.TopicId, found.LeaderEpoch) != state.Term:
                 return "its leader changed";
             case { PartitionCount: > 1 }:
                 throw new RegistryRejection(
                     RegistryCode.StoreFailed,
                     $"{topic.Name} has more than one partition. Set registry.topic to a topic with one partition.");
             case { HasRetention: true }:
-                await topic.EnableCompactionAsync(cancellation).ConfigureAwait(false);
+                var changes = new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>>
+                {
+                    [ConfigResource.Topic(topic.Name)] = [new("cleanup.policy", ConfigOperation.Set, "compact")],
+                };
+                (await context.Self.Admin.AlterConfigsAsync(changes, cancellation: cancellation).ConfigureAwait(false))[0].ThrowIfFailed();
                 RegistryTrace.PolicyChanged(logger, topic.Name);
                 return "its cleanup.policy is being changed";
         }
 
         if (rescued != (state.Term, state.LogStartOffset) && RegistryBatch.FindExpired(state) is [_, ..] expired)
         {
-            var batch = RegistryBatch.Of(state, expired, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            var batch = RegistryBatch.Of(state, expired, context.Time.GetUtcNow().ToUnixTimeMilliseconds());
             if (await AppendAsync(batch, isIdempotent: true, cancellation).ConfigureAwait(false) is { } failed)
             {
                 return failed;
@@ -197,10 +204,11 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
     /// <returns>The reason to retry, or null if the batch is committed.</returns>
     private async Task<string?> AppendAsync(RegistryBatch batch, bool isIdempotent, CancellationToken cancellation)
     {
-        var (status, reason) = await topic.AppendAsync(batch).WaitAsync(cancellation).ConfigureAwait(false);
+        var (status, reason) = await topic
+            .AppendLocallyAsync(batch.Term, batch.Offset, batch.Records.Select(RegistryReplay.ToStateRecord), batch.Advance)
+            .WaitAsync(cancellation).ConfigureAwait(false);
         if (status == ConditionalAppendStatus.Committed)
         {
-            reader.Advance(batch);
             Interlocked.Increment(ref writes);
             return null;
         }
@@ -216,8 +224,7 @@ internal sealed class RegistryWriter(ServiceContext context, SchemasTopic topic,
     /// <summary>An empty topic may replace a deleted one, whose ids only other nodes remember.</summary>
     private async Task<RegistryState> AddPeerIdsAsync(RegistryState state, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(Math.Min(PeerTimeoutMs, context.Options.Registry.RequestTimeoutMs / 2));
+        using var timeout = context.Time.Timeout(Math.Min(PeerTimeoutMs, context.Options.Registry.RequestTimeoutMs / 2), cancellation);
         var calls = context.LiveBrokers.Where(node => node != context.NodeId)
             .Select(node =>
                 context.Services.CallAsync(ISchemaRegistry.ServiceName, node, new(context.Self, "GET", MaxIdsPath, []), timeout.Token))

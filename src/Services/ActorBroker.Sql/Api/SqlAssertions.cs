@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Http;
@@ -80,15 +79,15 @@ internal sealed class SqlAssertions(SqlApiSession session)
     /// <param name="check">Returns why the assertion does not hold, or null if it holds.</param>
     private async Task PollAsync(TimeSpan? timeout, Func<Task<string?>> check)
     {
-        var started = Stopwatch.GetTimestamp();
+        var started = session.Server.Context.Time.GetTimestamp();
         while (await check() is { } failure)
         {
-            if (Stopwatch.GetElapsedTime(started) >= (timeout ?? DefaultTimeout))
+            if (session.Server.Context.Time.GetElapsedTime(started) >= (timeout ?? DefaultTimeout))
             {
                 throw new HttpProblem(417, "ASSERTION_FAILED", $"Assertion failed: {failure}.");
             }
 
-            await Task.Delay(PollInterval, session.Cancellation);
+            await Task.Delay(PollInterval, session.Server.Context.Time, session.Cancellation);
         }
     }
 }

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Runtime;
 
@@ -11,7 +12,9 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
     private const int KeepAliveIntervalMs = 10_000;
 
     private readonly SqlQueryResult result = query.Result;
-    private long heartbeatDueMs = Environment.TickCount64 + ProgressIntervalMs;
+    private long heartbeatDueMs = session.Server.Context.Time.NowMs() + ProgressIntervalMs;
+
+    private TimeProvider Time => session.Server.Context.Time;
 
     private bool IsEndless => result.Kind is SqlQueryKind.Push or SqlQueryKind.Print;
 
@@ -92,9 +95,9 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
     {
         do
         {
-            var wait = TimeSpan.FromMilliseconds(Math.Max(0, heartbeatDueMs - Environment.TickCount64));
-            await ((Task)next).WaitAsync(wait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (Environment.TickCount64 >= heartbeatDueMs)
+            var wait = TimeSpan.FromMilliseconds(Math.Max(0, heartbeatDueMs - Time.NowMs()));
+            await ((Task)next).WaitAsync(wait, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Time.NowMs() >= heartbeatDueMs)
             {
                 WriteHeartbeat();
                 await writer.FlushAsync(session.Cancellation);
@@ -110,6 +113,6 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
         var now = result.Progress;
         writer.WriteHeartbeat(
             new { records = now.Records, bytes = now.Bytes, total = now.Total, skipped = now.Skipped, firstError = now.FirstError });
-        heartbeatDueMs = Environment.TickCount64 + (writer.ReportsProgress ? ProgressIntervalMs : KeepAliveIntervalMs);
+        heartbeatDueMs = Time.NowMs() + (writer.ReportsProgress ? ProgressIntervalMs : KeepAliveIntervalMs);
     }
 }

@@ -41,7 +41,7 @@ internal static class SqlServerRoutes
     {
         session.Caller.Demand(AclOperation.Describe, AclResourceType.Cluster);
         var node = session.Server.Context.Node;
-        var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var nowMs = session.Server.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return new
         {
             clusterStatus = node.LiveWorkers.ToDictionary(

@@ -36,7 +36,7 @@ internal static class SqlWebSocketRoute
         {
             await running;
             await socket.CloseOutputAsync(writer.Outcome.Status, writer.Outcome.Reason, http.RequestAborted);
-            await closed.WaitAsync(CloseTimeout, http.RequestAborted);
+            await closed.WaitAsync(CloseTimeout, session.Server.Context.Time, http.RequestAborted);
         }
         catch (Exception error) when (error is WebSocketException or TimeoutException)
         {

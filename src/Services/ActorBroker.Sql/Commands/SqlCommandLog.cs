@@ -1,73 +1,47 @@
-using ActorBroker.Client;
-using ActorBroker.Connect.Store;
-using ActorBroker.Http;
+using ActorBroker.Services.Runtime.State;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Sql.Commands;
 
-/// <summary>This node's replay of the command topic. Only a committed record changes the state. This class is thread-safe.</summary>
-internal sealed class SqlCommandLog(ServiceContext context, ILogger logger)
+/// <summary>This node's replay of the command topic. This class is thread-safe.</summary>
+internal sealed class SqlCommandLog : IDisposable
 {
-    private const int RetryMs = 50;
+    public const string AppendPath = "/internal/append";
 
-    private static readonly TimeSpan DiscoveryInterval = TimeSpan.FromSeconds(1);
+    private readonly ServiceContext context;
+    private readonly ILogger logger;
+    private long reportedOffset = -1;
 
-    private readonly string topic = context.Options.Sql.CommandTopic;
-    private readonly TaskCompletionSource<TopicFollower> opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile SqlLogState state = new();
-    private volatile bool isLoaded;
-
-    public SqlServiceTopics Topics { get; } = new(context);
-
-    public SqlLogState State => state;
-
-    public ChangeSignal Changed { get; } = new();
-
-    /// <summary>Gets a task that completes when the topic exists.</summary>
-    public Task Opened => opened.Task;
-
-    /// <summary>Gets whether the replay has reached the end of the topic at least once.</summary>
-    public bool IsLoaded => isLoaded;
-
-    public string? Problem => Topics.Find(topic) is { Leader: < 0 } ? $"{topic} has no leader" : null;
-
-    /// <exception cref="IOException">The topic was deleted.</exception>
-    public async Task RunAsync(CancellationToken stopping)
+    public SqlCommandLog(ServiceContext context, ILogger logger)
     {
-        while (!TryOpen())
+        (this.context, this.logger) = (context, logger);
+        var options = new StateTopicOptions(context.Options.Sql.CommandTopic, SqlPeers.ClientId)
         {
-            await Task.WhenAny(Opened, Task.Delay(DiscoveryInterval, stopping)).Unwrap();
-        }
-
-        var draft = state;
-        await (await opened.Task).RunAsync(record => draft = Apply(draft, record), Publish, stopping);
-
-        void Publish(long position)
-        {
-            state = draft with { Position = position };
-            Changed.Raise();
-        }
+            Required = new Dictionary<string, string?>
+            {
+                ["cleanup.policy"] = "delete", ["retention.ms"] = "-1", ["retention.bytes"] = "-1",
+            },
+            Replicas = context.Options.Sql.ReplicationFactor,
+            MaxBatchBytes = 8 << 20,
+            SizeHint = "It includes the statement's plan, so split the query.",
+            ReadsCommitted = true,
+            ForwardAsync = (node, batch, cancellation) => SqlPeers.TryCallAsync<string>(context, node, AppendPath, batch, cancellation),
+        };
+        Topic = new(context, options, new(), Edit);
     }
 
-    /// <summary>Waits until the state includes every command that was acknowledged before the call.</summary>
-    public async Task CatchUpAsync(CancellationToken cancellation)
-    {
-        if (TryOpen())
-        {
-            await (await opened.Task).CatchUpAsync(cancellation);
-            isLoaded = true;
-        }
-    }
+    public StateTopic<SqlLogState> Topic { get; }
+
+    public SqlLogState State => Topic.State;
+
+    public string? Problem => Topic.Locate() is { Leader: < 0 } ? $"{Topic.Name} has no leader" : null;
 
     /// <summary>Waits until the state includes the command at an offset.</summary>
     public async Task ReachAsync(long offset, CancellationToken cancellation)
     {
-        while (offset >= 0 && !TryOpen())
-        {
-            await Task.Delay(RetryMs, cancellation);
-        }
-
-        await Changed.UntilAsync(() => state.Position > offset, cancellation);
+        // A read finds a new topic sooner than the background poll does.
+        await (State.Position > offset ? Task.CompletedTask : Topic.ReadAsync(cancellation));
+        await Topic.Changed.UntilAsync(() => State.Position > offset, cancellation);
     }
 
     /// <summary>Appends an entry that was validated against a state. Returns null if another command came first.</summary>
@@ -75,40 +49,38 @@ internal sealed class SqlCommandLog(ServiceContext context, ILogger logger)
     {
         // A record that the replay would skip must fail here.
         var bytes = entry.ToBytes();
-        _ = basis.Apply(SqlLogEntry.Parse(bytes), basis.Position);
-        var batch = SqlServiceTopics.Encode(bytes);
-        await Topics.PrepareCommandTopicAsync(cancellation);
-        TryOpen();
-        var follower = await opened.Task.WaitAsync(cancellation);
-        for (var backoffMs = 0; state.Position == basis.Position; backoffMs = RetryMs)
+        var result = basis.Apply(SqlLogEntry.Parse(bytes), basis.Position).History[^1].Result;
+        if (Topic.Locate() is null)
         {
-            await Task.Delay(backoffMs, cancellation);
-            await Topics.TryAppendAsync(follower.TopicId, basis.Position, batch, cancellation);
-            await CatchUpAsync(cancellation);
+            await Topic.CreateAsync(cancellation);
+        }
+        else if (await Topic.VerifyAsync(cancellation) is { } missing)
+        {
+            throw new HttpProblem(500, "STORE_FAILED", $"{Topic.Name} can lose statements. Set {missing} on it.");
         }
 
-        return state.History.FindLast(written => written.WriteId == entry.WriteId).Result;
+        var record = new StateRecord(null, bytes, context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        return await Topic.TryAppendAsync(basis, [record], cancellation) ? result : null;
     }
 
-    private bool TryOpen()
-    {
-        if (!Opened.IsCompleted && Topics.Find(topic) is { } found)
-        {
-            opened.TrySetResult(new TopicFollower(context, topic, found with { PartitionCount = 1 }) { ClientId = SqlPeers.ClientId });
-        }
+    public void Dispose() => Topic.Dispose();
 
-        return Opened.IsCompleted;
-    }
+    private StateEditor<SqlLogState> Edit(SqlLogState state) =>
+        new(record => state = Apply(state, record), (position, _) => state with { Position = position });
 
-    private SqlLogState Apply(SqlLogState draft, ConsumeResult record)
+    private SqlLogState Apply(SqlLogState draft, StateRecord record)
     {
         try
         {
-            return draft.Apply(SqlLogEntry.Parse(record.Value.GetValueOrDefault().Span), record.Offset);
+            return draft.Apply(SqlLogEntry.Parse(record.Value), record.Offset);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            SqlServiceTrace.CommandSkipped(logger, record.Offset, topic, error.Message);
+            if (record.Offset > reportedOffset)
+            {
+                SqlServiceTrace.CommandSkipped(logger, reportedOffset = record.Offset, Topic.Name, error.Message);
+            }
+
             return draft with { Skipped = draft.Skipped + 1 };
         }
     }

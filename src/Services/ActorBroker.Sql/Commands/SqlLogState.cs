@@ -1,12 +1,15 @@
 using System.Collections.Immutable;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Engine.Catalog;
 
 namespace ActorBroker.Sql.Commands;
 
 /// <summary>The result of replaying the command topic up to a position.</summary>
-internal sealed record SqlLogState
+internal sealed record SqlLogState : ITopicState<SqlLogState>
 {
     private const int MaxHistory = 1000;
+
+    public LogTerm Term { get; init; }
 
     /// <summary>Gets the offset of the next command.</summary>
     public long Position { get; init; }
@@ -25,10 +28,12 @@ internal sealed record SqlLogState
 
     public ImmutableDictionary<string, string> SystemProperties { get; private init; } = [];
 
-    public ImmutableList<(Guid WriteId, string Principal, SqlCommandResult Result)> History { get; private init; } = [];
+    public ImmutableList<(string Principal, SqlCommandResult Result)> History { get; private init; } = [];
 
     /// <summary>Gets the number of records that could not be applied.</summary>
     public int Skipped { get; init; }
+
+    public SqlLogState Restart(LogTerm term) => new() { Term = term };
 
     /// <exception cref="FormatException">The command is damaged, or is of a later release.</exception>
     public SqlLogState Apply(SqlLogEntry entry, long offset)
@@ -41,7 +46,7 @@ internal sealed record SqlLogState
             ? this with { SystemProperties = SqlProperties.Merge(SystemProperties, entry.Properties) }
             : Apply(command, entry);
         var recent = History.Count < MaxHistory ? History : History.RemoveAt(0);
-        return next with { History = recent.Add((entry.WriteId, entry.Principal, result)) };
+        return next with { History = recent.Add((entry.Principal, result)) };
     }
 
     /// <summary>Assigns a new object to its author. Replacing an object does not change its author.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using Microsoft.AspNetCore.Http;
 
@@ -31,8 +32,7 @@ internal static class SqlPeers
     public static async Task<TResponse?> TryCallAsync<TResponse>(
         ServiceContext context, int node, string path, object body, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(TimeoutMs);
+        using var timeout = context.Time.Timeout(TimeoutMs, cancellation);
         try
         {
             var call = new ServiceCall(context.Self, "POST", path, JsonSerializer.SerializeToUtf8Bytes(body, JsonSerializerOptions.Web));

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Scans;
@@ -21,7 +22,8 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
     private const int FirstPageRows = 16;
     private const int MaxPageRows = 250;
     private const int PageBytes = 1 << 20;
-    private const int RetryMs = 50;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ConditionalWeakTable<SqlQueryPlan, SqlTopology> topologies = [];
 
@@ -81,7 +83,7 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
     /// <summary>Retries while the query starts, restores its state or moves.</summary>
     private async Task<TablePage> ReadPageAsync(TablePageRequest request, CancellationToken cancellation)
     {
-        var deadlineMs = Environment.TickCount64 + environment.Options.RequestTimeoutMs;
+        var deadlineMs = environment.Time.NowMs() + environment.Options.RequestTimeoutMs;
         for (var attempt = 0; ; attempt++)
         {
             var page = host.Find(request.QueryId) is null && await FindNodesAsync(request.QueryId, cancellation) is [_, ..] nodes
@@ -92,21 +94,20 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
                 return page;
             }
 
-            if (Environment.TickCount64 >= deadlineMs || !environment.Log.State.Catalog.Queries.ContainsKey(request.QueryId))
+            if (environment.Time.NowMs() >= deadlineMs || !environment.Log.State.Catalog.Queries.ContainsKey(request.QueryId))
             {
                 throw new HttpProblem(
                     503, "TABLE_UNAVAILABLE", $"The table is unavailable. {page.Problem} See EXPLAIN {request.QueryId}.");
             }
 
-            await Task.Delay(RetryMs, cancellation);
+            await Task.Delay(RetryInterval, environment.Time, cancellation);
         }
     }
 
     /// <summary>Returns no nodes while the group's coordinator is unavailable, so that the request's own timeout applies.</summary>
     private async ValueTask<IReadOnlyList<int>> FindNodesAsync(string queryId, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(SqlPeers.TimeoutMs);
+        using var timeout = environment.Time.Timeout(SqlPeers.TimeoutMs, cancellation);
         try
         {
             return await host.FindNodesAsync(queryId, timeout.Token);
@@ -120,9 +121,15 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
     private async Task<TablePage> ServeAsync(TablePageRequest request, CancellationToken cancellation)
     {
         var id = request.QueryId;
-        if (host.Find(id) is not { } application)
+        if (host.Find(id) is not { Application: { } application } instance)
         {
             return new([], null, "Its query is not running.");
+        }
+
+        // An isolated or paused node does not know that its partitions have moved.
+        if (environment.Context.Options.Cluster.IsClustered && !await instance.ConfirmOwnershipAsync(application).WaitAsync(cancellation))
+        {
+            return new([], null, $"Node {environment.Context.NodeId} cannot confirm that its copy is current.");
         }
 
         application.RemoteQuery ??= async (peer, store, query, token) =>

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Streams;
 using Microsoft.Extensions.Logging;
@@ -49,7 +50,7 @@ internal sealed class SqlProcessingLogWriter(ServiceContext context, ILogger log
         {
             ["level"] = "ERROR",
             ["logger"] = $"processing.{queryId}",
-            ["time"] = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            ["time"] = context.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             ["message"] = new JsonObject { ["type"] = type, [field] = error },
         };
         if (!entries.Writer.TryWrite(JsonSerializer.SerializeToUtf8Bytes(entry)))
@@ -70,7 +71,7 @@ internal sealed class SqlProcessingLogWriter(ServiceContext context, ILogger log
             {
                 var batch = await entries.Reader.ReadAllAsync(stopping).Take(entries.Reader.Count).ToListAsync(stopping);
                 await SendAsync(producer, batch, stopping);
-                await Task.Delay(TimeSpan.FromSeconds((double)batch.Count / context.Options.Sql.ProcessingLogRate), stopping);
+                await Task.Delay(TimeSpan.FromSeconds(batch.Count) / context.Options.Sql.ProcessingLogRate, context.Time, stopping);
             }
         }
         finally
@@ -89,14 +90,14 @@ internal sealed class SqlProcessingLogWriter(ServiceContext context, ILogger log
             {
                 ["cleanup.policy"] = "delete", ["retention.bytes"] = $"{128 << 20}", ["segment.bytes"] = $"{32 << 20}",
             };
-            await new SqlServiceTopics(context).CreateAsync(topic, configs, stopping);
+            await context.CreateTopicAsync(topic, 1, context.Options.Sql.ReplicationFactor, configs, stopping);
             await Task.WhenAll(batch.Select(entry => producer.ProduceAsync(new(topic, null, entry), stopping))).WaitAsync(stopping);
         }
         catch (KafkaException error)
         {
             Interlocked.Add(ref dropped, batch.Count);
             SqlServiceTrace.OperationFailed(logger, $"write to {topic}", error.Message);
-            await Task.Delay(SqlPeers.TimeoutMs, stopping);
+            await Task.Delay(TimeSpan.FromMilliseconds(SqlPeers.TimeoutMs), context.Time, stopping);
         }
     }
 }

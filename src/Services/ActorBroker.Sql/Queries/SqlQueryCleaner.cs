@@ -1,6 +1,8 @@
 using System.Net;
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Protocol;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 
 namespace ActorBroker.Sql.Queries;
@@ -11,7 +13,7 @@ namespace ActorBroker.Sql.Queries;
 /// </summary>
 internal sealed class SqlQueryCleaner(SqlQueryEnvironment environment)
 {
-    private const int CheckMs = 500;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A worker that lags behind the command topic can recreate what was deleted, so the sweep repeats.</summary>
     private const int SweepMs = 60_000;
@@ -19,12 +21,12 @@ internal sealed class SqlQueryCleaner(SqlQueryEnvironment environment)
     public async Task RunAsync(CancellationToken stopping)
     {
         var (log, context) = (environment.Log, environment.Context);
-        await log.Opened.WaitAsync(stopping);
-        for (var swept = (Workers: "", Position: 0L, Period: -1L); ; await Task.Delay(CheckMs, stopping))
+        await log.Topic.WhenLoadedAsync(stopping);
+        for (var swept = (Workers: "", Position: 0L, Period: -1L); ; await Task.Delay(CheckInterval, context.Time, stopping))
         {
             var state = log.State;
-            var current = (string.Join(',', context.Node.LiveWorkers), state.Position, Environment.TickCount64 / SweepMs);
-            if (current == swept || !log.IsLoaded || log.Topics.Find(environment.Options.CommandTopic)?.Leader != context.NodeId)
+            var current = (string.Join(',', context.Node.LiveWorkers), state.Position, context.Time.NowMs() / SweepMs);
+            if (current == swept || log.Topic.Locate()?.Leader != context.NodeId)
             {
                 continue;
             }
@@ -62,7 +64,7 @@ internal sealed class SqlQueryCleaner(SqlQueryEnvironment environment)
             {
                 isDone = false;
             }
-            else if (topics.Where(topic => environment.Log.Topics.Find(topic) is not null).ToList() is [_, ..] remaining)
+            else if (topics.Where(topic => environment.Context.FindTopic(topic) is not null).ToList() is [_, ..] remaining)
             {
                 foreach (var result in await admin.DeleteTopicsAsync(remaining, stopping))
                 {

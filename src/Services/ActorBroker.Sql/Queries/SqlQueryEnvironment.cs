@@ -25,6 +25,8 @@ internal sealed class SqlQueryEnvironment : IDisposable
 
     public SqlOptions Options => Context.Options.Sql;
 
+    public TimeProvider Time => Context.Time;
+
     public SqlLimits Limits { get; }
 
     public ILogger Logger { get; }
@@ -43,7 +45,11 @@ internal sealed class SqlQueryEnvironment : IDisposable
     public IConverterRegistry? RegistryOf(Caller caller) =>
         Context.Options.Registry.Enabled ? new NodeConverterRegistry(Context, caller) : null;
 
-    public void Dispose() => Groups.Dispose();
+    public void Dispose()
+    {
+        Groups.Dispose();
+        Log.Dispose();
+    }
 
     public static SqlLimits LimitsOf(SqlOptions options, SqlLimits defaults) => defaults with
     {

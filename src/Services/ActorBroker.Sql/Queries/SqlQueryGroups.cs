@@ -4,7 +4,9 @@ using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
+using ActorBroker.Streams;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Sql.Queries;
@@ -37,7 +39,7 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
     {
         // Deleting a topic also deletes its committed offsets, so the query then looks as if it had never started.
         var starts = entry.StartOffsets.Where(start =>
-            context.Node.Gateway!.FindStatePartition(start.Key) is not { } topic || entry.StartTopicIds.Contains(topic.TopicId)).ToList();
+            context.FindTopic(start.Key) is not { } topic || entry.StartTopicIds.Contains(topic.TopicId)).ToList();
         if (starts.Count == 0 || (await ReadCommittedAsync(group, cancellation)).Count > 0)
         {
             return;
@@ -58,6 +60,29 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
 
     public async Task<List<DnsEndPoint>> ListEndpointsAsync(string group, CancellationToken cancellation) =>
         [.. (await ListMembersAsync(group, cancellation)).Select(static member => member.Endpoint)];
+
+    /// <summary>Returns the active tasks of an instance. It fails on a coordinator that may have been replaced.</summary>
+    public async Task<HashSet<StreamTaskId>> ConfirmTasksAsync(string group, DnsEndPoint endpoint, CancellationToken cancellation)
+    {
+        // A coordinator confirms its leadership for an offset fetch, but not for a description.
+        var described = await cluster.RetryAsync(
+            async token =>
+            {
+                var coordinator = await cluster.FindCoordinatorAsync(group, CoordinatorKind.Group, token);
+                var connection = await cluster.ConnectAsync(coordinator, ConnectionPurpose.Coordinator, token);
+                await GroupOffsets.FetchAsync(connection, group, [], false, token);
+                var request = new StreamsGroupDescribeRequest { GroupIds = [group] };
+                var found = (await connection.SendAsync<StreamsGroupDescribeResponse>(request, token)).Groups[0];
+                Tolerate(found.ErrorCode);
+                return found;
+            },
+            cancellation);
+        return [.. from member in described.Members
+                   where member.UserEndpoint?.Host == endpoint.Host
+                   from tasks in member.Assignment.ActiveTasks
+                   from task in StreamGroupSession.ToTasks(tasks.SubtopologyId, tasks.Partitions)
+                   select task];
+    }
 
     /// <summary>
     /// Removes members whose instance is gone, and aborts their transactions, so that their tasks move without waiting
@@ -97,7 +122,7 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
         IEnumerable<string> topics, OffsetSpec spec, CancellationToken cancellation)
     {
         var partitions = from topic in topics
-                         from index in Enumerable.Range(0, context.Node.Gateway!.FindStatePartition(topic)?.PartitionCount ?? 0)
+                         from index in Enumerable.Range(0, context.FindTopic(topic)?.PartitionCount ?? 0)
                          select (new TopicPartition(topic, index), spec);
         return await cluster.RetryAsync(
             async token =>

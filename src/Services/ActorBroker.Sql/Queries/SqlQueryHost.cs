@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Streams;
@@ -20,8 +21,9 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
     private const string UnitPrefix = "query/";
 
     private const string HostPrefix = "node-";
-    private const int RefreshMs = 1000;
-    private const int SettlePollMs = 10;
+
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SettlePoll = TimeSpan.FromMilliseconds(10);
 
     private readonly HashSet<(string Query, string Unit)> units = [];
     private readonly ConcurrentDictionary<string, SqlQueryInstance> instances = [];
@@ -34,7 +36,7 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
         && int.TryParse(endpoint.Host.AsSpan(HostPrefix.Length), CultureInfo.InvariantCulture, out var node) ? node : -1;
 
     /// <summary>Returns this node's instance of a query, if it has one.</summary>
-    public StreamsApplication? Find(string queryId) => instances.GetValueOrDefault(queryId)?.Application;
+    public SqlQueryInstance? Find(string queryId) => instances.GetValueOrDefault(queryId) is { Application: not null } found ? found : null;
 
     /// <summary>Returns the nodes that ran a query within the last second.</summary>
     public async ValueTask<IReadOnlyList<int>> FindNodesAsync(string queryId, CancellationToken cancellation)
@@ -51,11 +53,11 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
     /// <summary>Waits until this node has applied a command and stopped the plans that it ends. Returns false after a timeout.</summary>
     public async Task<bool> SettleAsync(long offset)
     {
-        using var timeout = new CancellationTokenSource(SqlQueryInstance.ShutdownTimeout);
+        using var timeout = new CancellationTokenSource(SqlQueryInstance.ShutdownTimeout, environment.Time);
         await environment.Log.ReachAsync(offset, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!timeout.IsCancellationRequested && Instances.Any(static instance => instance.IsOutdated))
         {
-            await Task.Delay(SettlePollMs, CancellationToken.None);
+            await Task.Delay(SettlePoll, environment.Time, CancellationToken.None);
         }
 
         return !timeout.IsCancellationRequested;
@@ -63,23 +65,20 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        // A partial replay could start a query that has since been terminated.
         var log = environment.Log;
-        await log.Opened.WaitAsync(stopping);
-        await log.CatchUpAsync(stopping);
-        await using var local = new LocalWorkGroup(new(SqlPeers.ServiceName, RunInstanceAsync, ReportFailure));
-        await using var placed = environment.Context.Node.JoinWorkers(
-            new(SqlPeers.ServiceName, (unit, moved) => HoldAsync(local, unit, moved), ReportFailure));
+        await log.Topic.WhenLoadedAsync(stopping);
+        await using var local = new LocalWorkGroup(KindOf(RunInstanceAsync));
+        await using var placed = environment.Context.Node.JoinWorkers(KindOf((unit, moved) => HoldAsync(local, unit, moved)));
         for (List<string>? listed = null; ;)
         {
-            var changed = log.Changed.Next;
+            var changed = log.Topic.Changed.Next;
             var wanted = ListUnits(log.State);
             if (listed?.SequenceEqual(wanted) != true)
             {
                 placed.Set(listed = wanted);
             }
 
-            await Task.WhenAny(changed, Task.Delay(RefreshMs, stopping)).Unwrap();
+            await Task.WhenAny(changed, Task.Delay(RefreshInterval, environment.Time, stopping)).Unwrap();
             locations.Clear();
         }
     }
@@ -87,7 +86,7 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
     private List<string> ListUnits(SqlLogState state) =>
     [
         .. from query in state.Catalog.Queries.Values
-           let partitions = query.Plan.Sources.Max(source => environment.Log.Topics.Find(source.Topic)?.PartitionCount) ?? 1
+           let partitions = query.Plan.Sources.Max(source => environment.Context.FindTopic(source.Topic)?.PartitionCount) ?? 1
            let standbys = state.Deployments[query.Id].Properties.GetValueOrDefault(SqlProperties.Standbys)
            let copies = int.TryParse(standbys, CultureInfo.InvariantCulture, out var count) ? count + 1 : 1
            from slot in Enumerable.Range(0, Math.Min(partitions * copies, environment.Options.MaxWorkersPerQuery))
@@ -103,7 +102,7 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
             local.Start(id);
         }
 
-        await Task.Delay(Timeout.Infinite, moved).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Timeout.InfiniteTimeSpan, environment.Time, moved).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task stopped;
         lock (units)
         {
@@ -138,6 +137,9 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
             budget.Check(Instances.Sum(static instance => instance.StateBytes), "The state of all queries on this worker");
         }
     }
+
+    private WorkKind KindOf(Func<string, CancellationToken, Task> run) =>
+        SupervisedWork.Create(SqlPeers.ServiceName, run, ReportFailure, environment.Time);
 
     private void ReportFailure(string unit, Exception error) =>
         SqlServiceTrace.OperationFailed(environment.Logger, $"run query {unit}", error.Message);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Topologies;
@@ -18,6 +19,9 @@ internal sealed class SqlQueryInstance(
     public static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
     private const int MaxErrors = 10;
+
+    /// <summary>Shorter than the time after which an unresponsive node is removed and its partitions move.</summary>
+    private const int OwnershipValidMs = 500;
     private const int MaxUncommittedBytes = 16 << 20;
 
     private readonly string group = environment.ApplicationIdOf(id);
@@ -27,6 +31,7 @@ internal sealed class SqlQueryInstance(
     private long failedRecords;
     private long stateBytes;
     private long restarts;
+    private volatile OwnershipCheck? ownership;
 
     /// <summary>The time from which a restarted instance counts as healthy; 0 if it has not failed.</summary>
     private long healthyFromMs;
@@ -42,30 +47,46 @@ internal sealed class SqlQueryInstance(
     public long Restarts => Interlocked.Read(ref restarts);
 
     /// <summary>Gets whether the instance still runs a plan that was replaced or terminated.</summary>
-    public bool IsOutdated => deployed is { } entry && !ReferenceEquals(entry, environment.Log.State.Deployments.GetValueOrDefault(id));
+    public bool IsOutdated => deployed is { } entry && entry.WriteId != environment.Log.State.Deployments.GetValueOrDefault(id)?.WriteId;
 
-    public string State => Environment.TickCount64 < Interlocked.Read(ref healthyFromMs) ? SqlQueryStatus.Failed
+    public string State => environment.Time.NowMs() < Interlocked.Read(ref healthyFromMs) ? SqlQueryStatus.Failed
         : IsPaused() ? SqlQueryStatus.Paused
         : SqlQueryStatus.Running;
 
     public SqlQueryStatus Status =>
         new() { Id = id, IsPersistent = true, State = State, FailedRecords = FailedRecords, StateBytes = StateBytes, Errors = errors };
 
+    /// <summary>Returns whether the group's coordinator has just confirmed that no other node runs this instance's tasks.</summary>
+    public Task<bool> ConfirmOwnershipAsync(StreamsApplication running)
+    {
+        var nowMs = environment.Time.NowMs();
+        if (ownership is not { } check || nowMs - check.StartedMs >= OwnershipValidMs
+            || check.Result is { IsCompleted: true, Result: false })
+        {
+            ownership = check = new(nowMs, CheckOwnershipAsync(running));
+        }
+
+        return check.Result;
+    }
+
     public async Task RunAsync(CancellationToken stopping)
     {
         var log = environment.Log;
+        var supervisor = new Supervisor(
+            new(environment.Options.RestartBackoffMs, environment.Options.RestartBackoffMaxMs), environment.Time);
         while (!stopping.IsCancellationRequested && log.State is var state && state.Deployments.TryGetValue(id, out var entry))
         {
             (deployed, errors, healthyFromMs) = (entry, [], 0);
             using var replaced = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            var attempts = SuperviseAsync(state.Catalog.Queries[id].Plan, entry, replaced.Token);
-            await log.Changed.UntilAsync(() => IsOutdated, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var plan = state.Catalog.Queries[id].Plan;
+            var attempts = supervisor.RunAsync(token => RunOnceAsync(plan, entry, token), OnFailure, replaced.Token);
+            await log.Topic.Changed.UntilAsync(() => IsOutdated, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await replaced.CancelAsync();
             await attempts.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private static SqlQueryError Describe(Exception failure)
+    private SqlQueryError Describe(Exception failure)
     {
         var cause = failure;
         while (cause is not (null or SqlException) && !(cause is KafkaException known && HttpProblem.StatusOf(known.Error) is 403 or 404))
@@ -74,34 +95,35 @@ internal sealed class SqlQueryInstance(
         }
 
         var message = cause?.Message ?? (failure as StreamProcessingException)?.Error.ToString() ?? failure.Message;
-        return new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), SqlProcessingLogWriter.Shorten(message), cause is not null);
+        return new(environment.Time.GetUtcNow().ToUnixTimeMilliseconds(), SqlProcessingLogWriter.Shorten(message), cause is not null);
+    }
+
+    private async Task<bool> CheckOwnershipAsync(StreamsApplication running)
+    {
+        using var timeout = environment.Time.Timeout(SqlPeers.TimeoutMs, CancellationToken.None);
+        try
+        {
+            var assigned = await environment.Groups.ConfirmTasksAsync(group, endpoint, timeout.Token);
+            return running.Tasks.All(task => task.Phase != StreamTaskPhase.Running || assigned.Contains(task.Id));
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException or ObjectDisposedException)
+        {
+            return false;
+        }
     }
 
     private bool IsPaused() => environment.Log.State.Catalog.Queries.GetValueOrDefault(id) is not { IsPaused: false };
 
-    private async Task SuperviseAsync(SqlQueryPlan plan, SqlLogEntry entry, CancellationToken stopping)
+    private void OnFailure(WorkFailure failure)
     {
-        var (minMs, maxMs) = (environment.Options.RestartBackoffMs, environment.Options.RestartBackoffMaxMs);
-        for (var backoffMs = 0L; !stopping.IsCancellationRequested;)
-        {
-            var startedMs = Environment.TickCount64;
-            try
-            {
-                await RunOnceAsync(plan, entry, stopping);
-            }
-            catch (Exception failure) when (!stopping.IsCancellationRequested)
-            {
-                var (error, uptimeMs) = (Describe(failure), Environment.TickCount64 - startedMs);
-                backoffMs = Math.Min(maxMs, uptimeMs > maxMs ? minMs : Math.Max(backoffMs * 2, minMs));
-                errors = [.. errors.Where(earlier => earlier.Message != error.Message).TakeLast(MaxErrors - 1), error];
+        var (error, backoffMs) = (Describe(failure.Error), (long)failure.RestartDelay!.Value.TotalMilliseconds);
+        errors = [.. errors.Where(earlier => earlier.Message != error.Message).TakeLast(MaxErrors - 1), error];
 
-                // A query that fails in a loop must not look healthy between its failures.
-                Interlocked.Exchange(ref healthyFromMs, Environment.TickCount64 + backoffMs + Math.Clamp(2 * uptimeMs, 2000, 10_000));
-                Interlocked.Increment(ref restarts);
-                SqlServiceTrace.QueryFailed(environment.Logger, id, backoffMs, error.Message);
-                await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), stopping);
-            }
-        }
+        // A query that fails in a loop must not look healthy between its failures.
+        var probationMs = Math.Clamp(2 * (long)failure.Uptime.TotalMilliseconds, 2000, 10_000);
+        Interlocked.Exchange(ref healthyFromMs, environment.Time.NowMs() + backoffMs + probationMs);
+        Interlocked.Increment(ref restarts);
+        SqlServiceTrace.QueryFailed(environment.Logger, id, backoffMs, error.Message);
     }
 
     private async Task RunOnceAsync(SqlQueryPlan plan, SqlLogEntry entry, CancellationToken stopping)
@@ -171,4 +193,6 @@ internal sealed class SqlQueryInstance(
         Interlocked.Increment(ref failedRecords);
         environment.ProcessingLog.Write(id, kind, error, record);
     }
+
+    private sealed record OwnershipCheck(long StartedMs, Task<bool> Result);
 }

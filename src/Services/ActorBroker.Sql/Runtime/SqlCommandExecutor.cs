@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Protocol;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
@@ -16,6 +17,8 @@ namespace ActorBroker.Sql.Runtime;
 internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQueryHost host, Caller caller)
 {
     private SqlCommandLog Log => environment.Log;
+
+    private ServiceContext Context => environment.Context;
 
     public async Task<SqlCommand> PlanAsync(
         SqlLogState state, SqlStatement statement, string text, IReadOnlyDictionary<string, string> properties,
@@ -37,7 +40,7 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
     public async Task<SqlCommandResult> ExecuteAsync(
         SqlStatement statement, string text, IReadOnlyDictionary<string, string> properties, CancellationToken cancellation)
     {
-        await Log.CatchUpAsync(cancellation);
+        await Log.Topic.ReadAsync(cancellation);
         while (true)
         {
             var state = Log.State;
@@ -166,7 +169,7 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
 
         // Query ids repeat after the command topic is deleted.
         if (!state.Terminated.ContainsKey(query.Id) && !state.Deployments.ContainsKey(query.Id)
-            && internalTopics.FindAll(topic => Log.Topics.Find(topic) is not null) is [_, ..] leftovers)
+            && internalTopics.FindAll(topic => Context.FindTopic(topic) is not null) is [_, ..] leftovers)
         {
             throw new SqlException(
                 $"Another query with the id {query.Id} has state in {string.Join(", ", leftovers)}. "
@@ -185,7 +188,7 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
             Properties = properties,
             InternalTopics = [.. internalTopics.Union(replaced?.InternalTopics ?? [])],
             StartOffsets = starts,
-            StartTopicIds = replaced?.StartTopicIds ?? [.. starts.Keys.Select(topic => Log.Topics.Find(topic)?.TopicId).OfType<Guid>()],
+            StartTopicIds = replaced?.StartTopicIds ?? [.. starts.Keys.Select(topic => Context.FindTopic(topic)?.TopicId).OfType<Guid>()],
         };
 
         static bool IsTopicName(string name) =>
@@ -213,7 +216,7 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
             var created = (await caller.Admin.CreateTopicsAsync([request], cancellation: cancellation))[0];
             var error = created.Error == ErrorCode.TopicAlreadyExists ? ErrorCode.None : created.Error;
             KafkaException.ThrowIf(error, $"failed to create topic {topic.Name}: {created.Message}");
-            await Log.Topics.WaitUntilKnownAsync(topic.Name, cancellation);
+            await Context.WaitForTopicAsync(topic.Name, cancellation);
         }
 
         foreach (var part in command.SchemasToRegister)

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Queries;
@@ -72,8 +73,7 @@ internal sealed class SqlQueryMonitor(SqlQueryEnvironment environment, SqlQueryH
 
     private async Task<long?> TryReadLagAsync(SqlPersistentQuery query, SqlLogEntry entry, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(SqlPeers.TimeoutMs);
+        using var timeout = environment.Time.Timeout(SqlPeers.TimeoutMs, cancellation);
         try
         {
             var topics = query.Plan.Sources.Select(static source => source.Topic)

@@ -3,7 +3,9 @@ using ActorBroker.Client;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connect.Serdes;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Scans;
@@ -64,7 +66,7 @@ internal sealed class SqlServer : IDisposable
     /// <summary>Returns the routes that other nodes call.</summary>
     public static ServiceRoute[] PeerRoutes(Func<SqlServer> server) =>
     [
-        SqlPeers.JsonRoute(SqlServiceTopics.AppendPath, (SqlAppendRequest append) => server().Log.Topics.AppendLocallyAsync(append)),
+        SqlPeers.JsonRoute(SqlCommandLog.AppendPath, (ConditionalBatch batch) => server().Log.Topic.ServeAppendAsync(batch)),
         SqlPeers.JsonRoute(SqlQueryHost.SettlePath, (long offset) => server().host.SettleAsync(offset)),
         SqlPeers.JsonRoute(SqlQueryMonitor.StatusPath, (int _) => Task.FromResult(server().monitor.ListLocal())),
         SqlPeers.JsonRoute(SqlTransientQueries.ClosePath, (string id) => Task.FromResult(server().transients.Close(id))),
@@ -76,8 +78,8 @@ internal sealed class SqlServer : IDisposable
     /// <summary>Starts the background jobs, each of which runs until the token is cancelled or it fails.</summary>
     public Task[] StartJobs(CancellationToken stopping) =>
     [
-        Log.RunAsync(stopping), host.RunAsync(stopping), new SqlQueryCleaner(environment).RunAsync(stopping),
-        environment.ProcessingLog.RunAsync(stopping),
+        Log.Topic.RunAsync(stopping), Log.Topic.FailWhenDeletedAsync(stopping), host.RunAsync(stopping),
+        new SqlQueryCleaner(environment).RunAsync(stopping), environment.ProcessingLog.RunAsync(stopping),
     ];
 
     public IConverterRegistry? RegistryOf(Caller caller) => environment.RegistryOf(caller);
@@ -86,13 +88,14 @@ internal sealed class SqlServer : IDisposable
         SqlProperties.Merge(defaults.SetItems(Log.State.SystemProperties), overrides);
 
     /// <summary>Waits for the first replay of the command topic.</summary>
-    public Task LoadAsync(CancellationToken cancellation) => Log.IsLoaded ? Task.CompletedTask : CatchUpAsync(null, cancellation);
+    public Task LoadAsync(CancellationToken cancellation) =>
+        Log.State.Term != default || Log.Topic.Locate() is null ? Task.CompletedTask : CatchUpAsync(null, cancellation);
 
     /// <summary>Waits until the catalogue includes a command, or all commands.</summary>
     public Task CatchUpAsync(long? sequenceNumber, CancellationToken cancellation) => WithDeadlineAsync(
         async deadline =>
         {
-            await (sequenceNumber is { } offset ? Log.ReachAsync(offset, deadline) : Log.CatchUpAsync(deadline));
+            await (sequenceNumber is { } offset ? Log.ReachAsync(offset, deadline) : Log.Topic.ReadAsync(deadline));
             return true;
         },
         null,
@@ -243,8 +246,8 @@ internal sealed class SqlServer : IDisposable
 
     private async Task<T> WithDeadlineAsync<T>(Func<CancellationToken, Task<T>> run, string? hint, CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Stopping);
-        deadline.CancelAfter(Options.RequestTimeoutMs);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Stopping);
+        using var deadline = Context.Time.Timeout(Options.RequestTimeoutMs, ended.Token);
         try
         {
             return await run(deadline.Token);

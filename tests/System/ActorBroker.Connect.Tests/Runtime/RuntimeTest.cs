@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Connect.Plugins;
 using ActorBroker.Connect.Runtime;
+using ActorBroker.Connect.Store;
 using ActorBroker.Model.Options;
 using ActorBroker.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -62,7 +63,7 @@ public abstract class RuntimeTest(RuntimeNode node) : IClassFixture<RuntimeNode>
         },
     };
 
-    private protected TaskRuntime Runtime => field ??= new(Worker, AccessOf("admin"), Catalog, Meter, OffsetFile);
+    private protected TaskRuntime Runtime => field ??= new(Worker, AccessOf("admin"), Catalog, TimeProvider.System, Meter, OffsetFile);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -84,11 +85,14 @@ public abstract class RuntimeTest(RuntimeNode node) : IClassFixture<RuntimeNode>
         return new ConnectorSetup(context, AccessOf("bob")) { Redact = static text => text.Replace("hunter2", "[hidden]") };
     }
 
-    private protected ScriptedTask Start(string settings, TaskScript? script = null, Func<TaskSetup, TaskSetup>? change = null)
+    private protected ScriptedTask Start(
+        string settings, TaskScript? script = null, Func<TaskSetup, TaskSetup>? change = null, TaskLeases.TaskLease? lease = null)
     {
         script ??= new TaskScript();
         var setup = new TaskSetup(Setup(settings, script), 0, 1, new Dictionary<string, string>());
-        tasks.Add(new ScriptedTask(Runtime.CreateTask(change?.Invoke(setup) ?? setup), script));
+        var handle = Runtime.CreateTask(change?.Invoke(setup) ?? setup);
+        handle.Lease = lease;
+        tasks.Add(new ScriptedTask(handle, script));
         return tasks[^1];
     }
 

@@ -5,6 +5,7 @@ using ActorBroker.Model.Services;
 using ActorBroker.Records;
 using ActorBroker.SchemaRegistry.Decisions;
 using ActorBroker.SchemaRegistry.State;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Testing;
 using static ActorBroker.SchemaRegistry.Tests.Service.RegistryScript;
 
@@ -167,8 +168,12 @@ public sealed class SchemasTopicTests(RegistryClusters clusters)
         return new(new(parts[0]), parts.ElementAtOrDefault(1), offset);
     }
 
-    private static RegistryState Replay(string[] lines, int shift = 0) => new RegistryReplay(new(), default).Accept(
-        new([.. lines.Select((line, index) => Parse(line, index + shift))], lines.Length + shift, 0, lines.Length + shift, false))!;
+    private static RegistryState Replay(string[] lines, int shift = 0)
+    {
+        var records = lines.Select((line, index) => RegistryReplay.ToStateRecord(Parse(line, index + shift))).ToList();
+        var end = lines.Length + shift;
+        return new StateRead<RegistryState>(new(), default, RegistryReplay.Edit).Accept(new(records, end, 0, end, false))!;
+    }
 
     private static async Task<string[]> ReadAsync(TestKafka kafka) =>
         [.. (await kafka.RecordsAsync(Topic)).Select(static one => one.Value is null ? one.KeyText! : $"{one.KeyText}\t{one.ValueText}")];

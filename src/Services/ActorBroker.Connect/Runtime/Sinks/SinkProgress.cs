@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorBroker.Client;
 using ActorBroker.Model;
 
@@ -83,10 +82,10 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
     /// <summary>Flushes the task, and commits the offsets that it allows.</summary>
     public async Task FlushAsync(SinkConnector sink)
     {
-        var started = Stopwatch.GetTimestamp();
+        var started = run.Time.GetTimestamp();
         var offsets = partitions.Where(static entry => entry.Value.Next is not null)
             .ToDictionary(static entry => entry.Key, static entry => entry.Value.Next!.Value);
-        await sink.FlushAsync(offsets, run.Aborting);
+        await run.WriteAsync(() => sink.FlushAsync(offsets, run.Aborting));
         await deadLetters.FlushAsync();
         var changes = new Dictionary<TopicPartition, OffsetAndMetadata>();
         foreach (var (partition, allowed) in offsets)
@@ -117,6 +116,8 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
         Find(partition).SeekTo = offset;
     }
 
+    public override ValueTask ConfirmLeaseAsync(CancellationToken cancellationToken) => new(run.ConfirmLeaseAsync(cancellationToken));
+
     public override void RequestCommit() => IsCommitRequested = true;
 
     public override async ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken)
@@ -146,7 +147,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
     public override async ValueTask CommitAsync(SinkPartition partition, SinkCheckpoint checkpoint, CancellationToken cancellationToken)
     {
         run.Aborting.ThrowIfCancellationRequested();
-        var (progress, started) = (Find(partition), Stopwatch.GetTimestamp());
+        var (progress, started) = (Find(partition), run.Time.GetTimestamp());
         await deadLetters.FlushAsync();
         Dictionary<TopicPartition, OffsetAndMetadata> change = [];
         change[ToKafka(partition)] = new OffsetAndMetadata(checkpoint.Offset, Metadata: checkpoint.Metadata);

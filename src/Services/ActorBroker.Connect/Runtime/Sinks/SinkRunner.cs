@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using ActorBroker.Client;
@@ -51,7 +50,7 @@ internal sealed class SinkRunner : IRebalanceListener
         commitAtMs = NowMs + run.Runtime.Options.OffsetFlushIntervalMs;
     }
 
-    private static long NowMs => Environment.TickCount64;
+    private long NowMs => run.Time.NowMs();
 
     public async Task RunAsync()
     {
@@ -92,7 +91,7 @@ internal sealed class SinkRunner : IRebalanceListener
         {
             SinkPartition[] added = [.. partitions.Select(SinkProgress.FromKafka)];
             progress.Add(added);
-            await sink.OpenAsync(added, run.Aborting);
+            await run.WriteAsync(() => sink.OpenAsync(added, run.Aborting));
             progress.ApplySeeks(Discard);
         }
     });
@@ -221,10 +220,10 @@ internal sealed class SinkRunner : IRebalanceListener
 
     private async Task<bool> TryWriteAsync()
     {
-        var started = Stopwatch.GetTimestamp();
+        var started = run.Time.GetTimestamp();
         try
         {
-            await sink.WriteAsync(batch, run.Aborting);
+            await run.WriteAsync(() => sink.WriteAsync(batch, run.Aborting));
         }
         catch (RetriableConnectException error)
         {

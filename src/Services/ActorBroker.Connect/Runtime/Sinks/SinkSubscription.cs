@@ -10,8 +10,7 @@ namespace ActorBroker.Connect.Runtime;
 internal sealed class SinkSubscription(
     TaskRun run, ConnectorClients clients, KafkaConsumer consumer, ConsumerOptions options, IRebalanceListener listener)
 {
-    private const int FirstCheckMs = 500;
-    private const int MaxCheckIntervalMs = 10_000;
+    private static readonly Backoff Checks = new(500, 10_000);
 
     private HashSet<string> topics = [];
 
@@ -22,7 +21,7 @@ internal sealed class SinkSubscription(
             await clients.Members.RemoveFromAsync(run.Setup.TaskCount, run.Stopping);
         }
 
-        for (var delayMs = FirstCheckMs; ; delayMs = Math.Min(2 * delayMs, MaxCheckIntervalMs))
+        for (var check = 1; ; check++)
         {
             try
             {
@@ -36,10 +35,10 @@ internal sealed class SinkSubscription(
             }
             catch (KafkaException error) when (error.IsRetriable)
             {
-                TaskTrace.Retrying(run.Log, run.Handle.Name, delayMs, error.Message);
+                TaskTrace.Retrying(run.Log, run.Handle.Name, Checks.DelayMs(check), error.Message);
             }
 
-            await Task.Delay(delayMs, run.Stopping);
+            await Task.Delay(Checks.Delay(check), run.Time, run.Stopping);
         }
     }
 

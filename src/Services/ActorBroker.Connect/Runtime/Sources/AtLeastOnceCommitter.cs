@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Connect.Offsets;
@@ -34,7 +33,7 @@ internal sealed class AtLeastOnceCommitter(
         var acknowledging = run.SpawnAsync(AcknowledgeAsync);
         try
         {
-            while (await WaitAsync(interval, run.Stopping))
+            while (await WaitAsync(interval, run))
             {
                 await CommitAsync();
             }
@@ -71,8 +70,9 @@ internal sealed class AtLeastOnceCommitter(
     private async Task CommitAsync()
     {
         using var scope = await committing.EnterAsync(run.Aborting);
-        var started = Stopwatch.GetTimestamp();
+        var started = run.Time.GetTimestamp();
         SourcePosition[] positions = [.. Uncommitted.Values];
+        await run.ConfirmLeaseAsync(run.Aborting);
         if (positions.Length > 0 && await run.TryCommitAsync(timeout => offsets.CommitAsync(positions, null, timeout)))
         {
             Uncommitted.Clear();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorBroker.Client;
 using ActorBroker.Connect.Offsets;
 
@@ -51,7 +50,7 @@ internal sealed class ExactlyOnceCommitter(
     {
         for (var isRunning = true; isRunning;)
         {
-            isRunning = await WaitAsync(interval, run.Stopping);
+            isRunning = await WaitAsync(interval, run);
             using var scope = await gate.EnterAsync(run.Aborting);
             if (boundary == TransactionBoundary.Interval)
             {
@@ -71,7 +70,7 @@ internal sealed class ExactlyOnceCommitter(
         else if (!isCommittable)
         {
             // A periodic commit has failed, and its error is about to stop the task.
-            await Task.Delay(Timeout.Infinite, run.Stopping);
+            await Task.Delay(Timeout.InfiniteTimeSpan, run.Time, run.Stopping);
         }
 
         (isOpen, isCommittable) = (true, false);
@@ -93,7 +92,7 @@ internal sealed class ExactlyOnceCommitter(
         }
 
         isCommittable = false;
-        var started = Stopwatch.GetTimestamp();
+        var started = run.Time.GetTimestamp();
         SourcePosition[] positions = [.. Uncommitted.Values];
         try
         {

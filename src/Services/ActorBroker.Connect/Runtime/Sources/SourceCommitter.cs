@@ -20,11 +20,11 @@ internal abstract class SourceCommitter
     public abstract Task RunAsync(TimeSpan interval);
 
     /// <summary>Waits for the next periodic commit. Returns false when the task stops.</summary>
-    protected static async Task<bool> WaitAsync(TimeSpan interval, CancellationToken stopping)
+    protected static async Task<bool> WaitAsync(TimeSpan interval, TaskRun run)
     {
         var delay = TimeSpan.FromMilliseconds(Math.Max(10, interval.TotalMilliseconds));
-        await Task.Delay(delay, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return !stopping.IsCancellationRequested;
+        await Task.Delay(delay, run.Time, run.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !run.Stopping.IsCancellationRequested;
     }
 
     protected void Advance(IReadOnlyList<SourcePosition> positions)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorBroker.Client;
 using ActorBroker.Connect.Offsets;
 
@@ -66,7 +65,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
         await using var batches = source.ReadAsync(context, cancellation).GetAsyncEnumerator(cancellation);
         try
         {
-            for (var started = Stopwatch.GetTimestamp(); await batches.MoveNextAsync(); started = Stopwatch.GetTimestamp())
+            for (var started = run.Time.GetTimestamp(); await batches.MoveNextAsync(); started = run.Time.GetTimestamp())
             {
                 run.Statistics.AddBatch(started);
                 run.Statistics.Add(TaskCounter.Read, batches.Current.Records.Count);
@@ -80,7 +79,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
         catch (Exception error)
         {
             run.Fail(error);
-            await Task.Delay(Timeout.Infinite, cancellation);
+            await Task.Delay(Timeout.InfiniteTimeSpan, run.Time, cancellation);
         }
     }
 

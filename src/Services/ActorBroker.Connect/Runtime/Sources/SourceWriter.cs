@@ -39,7 +39,7 @@ internal sealed class SourceWriter(
 
             next = await StageAsync(batch, next, limit);
             bytes = buffer.WrittenCount;
-            await SendAsync(delivery);
+            await run.WriteAsync(() => SendAsync(delivery));
         }
 
         var done = delivery.Seal();
@@ -67,7 +67,7 @@ internal sealed class SourceWriter(
             {
                 if (errors.PlanRetry(error, ref retries) is { } delay)
                 {
-                    await Task.Delay(delay, run.Stopping);
+                    await Task.Delay(delay, run.Time, run.Stopping);
                     continue;
                 }
 

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using ActorBroker.Harness;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime;
 
-namespace ActorBroker.Tests.Workers;
+namespace ActorBroker.Services.Tests;
 
 public sealed class LocalWorkGroupTests
 {
@@ -42,12 +44,13 @@ public sealed class LocalWorkGroupTests
         Assert.Equal(["start a", nameof(TimeoutException)], events);
     }
 
-    private WorkKind KindOf(Func<CancellationToken, Task> run) => new(
+    private WorkKind KindOf(Func<CancellationToken, Task> run) => SupervisedWork.Create(
         "test",
         (unit, stop) =>
         {
             events.Enqueue($"start {unit}");
             return run(stop);
         },
-        (_, error) => events.Enqueue(error.GetType().Name));
+        (_, error) => events.Enqueue(error.GetType().Name),
+        TimeProvider.System);
 }

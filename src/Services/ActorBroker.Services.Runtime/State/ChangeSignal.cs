@@ -1,4 +1,4 @@
-namespace ActorBroker.Connect.Store;
+namespace ActorBroker.Services.Runtime.State;
 
 /// <summary>Wakes all waiters. Read <see cref="Next"/> before the state that it guards. This class is thread-safe.</summary>
 internal sealed class ChangeSignal

@@ -1,0 +1,58 @@
+using ActorBroker.Client;
+using ActorBroker.Model.Services;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Services.Runtime.State;
+
+/// <summary>Creates and verifies the topics that a service owns, as the node.</summary>
+internal static class ServiceTopics
+{
+    public static readonly IReadOnlyDictionary<string, string?> Compacted =
+        new Dictionary<string, string?> { ["cleanup.policy"] = "compact" };
+
+    private static readonly TimeSpan MetadataPoll = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Returns a topic's first partition according to this node's metadata; null if the node does not know the topic.</summary>
+    public static StatePartition? FindTopic(this ServiceContext context, string topic) => context.Node.Gateway!.FindStatePartition(topic);
+
+    /// <summary>Creates a topic unless it exists, and waits until this node knows it. A small cluster gets fewer replicas.</summary>
+    public static async Task CreateTopicAsync(
+        this ServiceContext context, string topic, int partitions, short replicas, IEnumerable<KeyValuePair<string, string?>> configs,
+        CancellationToken cancellation)
+    {
+        // The controller counts brokers that are down, so an outage does not lower the replication factor.
+        for (; context.FindTopic(topic) is null; replicas--)
+        {
+            var all = new Dictionary<string, string?>(configs) { ["min.insync.replicas"] = replicas >= 3 ? "2" : "1" };
+            var created = (await context.Self.Admin
+                .CreateTopicsAsync([new NewTopic(topic, partitions, replicas) { Configs = all }], cancellation: cancellation)
+                .ConfigureAwait(false))[0];
+            if (created.Error != ErrorCode.InvalidReplicationFactor || replicas == 1)
+            {
+                KafkaException.ThrowIf(created.Error == ErrorCode.TopicAlreadyExists ? ErrorCode.None : created.Error, created.Message);
+                break;
+            }
+        }
+
+        await context.WaitForTopicAsync(topic, cancellation).ConfigureAwait(false);
+    }
+
+    public static async Task WaitForTopicAsync(this ServiceContext context, string topic, CancellationToken cancellation)
+    {
+        while (context.FindTopic(topic) is null)
+        {
+            await Task.Delay(MetadataPoll, context.Time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the required settings that a topic lacks, as a text, or null. A client may have created the topic.</summary>
+    public static async Task<string?> VerifyTopicAsync(
+        this ServiceContext context, string topic, IReadOnlyDictionary<string, string?> required, CancellationToken cancellation)
+    {
+        var described = await context.Self.Admin.DescribeConfigsAsync([ConfigResource.Topic(topic)], cancellation: cancellation)
+            .ConfigureAwait(false);
+        var missing = described[0].Entries.Where(entry => required.GetValueOrDefault(entry.Name, entry.Value) != entry.Value)
+            .Select(entry => $"{entry.Name}={required[entry.Name]}").ToList();
+        return missing is [] ? null : string.Join(", ", missing);
+    }
+}
