@@ -1,7 +1,7 @@
-/* Gives one process slow or hung syncs and a shifted wall clock. Linux with glibc only.
+/* Gives one process slow or hung syncs, a shifted wall clock, or no network to its peers. Linux with glibc only.
  *
  *     cc -shared -fPIC -O2 -o faults.so faults.c
- *     head -c 16 /dev/zero >node.faults
+ *     head -c 32 /dev/zero >node.faults
  *     FAULTS_FILE=node.faults LD_PRELOAD=./faults.so actorbroker start …
  *
  * The control file holds a `struct faults` in the machine's byte order. The process maps it, so overwrite it in place to
@@ -13,12 +13,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <gnu/lib-names.h>
+#include <netinet/in.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
@@ -27,6 +30,8 @@
 struct faults {
     _Atomic int64_t sync_delay_ms; /* Added to each sync. While it is negative, syncs do not return. */
     _Atomic int64_t clock_offset_ms;
+    _Atomic int64_t last_cut_port;
+    _Atomic int64_t first_cut_port; /* While it is positive, connections with either end in the range lose all data. */
 };
 
 enum { MS_PER_SECOND = 1000, NS_PER_MS = 1000000, NS_PER_SECOND = 1000000000, POLL_INTERVAL_MS = 5 };
@@ -91,6 +96,62 @@ int fsync(int descriptor) { return delayed_sync(SYS_fsync, descriptor); }
 int fdatasync(int descriptor) { return delayed_sync(SYS_fdatasync, descriptor); }
 
 int syncfs(int descriptor) { return delayed_sync(SYS_syncfs, descriptor); }
+
+static bool is_cut_port(int (*get_name)(int, __SOCKADDR_ARG, socklen_t *), int descriptor)
+{
+    struct sockaddr_in6 address = { 0 }; /* The port is at the same place for IPv4. */
+    socklen_t length = sizeof address;
+    get_name(descriptor, (struct sockaddr *)&address, &length);
+    int port = address.sin6_family == AF_UNIX ? 0 : ntohs(address.sin6_port);
+    return port >= faults->first_cut_port && port <= faults->last_cut_port;
+}
+
+/* Returns whether to drop the connection's data. A connection that has lost data is marked, and closed after the fault. */
+static bool is_cut(int descriptor)
+{
+    if (faults->last_cut_port == 0)
+        return false;
+
+    int mark = 1;
+    socklen_t length = sizeof mark;
+    if (faults->first_cut_port > 0)
+        return (is_cut_port(getsockname, descriptor) || is_cut_port(getpeername, descriptor))
+            && setsockopt(descriptor, SOL_SOCKET, SO_PRIORITY, &mark, length) == 0;
+
+    if (getsockopt(descriptor, SOL_SOCKET, SO_PRIORITY, &mark, &length) == 0 && mark == 1)
+        shutdown(descriptor, SHUT_RDWR);
+    return false;
+}
+
+ssize_t sendmsg(int descriptor, const struct msghdr *message, int flags)
+{
+    if (!is_cut(descriptor))
+        return syscall(SYS_sendmsg, descriptor, message, flags);
+
+    ssize_t total = 0;
+    for (size_t i = 0; i < message->msg_iovlen; i++)
+        total += message->msg_iov[i].iov_len;
+    return total;
+}
+
+ssize_t send(int descriptor, const void *data, size_t size, int flags)
+{
+    return sendmsg(descriptor, &(struct msghdr){ .msg_iov = &(struct iovec){ (void *)data, size }, .msg_iovlen = 1 }, flags);
+}
+
+ssize_t recvmsg(int descriptor, struct msghdr *message, int flags)
+{
+    ssize_t size;
+    do
+        size = syscall(SYS_recvmsg, descriptor, message, is_cut(descriptor) ? flags & ~MSG_PEEK : flags);
+    while (size > 0 && is_cut(descriptor));
+    return size;
+}
+
+ssize_t recv(int descriptor, void *data, size_t size, int flags)
+{
+    return recvmsg(descriptor, &(struct msghdr){ .msg_iov = &(struct iovec){ data, size }, .msg_iovlen = 1 }, flags);
+}
 
 int clock_gettime(clockid_t id, struct timespec *value)
 {

@@ -1,4 +1,4 @@
-"""Gives single nodes of a local cluster slow or hung syncs and a shifted wall clock, with faults.c. Needs a C compiler.
+"""Gives single nodes of a local cluster slow or hung syncs, a shifted wall clock or no network, with faults.c. Needs a C compiler.
 
     faults = Faults(directory, program)
     launcher = Launcher(directory, port, 3, env=faults.env)
@@ -19,7 +19,7 @@ SOURCE = Path(__file__).resolve().with_name("faults.c")
 
 # The layout of `struct faults`.
 FIELD = struct.Struct("=q")
-SYNC_DELAY_POSITION, CLOCK_OFFSET_POSITION, CONTROL_FILE_SIZE = 0, 8, 16
+SYNC_DELAY_POSITION, CLOCK_OFFSET_POSITION, LAST_CUT_PORT_POSITION, FIRST_CUT_PORT_POSITION, CONTROL_FILE_SIZE = 0, 8, 16, 24, 32
 
 WRAPPER = """#!/bin/sh
 for argument; do
@@ -60,10 +60,16 @@ class Faults:
         """Sets the node's wall clock ahead of the machine's, or behind it if the offset is negative."""
         self._write(node, CLOCK_OFFSET_POSITION, round(offset_seconds * 1000))
 
+    def isolate(self, node: int, ports: range) -> None:
+        """Drops the data of the node's connections from and to these ports. Clearing the fault closes those connections."""
+        self._write(node, LAST_CUT_PORT_POSITION, ports[-1])
+        self._write(node, FIRST_CUT_PORT_POSITION, ports[0])
+
     def clear(self, node: int) -> None:
         """Removes all of the node's faults, and releases its hung syncs."""
         self.delay_syncs(node, 0)
         self.shift_clock(node, 0)
+        self._write(node, FIRST_CUT_PORT_POSITION, 0)
 
     def _control_file(self, node: int) -> Path:
         path = self._directory / f"{node}.faults"

@@ -1,4 +1,4 @@
-"""Three nodes, each a broker and a voter, whose processes, disks and clocks a test controls."""
+"""Three nodes, each a broker and a voter, whose processes, disks, clocks and links a test controls."""
 import json
 import re
 import shutil
@@ -25,7 +25,7 @@ SETTINGS: dict[str, object] = {
     "offsets.topic.num.partitions": 3,
     "transaction.state.log.num.partitions": 3,
     "storage.commit-log-bytes": "4MiB",
-    "console.listener": "127.0.0.1:0",
+    "console.listener": "127.0.0.1:{port+300}",
 }
 
 
@@ -48,8 +48,9 @@ class Cluster:
     def __init__(self, directory: Path, program: str, settings: Mapping[str, object]) -> None:
         self.directory, self._program = directory, program
         self.faults = Faults(directory, program)
-        port = free_port(1, 2, 101, 102, 103, 201, 202, 203)
-        self._launcher = Launcher(str(directory), port, len(NODES), {**SETTINGS, **settings}, env=self.faults.env)
+        port = free_port(1, 2, 101, 102, 103, 201, 202, 203, 300, 301, 302)
+        files = {"connect.allowed-paths": directory / "files"}
+        self._launcher = Launcher(str(directory), port, len(NODES), {**SETTINGS, **files, **settings}, env=self.faults.env)
         self._log_positions = dict.fromkeys(NODES, 0)
         self.running: list[int] = []
         self.avoided: set[int] = set()
@@ -77,6 +78,26 @@ class Cluster:
         for node in nodes:
             self._launcher.kill(node, "STOP")
         self._end(nodes, "KILL")
+
+    def pause(self, node: int) -> None:
+        self.avoided.add(node)
+        self._launcher.kill(node, "STOP")
+
+    def resume(self, node: int) -> None:
+        self._launcher.kill(node, "CONT")
+
+    def isolate(self, node: int) -> None:
+        """Cuts the node off from its peers, but not from clients."""
+        self.avoided.add(node)
+        self.faults.isolate(node, range(self._launcher.port + 101, self._launcher.port + 204))
+
+    def reconnect(self, node: int) -> None:
+        self.faults.clear(node)
+        self.avoided.discard(node)
+        self.wait_in_sync()
+
+    def http_address(self, node: int) -> tuple[str, int]:
+        return "127.0.0.1", self._launcher.port + 299 + node
 
     def data(self, node: int, name: object = "") -> Path:
         """Returns the node's log directory, or the file or partition of that name in it."""
