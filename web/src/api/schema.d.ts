@@ -273,6 +273,34 @@ export interface components {
                 [key: string]: (null | number)[];
             };
         };
+        Inventory: {
+            objects: components["schemas"]["InventoryObject"][];
+            omissions?: string[];
+        };
+        /**
+         * @default Literal
+         * @enum {unknown}
+         */
+        InventoryMatch: "Literal" | "Prefix" | "Pattern";
+        InventoryObject: {
+            kind: string;
+            name: string;
+            resources: components["schemas"]["InventoryResource"][];
+        };
+        InventoryResource: {
+            use: components["schemas"]["InventoryUse"];
+            type: components["schemas"]["InventoryResourceType"];
+            name: string;
+            match?: components["schemas"]["InventoryMatch"];
+            isState?: boolean;
+            setting?: null | string;
+            isPrivileged?: boolean;
+            secrets?: null | string;
+        };
+        /** @enum {unknown} */
+        InventoryResourceType: "Topic" | "Group" | "TransactionalId";
+        /** @enum {unknown} */
+        InventoryUse: "Owns" | "Reads" | "Writes";
         Login: {
             user?: null | string;
             password?: null | string;
