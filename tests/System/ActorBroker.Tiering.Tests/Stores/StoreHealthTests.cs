@@ -24,6 +24,22 @@ public sealed class StoreHealthTests
         Assert.DoesNotContain("Tiered storage", await cluster.RunAsync("doctor", exitCode: null));
     }
 
+    [Fact]
+    public async Task Doctor_blames_the_store_and_not_the_nodes_when_tiered_records_are_unreadable()
+    {
+        await using var cluster = await TieredCluster.StartAsync();
+        await cluster.StoreTopicAsync("orders", 1);
+        var partitions = cluster.Kafka.Nodes[0].Parts!.Broker.Partitions;
+        await Eventually.Holds(() => partitions.All.Any(static one => one.Log?.View.LocalStartOffset.Value == 1));
+        cluster.Store.IsDown = true;
+        await Eventually.Holds(() => Measure(cluster, Available) == 0);
+
+        var output = await cluster.RunAsync("doctor", exitCode: 1);
+
+        Assert.Contains("Tiered storage on node 1", output);
+        Assert.DoesNotContain("Start its nodes", output);
+    }
+
     // Aiven-Open/tiered-storage-for-apache-kafka#596: an upload that hangs fills the disk.
     [Fact]
     public async Task A_hanging_upload_times_out_is_reported_and_is_retried()
