@@ -54,7 +54,7 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
         Primitive ?? (value as GenericRecord)?.Schema ?? ((ISpecificRecord)value!).Schema,
         static schema => new LocalSchema((schema as NamedSchema)?.Fullname, schema.ToString()));
 
-    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, int id, LinkedSchema registered, bool isLatest)
+    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest)
     {
         var resolver = isLatest ? new AvroResolver(AvroSchema.Parse(new(local.Text)), (AvroSchema)registered.Parsed) : null;
         return value =>
@@ -65,22 +65,22 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
                 : new DefaultWriter(Primitive ?? (value as GenericRecord)!.Schema);
             writer.Write(value, new BinaryEncoder(stream));
             var written = new ArraySegment<byte>(stream.GetBuffer(), 0, (int)stream.Length);
-            return registered.Parsed.Frame(id, resolver?.Resolve(written) ?? written);
+            return registered.Parsed.Frame(registered.Id, resolver?.Resolve(written) ?? written);
         };
     }
 
-    private protected override T? Read(FramedPayload payload)
+    private protected override T? Read(RegistrySchema schema, ReadOnlyMemory<byte> payload, int[]? messageIndexes)
     {
-        var writer = (AvroSchema)payload.Schema.Parsed;
+        var writer = (AvroSchema)schema.Parsed;
         var written = writer.Root.Kind != AvroKind.Union ? writer.Root
-            : writer.Root.Children.ElementAtOrDefault(Open(payload.Bytes.AsSegment()).ReadUnionIndex())
+            : writer.Root.Children.ElementAtOrDefault(Open(payload.AsSegment()).ReadUnionIndex())
                 ?? throw new FormatException("the union index is out of range");
         if (written.Kind == AvroKind.Null)
         {
             return default;
         }
 
-        return readers.GetOrAdd(written, CreateReader, writer)(writer.ToPayload(payload.Bytes));
+        return readers.GetOrAdd(written, CreateReader, writer)(writer.ToPayload(payload));
     }
 
     private static BinaryDecoder Open(ArraySegment<byte> bytes) => new(new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count));
