@@ -12,6 +12,9 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
     /// <summary>Gets the JSON property name of each sampled column and nested field.</summary>
     public IReadOnlyDictionary<string, string>? Spellings { get; init; }
 
+    /// <summary>Gets whether the sampled JSON is in Connect's envelope. Its payload's fields are then columns too.</summary>
+    public bool IsEnveloped { get; init; }
+
     public TopicField Field => new(Topic, IsKey);
 
     public string Subject => Field.Subject;

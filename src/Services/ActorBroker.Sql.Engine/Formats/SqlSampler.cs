@@ -40,7 +40,7 @@ internal static class SqlSampler
     public static SqlRecordPart? Widen(SqlRecordPart part, ReadOnlyMemory<byte>? record)
     {
         var root = new SampledJsonType();
-        return part.IsSampled && record is { } bytes && TryAdd(root, JsonRowReader.Unframe(bytes.Span))
+        return part.IsSampled && record is { } bytes && TryAdd(root, JsonRowReader.Unframe(bytes.Span), root)
             && root.Widen(part.Columns) is var columns && !columns.SequenceEqual(part.Columns) ? part with { Columns = columns } : null;
     }
 
@@ -111,16 +111,18 @@ internal static class SqlSampler
 
     private static SqlRecordPart? FromJson(SqlRecordPart part, IReadOnlyList<ReadOnlyMemory<byte>> samples)
     {
-        var root = new SampledJsonType();
-        var objects = samples.Count(sample => TryAdd(root, JsonRowReader.Unframe(sample.Span)));
+        var (root, payloads) = (new SampledJsonType(), new SampledJsonType());
+        var objects = samples.Count(sample => TryAdd(root, JsonRowReader.Unframe(sample.Span), payloads));
         var format = new SqlFormat(SqlFormatKind.Json) { WrapSingleValue = part.IsKey ? true : null };
-        var spellings = root.ListSpellings().DistinctBy(static one => one.Name);
-        return 2 * objects >= samples.Count && root.Fields is { Count: > 0 and <= MaxColumns } columns
-            ? part with { Format = format, Columns = columns, IsSampled = true, Spellings = spellings.ToDictionary() }
-            : null;
+        var spellings = payloads.ListSpellings().Concat(root.ListSpellings()).DistinctBy(static one => one.Name).ToDictionary();
+        var (outer, inner) = (root.Fields, payloads.Fields);
+        List<SqlField> columns = [.. inner.ExceptBy(outer.Select(static one => one.Name), static one => one.Name), .. outer];
+        part = part with { Format = format, Columns = columns, IsSampled = true, IsEnveloped = columns.Count > outer.Count };
+        return 2 * objects >= samples.Count && columns.Count is > 0 and <= MaxColumns ? part with { Spellings = spellings } : null;
     }
 
-    private static bool TryAdd(SampledJsonType root, ReadOnlySpan<byte> json)
+    /// <param name="payloads">Receives the payload of an envelope.</param>
+    private static bool TryAdd(SampledJsonType root, ReadOnlySpan<byte> json, SampledJsonType payloads)
     {
         if (json is not [(byte)'{', ..] || SqlJsonScanner.SkipValue(json, 0, depth: 0) != json.Length)
         {
@@ -130,6 +132,11 @@ internal static class SqlSampler
         try
         {
             root.Add(JsonElement.Parse(json));
+            if (SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
+            {
+                payloads.Add(JsonElement.Parse(payload));
+            }
+
             return true;
         }
         catch (InvalidOperationException)
