@@ -52,7 +52,10 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
 
     private protected override LocalSchema SchemaOf(T value) => locals.GetValue(
         Primitive ?? (value as GenericRecord)?.Schema ?? ((ISpecificRecord)value!).Schema,
-        static schema => new LocalSchema((schema as NamedSchema)?.Fullname, schema.ToString()));
+        static schema => new LocalSchema((schema as NamedSchema)?.Fullname, AvroLibraryText.Of(schema)));
+
+    private protected override Task<string> SpellAsync(LocalSchema local, SchemaRegistryClient client, string subject) =>
+        Primitive is null ? AvroLibraryText.FindOriginalAsync(local.Text, client, subject) : Task.FromResult(local.Text);
 
     private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest)
     {
@@ -97,7 +100,7 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
             : typeof(T).IsAbstract ? ObjectCreator.Instance.GetType(written.FullName, Schema.Type.Record)
             : typeof(T);
         var own = Primitive ?? ReaderSchema ?? Create()?.Schema;
-        var resolver = new AvroResolver(writer, own is null ? writer : AvroSchema.Parse(new(own.ToString())));
+        var resolver = new AvroResolver(writer, own is null ? writer : AvroSchema.Parse(new(AvroLibraryText.Of(own))));
         var schema = own ?? Schema.Parse(writer.Render("resolved"));
         var reader = generated is null ? new DefaultReader(schema, schema) : new SpecificDefaultReader(schema, schema);
         return bytes => (T)reader.Read<object?>(Create(), Open(resolver.Resolve(bytes)))!;

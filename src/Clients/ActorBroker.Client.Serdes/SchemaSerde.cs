@@ -80,6 +80,10 @@ public abstract class SchemaSerde<T>
 
     private protected abstract T? Read(RegistrySchema schema, ReadOnlyMemory<byte> payload, int[]? messageIndexes);
 
+    /// <summary>Returns the text to register or look up, if the subject has the local schema in another spelling.</summary>
+    private protected virtual Task<string> SpellAsync(LocalSchema local, SchemaRegistryClient client, string subject) =>
+        Task.FromResult(local.Text);
+
     /// <summary>Returns the references of the local schema, registering them if the format calls for it.</summary>
     private protected virtual Task<IReadOnlyList<SchemaReference>> GetReferencesAsync() =>
         Task.FromResult<IReadOnlyList<SchemaReference>>([]);
@@ -118,7 +122,7 @@ public abstract class SchemaSerde<T>
         var field = new TopicField(topic, options.IsKey);
         var subject = field.SubjectOf(options.SubjectNameStrategy, local.Name);
         var schema = options.UseLatestVersion ? null
-            : new SchemaDefinition(type, local.Text)
+            : new SchemaDefinition(type, await SpellAsync(local, registry, subject).ConfigureAwait(false))
             {
                 References = await GetReferencesAsync().ConfigureAwait(false),
             };
