@@ -100,11 +100,12 @@ public sealed class SchemaSerdeTests(RegistryClusters clusters) : SerdeTest(clus
     }
 
     [Fact]
-    public async Task A_number_that_is_too_large_to_validate_is_explained()
+    public async Task Every_double_is_validated()
     {
         var serde = new JsonSchemaSerde<double[]>(Registry) { Schema = new(SchemaType.Json, """{"items":{"minimum":0}}""") };
 
-        Assert.Contains("the number at byte 3", await FailAsync(serde.SerializeAsync(Topic, [1, 1e300])));
+        Assert.NotNull(await serde.SerializeAsync(Topic, [double.Epsilon, 1e300]));
+        Assert.Contains("should be at least 0", await FailAsync(serde.SerializeAsync(Topic, [1, -1e-300])));
     }
 
     [Fact]
