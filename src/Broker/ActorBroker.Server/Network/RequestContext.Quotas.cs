@@ -94,11 +94,12 @@ public sealed partial class RequestContext
         counting = Counting.Done;
         var now = MonotonicTime.Of(quotaTime);
         var bytes = quotas.Fetch is null ? 0 : SizeOf(response);
-        var isFirst = Add(quotas.Fetch, bytes, now);
+        var wasMostlyUnused = Add(quotas.Fetch, bytes, now);
         Add(quotas.Requests, TakePercent(), now);
 
-        // A batch may be larger than all that the quota allows at once: who had nothing for long gets it, or he would never get on.
-        if (ThrottleTimeMs == 0 || isFirst)
+        // A batch may be larger than the whole quota. It cannot wait for an unused one, because even empty responses to
+        // other consumers of the same quota are counted.
+        if (ThrottleTimeMs == 0 || wasMostlyUnused)
         {
             return false;
         }
@@ -134,16 +135,16 @@ public sealed partial class RequestContext
         }
     }
 
-    /// <returns>Whether nothing else is counted for the quota just now.</returns>
+    /// <returns>Whether at least half of the quota was unused before this value.</returns>
     private bool Add(ClientQuota? quota, double value, MonotonicTime now)
     {
-        var isFirst = false;
-        if (quota?.Add(value, now, out isFirst) is { } ms && ms > ThrottleTimeMs)
+        var wasMostlyUnused = false;
+        if (quota?.Add(value, now, out wasMostlyUnused) is { } ms && ms > ThrottleTimeMs)
         {
             (ThrottleTimeMs, ThrottledBy) = (ms, quota);
         }
 
-        return isFirst;
+        return wasMostlyUnused;
     }
 
     /// <summary>The handler's time that was not counted before, in percent of a second.</summary>

@@ -20,13 +20,13 @@ internal sealed class ClientQuota(QuotaKey key, AppliedQuota applied, QuotaMeter
     public double MostAtOnce => meters.Windows.MostAtOnce(applied.Limit);
 
     /// <summary>Counts, and says for how long the client should pause, in milliseconds.</summary>
-    /// <param name="isFirst">Whether nothing else is counted just now.</param>
-    public int Add(double value, MonotonicTime now, out bool isFirst)
+    /// <param name="wasMostlyUnused">Whether at least half of the quota was unused before this value.</param>
+    public int Add(double value, MonotonicTime now, out bool wasMostlyUnused)
     {
         while (true)
         {
             var known = meter ??= meters.Find(key, applied.User, applied.ClientId, now);
-            if (known.TryAdd(value, applied.Limit, now, out var throttleMs, out isFirst))
+            if (known.TryAdd(value, applied.Limit, now, out var throttleMs, out wasMostlyUnused))
             {
                 return Math.Min(throttleMs, longestMs);
             }

@@ -25,19 +25,19 @@ internal sealed class QuotaMeter(QuotaWindows windows)
 
     /// <summary>Counts, whatever the limit; false when nothing is counted here any more.</summary>
     /// <param name="throttleMs">For how long the limit wants nothing more to come.</param>
-    /// <param name="isFirst">Whether nothing else came in the time that counts.</param>
-    public bool TryAdd(double value, double limit, MonotonicTime now, out int throttleMs, out bool isFirst)
+    /// <param name="wasMostlyUnused">Whether at least half of the quota was unused before this value.</param>
+    public bool TryAdd(double value, double limit, MonotonicTime now, out int throttleMs, out bool wasMostlyUnused)
     {
         lock (gate)
         {
-            (throttleMs, isFirst) = (0, false);
+            (throttleMs, wasMostlyUnused) = (0, false);
             if (IsDropped)
             {
                 return false;
             }
 
             lastUsed = now;
-            isFirst = rate.Total(now, windows) <= 0;
+            wasMostlyUnused = rate.Total(now, windows) <= windows.MostAtOnce(limit) / 2;
             rate.Add(value, now, windows);
             throttleMs = (int)Math.Min(rate.ThrottleMs(limit, now, windows), int.MaxValue);
             return true;
