@@ -172,23 +172,25 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             }
 
             mustResequence |= resequence;
-            batch.RetryAt = retryAt;
+
+            // If a failed batch explains the rejection, new sequences resolve it, and a backoff would only delay valid records.
+            batch.RetryAt = resequence && sequence.HasGap ? 0 : retryAt;
             Requeue(batch, [batch]);
             return true;
         }
     }
 
-    /// <summary>Replaces a batch in flight with its two halves. Returns false if it has one record or was abandoned.</summary>
-    public bool TrySplit(ProducerBatch batch)
+    /// <summary>Replaces a batch in flight with two parts. Returns false if it cannot be split or was abandoned.</summary>
+    public bool TrySplit(ProducerBatch batch, Func<Action<DeliveryReport>?, Action<DeliveryReport>?, bool>? stayTogether)
     {
         lock (gate)
         {
-            if (batch.IsAbandoned || batch.Count < 2)
+            if (batch.IsAbandoned || batch.FindSplit(stayTogether) is not (> 0 and var index))
             {
                 return false;
             }
 
-            var parts = batch.Split(properties);
+            var parts = batch.Split(properties, index);
             unreported.Remove(batch);
             unreported.UnionWith(parts);
             Requeue(batch, parts);

@@ -23,6 +23,9 @@ internal sealed class PartitionSequence(bool isTransactional)
     /// </summary>
     public bool IsConfirmed { get; private set; }
 
+    /// <summary>Gets whether a batch of the current epoch has failed permanently.</summary>
+    public bool HasGap => hasGap;
+
     /// <summary>Returns whether the producer id has no epoch left for this partition.</summary>
     public bool IsExhausted(ProducerIdentity identity) =>
         hasGap && current.Generation == identity.Generation && current.Epoch >= short.MaxValue - 1;

@@ -105,14 +105,20 @@ internal sealed class ProducerBatch : RecordsPayload
         Track(delivery);
     }
 
+    /// <summary>Returns the index nearest to the middle at which the batch may be split, or 0 if there is none.</summary>
+    public int FindSplit(Func<Action<DeliveryReport>?, Action<DeliveryReport>?, bool>? stayTogether) => stayTogether is null
+        ? Count / 2
+        : Enumerable.Range(1, Count - 1).Where(index => !stayTogether(DeliveryOf(index - 1).Callback, DeliveryOf(index).Callback))
+            .DefaultIfEmpty().MinBy(index => Math.Abs(index - (Count / 2)));
+
     /// <summary>
     /// Moves the records into two batches (KIP-126). They cover the same sequences, so later batches stay valid.
     /// <see cref="Done"/> completes when both are done.
     /// </summary>
-    public ProducerBatch[] Split(BatchProperties properties)
+    public ProducerBatch[] Split(BatchProperties properties, int index)
     {
-        var half = Count / 2;
-        ProducerBatch[] parts = [CreatePart(0, ReservedBytes / 2), CreatePart(half, ReservedBytes - (ReservedBytes / 2))];
+        var reserved = ReservedBytes * index / Count;
+        ProducerBatch[] parts = [CreatePart(0, reserved), CreatePart(index, ReservedBytes - reserved)];
         if (!BatchEntry.TryRead(built.Span, out var entry, out _)
             || BatchRecords.TryOpen(entry, builder.UncompressedSize, out var records) != RecordsProblem.None)
         {
@@ -123,7 +129,7 @@ internal sealed class ProducerBatch : RecordsPayload
         {
             for (var i = 0; records.MoveNext(); i++)
             {
-                parts[i < half ? 0 : 1].Append(records.Current, DeliveryOf(i));
+                parts[i < index ? 0 : 1].Append(records.Current, DeliveryOf(i));
             }
         }
 

@@ -167,6 +167,9 @@ public sealed class ProducerOptions : ClientOptions
     /// <summary>Gets whether a batch with an invalid record is split and sent again, so that only that record fails.</summary>
     internal bool IsolatesInvalidRecords { get; init; }
 
+    /// <summary>Gets which neighbouring records, identified by their callbacks, are not separated to isolate an invalid one.</summary>
+    internal Func<Action<DeliveryReport>?, Action<DeliveryReport>?, bool>? FailTogether { get; init; }
+
     /// <summary>
     /// Gets the callback for each batch's end offset (-1 if unknown) or error. It runs before a flush completes, and must
     /// not block or throw.

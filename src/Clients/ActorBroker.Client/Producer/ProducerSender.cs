@@ -464,7 +464,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
     {
         var queue = QueueOf(batch.Partition);
         var isolates = options.IsolatesInvalidRecords && error is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp;
-        if ((error == ErrorCode.MessageTooLarge || isolates) && queue.TrySplit(batch))
+        if ((error == ErrorCode.MessageTooLarge || isolates) && queue.TrySplit(batch, isolates ? options.FailTogether : null))
         {
             ClientTrace.BatchSplit(options.Log, batch.Count, batch.Partition);
             batch.Release();
