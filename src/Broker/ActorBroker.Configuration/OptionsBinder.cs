@@ -14,6 +14,7 @@ internal static class OptionsBinder
     {
         var options = DeclaredOptions.Read(read);
         var node = Node(read, options.Node);
+        ServiceBinder.Check(read, options.Http);
         ServiceBinder.Check(read, options.Registry);
         ServiceBinder.Check(read, options.Sql);
         AuthorizerBinder.Check(read, options.Audit);

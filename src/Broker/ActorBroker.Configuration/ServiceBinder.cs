@@ -4,11 +4,34 @@ using ActorBroker.Model.Options;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>Checks and completes the settings of the schema registry, Connect and SQL.</summary>
+/// <summary>Checks and completes the settings of the HTTP host, the schema registry, Connect and SQL.</summary>
 internal static class ServiceBinder
 {
     public static void Check(SettingsReader read, RegistryOptions options) =>
         Require(read, "registry.topic", IsTopic(options.Topic), "a topic name that does not start with two underscores");
+
+    public static void Check(SettingsReader read, HttpOptions options)
+    {
+        RequireAll("origins", options.CorsOrigins, "* or an origin such as https://app.example.com:8443, without a path", IsOrigin);
+        RequireAll("methods", options.CorsMethods, "an HTTP method in upper case", static name => name.All(char.IsAsciiLetterUpper));
+        RequireAll("headers", options.CorsHeaders, "a header's name", static name => name.All(IsNameCharacter));
+        if (options.CorsOrigins.Count == 0 && options.CorsMethods.Count + options.CorsHeaders.Count > 0)
+        {
+            read.Add("http.cors.allowed-origins", "must be set if http.cors.allowed-methods or http.cors.allowed-headers is.");
+        }
+
+        void RequireAll(string name, IReadOnlyList<string> items, string expected, Func<string, bool> isValid)
+        {
+            if (items.FirstOrDefault(item => !isValid(item)) is { } invalid)
+            {
+                read.Add($"http.cors.allowed-{name}", $"expected {expected}, found \"{invalid}\".");
+            }
+        }
+
+        // A browser sends an origin in exactly this form.
+        static bool IsOrigin(string text) => text == "*" || (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Host.Length > 0
+            && text.Equals($"{url.Scheme}://{url.Authority}", StringComparison.OrdinalIgnoreCase));
+    }
 
     public static void Check(SettingsReader read, SqlOptions options) => Require(
         read, "sql.service-id", options.ServiceId.Length is > 0 and <= 50 && options.ServiceId.All(IsNameCharacter),

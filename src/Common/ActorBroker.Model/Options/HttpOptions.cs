@@ -49,4 +49,19 @@ internal sealed record HttpOptions
     /// <summary>The time after which an idle connection, and an idle caller's clients, are closed.</summary>
     [NodeSetting("idle-timeout", Min = 1_000)]
     public int IdleTimeoutMs { get; init; } = 130_000;
+
+    /// <summary>
+    /// The origins whose web pages may call the APIs other than the console's, such as <c>https://app.example.com</c>, or <c>*</c> for
+    /// any. Without authentication, these pages have every permission.
+    /// </summary>
+    [NodeSetting("cors.allowed-origins")]
+    public IReadOnlyList<string> CorsOrigins { get; init; } = [];
+
+    /// <summary>The methods that pages of those origins may use; empty for all.</summary>
+    [NodeSetting("cors.allowed-methods")]
+    public IReadOnlyList<string> CorsMethods { get; init; } = [];
+
+    /// <summary>The request headers that pages of those origins may set; empty for all.</summary>
+    [NodeSetting("cors.allowed-headers")]
+    public IReadOnlyList<string> CorsHeaders { get; init; } = [];
 }

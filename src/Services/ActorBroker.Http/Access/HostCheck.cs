@@ -29,7 +29,9 @@ internal sealed class HostCheck(IReadOnlyList<string> names)
         if (IsForeign(headers.Origin, request)
             || (!allowsLinks && ((string?)headers["Sec-Fetch-Site"] is "cross-site" or "same-site" || IsForeign(headers.Referer, request))))
         {
-            throw new HttpProblem(421, "CROSS_ORIGIN", "Requests from other sites are not allowed. A proxy must preserve the Host header.");
+            throw new HttpProblem(
+                421, "CROSS_ORIGIN", "Requests from other sites are not allowed. A proxy must preserve the Host header.",
+                allowsLinks ? null : "To allow a site, see http.cors.allowed-origins.");
         }
     }
 

@@ -22,6 +22,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
     private readonly MountedService[] services;
     private readonly MountedService? console;
     private readonly HostCheck hosts;
+    private readonly CrossOriginAccess? crossOrigin;
     private readonly Lazy<RequestForwarder> forwarder;
     private readonly ILogger logger;
     private readonly HealthBoard health;
@@ -31,6 +32,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         (node, this.services, logger, health) = (host.Node, services, host.Logger, host.Health);
         console = Array.Find(services, static service => service.Mount.IsConsole);
         hosts = new HostCheck(node.Options.Console.Hosts);
+        crossOrigin = Options.CorsOrigins.Count > 0 ? new CrossOriginAccess(Options) : null;
         forwarder = new(() => new RequestForwarder(node));
         Limits = new RequestLimits(Options, node.Time);
         Authenticator = new HttpAuthenticator(
@@ -61,11 +63,15 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         var service = SelectService(context, peer);
         var instance = service?.Load();
         WriteHeaders(context, peer, service);
+
+        // The console is excluded, because its responses carry the CSRF token. Errors need the headers too.
+        var isAllowedOrigin = service is { Mount.IsConsole: false } && peer.Port is not null
+            && crossOrigin?.Admit(context, hasCertificate: peer.CertificatePrincipal is not null) == true;
         try
         {
             await (service is null
                 ? ServeUnprefixedAsync(context, peer)
-                : DispatchAsync(context, peer, service, instance ?? throw service.Unavailable())).ConfigureAwait(false);
+                : DispatchAsync(context, peer, service, instance ?? throw service.Unavailable(), isAllowedOrigin)).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -193,7 +199,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
             throw new HttpProblem(404, "NOT_FOUND", $"No service is enabled for this path on node {node.Options.Node.Id}.");
         }
 
-        Admit(http.Request, peer, isConsole: true);
+        Admit(http.Request, peer, isConsole: true, isAllowedOrigin: false);
         return (console.Load()?.Service as IBrowserService ?? throw console.Unavailable()).ServePageAsync(http);
     }
 
@@ -206,10 +212,23 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         return WriteTextAsync(http, string.Join('\n', lines.Distinct().DefaultIfEmpty(node.Health.Text)));
     }
 
-    private async Task DispatchAsync(HttpContext http, HttpPeer peer, MountedService service, HttpInstance instance)
+    private async Task DispatchAsync(HttpContext http, HttpPeer peer, MountedService service, HttpInstance instance, bool isAllowedOrigin)
     {
-        Admit(http.Request, peer, service.Mount.IsConsole);
+        Admit(http.Request, peer, service.Mount.IsConsole, isAllowedOrigin);
+        if (isAllowedOrigin && CrossOriginAccess.IsPreflight(http.Request))
+        {
+            http.Response.StatusCode = 204;
+            return;
+        }
+
         var route = await instance.Router.MatchAsync(http).ConfigureAwait(false);
+        await (HttpMethods.IsHead(http.Request.Method)
+            ? HeadResponseBody.RunAsGetAsync(http, () => HandleAsync(http, peer, service, instance, route))
+            : HandleAsync(http, peer, service, instance, route)).ConfigureAwait(false);
+    }
+
+    private async Task HandleAsync(HttpContext http, HttpPeer peer, MountedService service, HttpInstance instance, ServiceRoute route)
+    {
         using var request = new HostedRequest(http, peer, this, service.Mount, instance);
         if (route.Pattern == ServiceRouter.DocumentPath)
         {
@@ -243,7 +262,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         await route.Handle(request).ConfigureAwait(false);
     }
 
-    private void Admit(HttpRequest request, HttpPeer peer, bool isConsole)
+    private void Admit(HttpRequest request, HttpPeer peer, bool isConsole, bool isAllowedOrigin)
     {
         if (peer.Port is not { } port)
         {
@@ -251,7 +270,10 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         }
 
         Limits.Admit(peer, request.Protocol);
-        HostCheck.CheckOrigin(request, allowsLinks: isConsole);
+        if (!isAllowedOrigin)
+        {
+            HostCheck.CheckOrigin(request, allowsLinks: isConsole);
+        }
 
         // A browser sends no password or cookie to a rebound name, so a load balancer's name needs no configuration.
         if (isConsole || !Authenticator.UsesSasl || peer.CertificatePrincipal is not null)

@@ -27,7 +27,7 @@ internal sealed class ServiceRouter : IAsyncDisposable
             .AddSingleton(static _ => new DiagnosticListener("ActorBroker.Http")).BuildServiceProvider();
         var endpoints = routes.Select(static route => new RouteEndpoint(
             static _ => Task.CompletedTask, RoutePatternFactory.Parse(route.Pattern), order: 0,
-            new EndpointMetadataCollection(route, new HttpMethodMetadata([route.Method])), route.Pattern));
+            new EndpointMetadataCollection(route, new HttpMethodMetadata(MethodsOf(route))), route.Pattern));
         match = new ApplicationBuilder(provider).UseRouting()
             .UseEndpoints(builder => builder.DataSources.Add(new DefaultEndpointDataSource(endpoints))).Build();
     }
@@ -61,6 +61,9 @@ internal sealed class ServiceRouter : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => provider.DisposeAsync();
+
+    /// <summary>HEAD must be safe, so it does not reach a GET that changes state, such as a poll.</summary>
+    private static string[] MethodsOf(ServiceRoute route) => route is { Method: "GET", Changes: false } ? ["GET", "HEAD"] : [route.Method];
 
     private async Task WriteDocumentAsync(ServiceRequest request)
     {
