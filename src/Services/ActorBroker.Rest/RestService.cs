@@ -39,7 +39,7 @@ internal sealed class RestService : IHttpService
     public async Task RunAsync(CancellationToken stopping)
     {
         var idleMs = node.Options.ConsumerIdleTimeoutMs;
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(Math.Clamp(idleMs / 4, 10, 10_000)));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(Math.Clamp(idleMs / 4, 10, 10_000)), node.Time);
         while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false))
         {
             await Task.WhenAll(instances.Local.ExpireAsync(idleMs), queues.Readers.ExpireAsync(idleMs)).ConfigureAwait(false);

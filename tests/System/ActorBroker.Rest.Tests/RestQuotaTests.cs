@@ -20,11 +20,31 @@ public sealed class RestQuotaTests
         using var bob = RestClusters.ClientOf(kafka, "bob:b");
         using var scraper = new HttpClient();
 
-        // The record alone exceeds the quota window, so the fetch may not return before the client is disposed.
         Assert.Equal(200, (await bob.PostAsync("topics/t/records", new string('x', 130_000))).Status);
-        _ = bob.GetAsync("topics/t/partitions/0/records");
+        Assert.Single((await bob.GetAsync("topics/t/partitions/0/records")).Records);
 
         await Eventually.Holds(async () => Regex.IsMatch(
             await scraper.GetStringAsync($"http://{metrics}/metrics"), $"throttletimems_sum{{[^}}]*\"{api}\\w*\"[^}}]*}} [1-9]"));
+    }
+
+    [Fact]
+    public async Task A_record_larger_than_the_quota_is_fetched_and_the_next_fetch_keeps_its_timeout()
+    {
+        const string fetch = "topics/t/partitions/0/records?timeout=0&max_records=1&offset=";
+        await using var kafka = await TestKafka.StartAsync(static options => options.User("admin", "a").Http = true);
+        await kafka.Admin.Quotas.AlterAsync([QuotaSubject.User("admin")], [new("consumer_byte_rate", 1_000)]);
+        await kafka.Admin.CreateTopicsAsync([new NewTopic("t", 1)]);
+        using var rest = RestClusters.ClientOf(kafka, "admin:a");
+
+        // An empty response counts against the quota too.
+        Assert.Empty((await rest.GetAsync(fetch + 0)).Records);
+        await rest.PostAsync("topics/t/records", new string('x', 200_000));
+        await rest.PostAsync("topics/t/records", new string('y', 200_000));
+        Assert.Single((await rest.GetAsync(fetch + 0)).Records);
+
+        using var throttled = await rest.OpenAsync("GET", fetch + 1, null);
+        Assert.Equal("""{"records":[],"next_offset":1,"end_offset":2}""", await throttled.Content.ReadAsStringAsync());
+        kafka.Advance(throttled.Headers.RetryAfter!.Delta!.Value);
+        await Eventually.Holds(async () => await rest.GetAsync(fetch + 1) is { Status: 200, Values: [['y', ..]] });
     }
 }

@@ -8,22 +8,27 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Rest.Common;
 
 /// <summary>The Kafka clients that a caller's requests share. This class is thread-safe.</summary>
-internal sealed class CallerClients(Caller caller, BrokerOptions broker) : IAsyncDisposable
+internal sealed class CallerClients(Caller caller, BrokerOptions broker, TimeProvider time) : IAsyncDisposable
 {
     private const int TopicCacheMs = 1000;
     private const int MaxCachedTopics = 1000;
     private const int MaxIdleClients = 16;
+    private const int EnqueueGates = 16;
 
     private readonly ConcurrentDictionary<string, (TopicDescription Topic, long Expires)> topics = new();
     private readonly ConcurrentStack<ClusterClient> idle = new();
+    private readonly ConcurrentDictionary<int, long> throttledUntilMs = new();
+    private readonly SemaphoreSlim[] enqueueGates = [.. Enumerable.Range(0, EnqueueGates).Select(static _ => new SemaphoreSlim(1))];
 
-    /// <summary>One producer for all requests, so that concurrent requests share batches.</summary>
+    /// <summary>One producer for all requests, so that concurrent requests share batches. It splits a rejected batch by request.</summary>
     private readonly Lazy<KafkaProducer> producer = new(() => new KafkaProducer(new ProducerOptions
     {
         BootstrapServers = caller.BootstrapServers,
         Connect = caller.Connect,
         ClientId = RestNode.ClientId,
         PushMetrics = false,
+        IsolatesInvalidRecords = true,
+        FailTogether = RequestReports.AreOfOneRequest,
         BatchSizeBytes = 256 * 1024,
         MaxRequestBytes = broker.Http.MaxBodyBytes + broker.Http.MaxHeaderBytes,
         BufferMemoryBytes = Math.Max(32 * 1024 * 1024, 2L * broker.Http.MaxBodyBytes),
@@ -34,6 +39,8 @@ internal sealed class CallerClients(Caller caller, BrokerOptions broker) : IAsyn
     }));
 
     public KafkaProducer Producer => producer.Value;
+
+    public TimeProvider Time => time;
 
     /// <summary>Gets the options for clients without a group.</summary>
     public ConsumerOptions Options => field ??= new ConsumerOptions
@@ -55,7 +62,7 @@ internal sealed class CallerClients(Caller caller, BrokerOptions broker) : IAsyn
     /// <param name="create">Whether to create an unknown topic, if the cluster and the caller's ACLs allow it.</param>
     public async ValueTask<TopicDescription> GetTopicAsync(string name, bool create, CancellationToken cancellation)
     {
-        if (topics.TryGetValue(name, out var cached) && Environment.TickCount64 < cached.Expires)
+        if (topics.TryGetValue(name, out var cached) && time.NowMs() < cached.Expires)
         {
             return cached.Topic;
         }
@@ -76,13 +83,36 @@ internal sealed class CallerClients(Caller caller, BrokerOptions broker) : IAsyn
             topics.Clear();
         }
 
-        topics[name] = (topic, Environment.TickCount64 + TopicCacheMs);
+        topics[name] = (topic, time.NowMs() + TopicCacheMs);
         return topic;
+    }
+
+    /// <summary>Keeps a request's records adjacent, so that few splits separate them from others. The caller releases the gate.</summary>
+    public async ValueTask<SemaphoreSlim> EnterEnqueueGateAsync(string topic, CancellationToken cancellation)
+    {
+        var gate = enqueueGates[(uint)topic.GetHashCode() % EnqueueGates];
+        if (!gate.Wait(0, cancellation))
+        {
+            using var timeout = time.Timeout(broker.Rest.RequestTimeoutMs, cancellation);
+            await gate.WaitAsync(timeout.Token).ConfigureAwait(false);
+        }
+
+        return gate;
+    }
+
+    /// <summary>Returns the remaining milliseconds for which a broker reads no fetches from the caller's connections.</summary>
+    public long FetchThrottleMs(int nodeId) =>
+        throttledUntilMs.TryGetValue(nodeId, out var untilMs) ? Math.Max(0, untilMs - time.NowMs()) : 0;
+
+    public void ThrottleFetches(int nodeId, int throttleMs)
+    {
+        var untilMs = time.NowMs() + throttleMs;
+        throttledUntilMs.AddOrUpdate(nodeId, untilMs, (_, knownMs) => Math.Max(knownMs, untilMs));
     }
 
     /// <summary>Runs an operation on a partition's leader, with retries. It has the connection to itself, so it may long-poll.</summary>
     public async Task<T> AtLeaderAsync<T>(
-        TopicPartition partition, Func<BrokerConnection, Task<T>> operation, CancellationToken cancellation)
+        TopicPartition partition, ConnectionPurpose purpose, Func<BrokerConnection, Task<T>> operation, CancellationToken cancellation)
     {
         var cluster = idle.TryPop(out var reused) ? reused : new ClusterClient(Options, autoCreateTopics: false);
         var isReusable = false;
@@ -109,7 +139,7 @@ internal sealed class CallerClients(Caller caller, BrokerOptions broker) : IAsyn
             await cluster.GetTopicAsync(partition.Topic, token).ConfigureAwait(false);
             var leader = cluster.Snapshot.LeaderOf(partition.Topic, partition.Partition)
                 ?? throw new KafkaException(ErrorCode.LeaderNotAvailable, $"{partition} has no leader.");
-            var connection = await cluster.ConnectAsync(leader, ConnectionPurpose.General, token).ConfigureAwait(false);
+            var connection = await cluster.ConnectAsync(leader, purpose, token).ConfigureAwait(false);
             return await operation(connection).ConfigureAwait(false);
         }
     }

@@ -1,7 +1,9 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Rest.Common;
 
 /// <summary>Holds objects that outlive a request, and disposes those that are no longer used. This class is thread-safe.</summary>
-internal sealed class IdleTable<TKey, TValue>
+internal sealed class IdleTable<TKey, TValue>(RestNode node)
     where TKey : notnull
     where TValue : class, IAsyncDisposable
 {
@@ -15,7 +17,7 @@ internal sealed class IdleTable<TKey, TValue>
         {
             if (!entries.TryGetValue(key, out var entry) && create is not null)
             {
-                entries[key] = entry = new Lease(create());
+                entries[key] = entry = new Lease(create(), node.Time);
             }
 
             return entry?.Enter();
@@ -58,7 +60,7 @@ internal sealed class IdleTable<TKey, TValue>
     }
 
     /// <summary>An entry. Each user disposes it once.</summary>
-    internal sealed class Lease(TValue value) : IDisposable
+    internal sealed class Lease(TValue value, TimeProvider time) : IDisposable
     {
         private int users;
         private long lastUsed;
@@ -71,11 +73,11 @@ internal sealed class IdleTable<TKey, TValue>
             return this;
         }
 
-        public bool IsIdleFor(int ms) => Volatile.Read(ref users) == 0 && Environment.TickCount64 - Volatile.Read(ref lastUsed) >= ms;
+        public bool IsIdleFor(int ms) => Volatile.Read(ref users) == 0 && time.NowMs() - Volatile.Read(ref lastUsed) >= ms;
 
         public void Dispose()
         {
-            Volatile.Write(ref lastUsed, Environment.TickCount64);
+            Volatile.Write(ref lastUsed, time.NowMs());
             Interlocked.Decrement(ref users);
         }
     }

@@ -1,19 +1,19 @@
 using ActorBroker.Client;
 using ActorBroker.Http;
-using ActorBroker.Model.Options;
+using ActorBroker.Model;
 
 namespace ActorBroker.Rest.Common;
 
 /// <summary>Collects the records of one response within the request's limits. The first record always fits.</summary>
-internal sealed class RecordPage(ServiceRequest request, RestOptions options, int defaultRecords = int.MaxValue)
+internal sealed class RecordPage(ServiceRequest request, RestNode node, int defaultRecords = int.MaxValue)
 {
     private const int DefaultTimeoutMs = 1000;
     private const int MaxTimeoutMs = 300_000;
     private const int HeaderOverheadBytes = 20;
 
-    private readonly int maxRecords = (int)Math.Min(request.Number("max_records", 1) ?? defaultRecords, options.MaxRecords);
+    private readonly int maxRecords = (int)Math.Min(request.Number("max_records", 1) ?? defaultRecords, node.Options.MaxRecords);
     private readonly int maxBytes =
-        (int)Math.Min(request.Number("max_bytes", -1) is > 0 and var limit ? limit : int.MaxValue, options.MaxResponseBytes);
+        (int)Math.Min(request.Number("max_bytes", -1) is > 0 and var limit ? limit : int.MaxValue, node.Options.MaxResponseBytes);
 
     private readonly long timeoutMs = request.Number("timeout", -1) ?? -1;
     private long deadline;
@@ -28,11 +28,11 @@ internal sealed class RecordPage(ServiceRequest request, RestOptions options, in
 
     public bool IsFull => RemainingRecords <= 0 || RemainingBytes == 0;
 
-    public int RemainingMs => (int)Math.Max(0, deadline - Environment.TickCount64);
+    public int RemainingMs => (int)Math.Max(0, deadline - node.Time.NowMs());
 
     /// <summary>Starts the long poll. Time spent on joining a group before this call does not count.</summary>
     public void StartTimeout(int? defaultMs = null) =>
-        deadline = Environment.TickCount64 + Math.Min(timeoutMs >= 0 ? timeoutMs : defaultMs ?? DefaultTimeoutMs, MaxTimeoutMs);
+        deadline = node.Time.NowMs() + Math.Min(timeoutMs >= 0 ? timeoutMs : defaultMs ?? DefaultTimeoutMs, MaxTimeoutMs);
 
     public bool Fits(ConsumeResult record) => Records.Count == 0 || (RemainingRecords > 0 && SizeOf(record) <= RemainingBytes);
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Rest.Common;
 
 internal sealed record RestError(int ErrorCode, string Message);
 
-internal sealed record V3Header(string Name, byte[]? Value = null);
+internal sealed record V3Header(string Name, string? Value = null);
 
 internal sealed record V3Data(
     string? Type = null, JsonElement? Data = null, string? Schema = null, int? SchemaId = null, int? SchemaVersion = null,

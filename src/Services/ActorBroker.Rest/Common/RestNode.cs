@@ -11,11 +11,13 @@ internal sealed class RestNode
     private readonly Func<Caller, CallerClients> createClients;
     private int consumers;
 
-    public RestNode() => createClients = caller => new CallerClients(caller, Context.Options);
+    public RestNode() => createClients = caller => new CallerClients(caller, Context.Options, Time);
 
     public ServiceContext Context { get; set; } = null!;
 
     public RestOptions Options => Context.Options.Rest;
+
+    public TimeProvider Time => Context.Time;
 
     public int MaxJsonDepth => Context.Options.Http.MaxJsonDepth;
 

@@ -18,7 +18,7 @@ internal sealed class InstanceDirectory(RestNode node)
 
     private readonly int[] hints = new int[4096];
 
-    public IdleTable<InstanceKey, ConsumerInstance> Local { get; } = new();
+    public IdleTable<InstanceKey, ConsumerInstance> Local { get; } = new(node);
 
     /// <summary>Relays the response of the node that has the instance.</summary>
     /// <returns>Whether a node had it, and otherwise the error of a node that was unreachable.</returns>

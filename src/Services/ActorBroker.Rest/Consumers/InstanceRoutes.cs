@@ -165,7 +165,7 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
         var accept = request.Http.Request.Headers.Accept.ToString();
         var type = MediaTypes.Of(instance.Format.Name);
         return MediaTypes.FormatIn(accept) is null || accept.Contains(type, StringComparison.OrdinalIgnoreCase)
-            ? instance.PollAsync(request, new RecordPage(request, node.Options))
+            ? instance.PollAsync(request, new RecordPage(request, node))
             : throw RestErrors.Create(RestErrors.FormatMismatch, $"The requested format does not match the instance. Send Accept: {type}.");
     }
 

@@ -1,4 +1,3 @@
-using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Rest.Common;
 using ActorBroker.Schemas;
@@ -15,13 +14,14 @@ internal static class RegistryFormats
         _ => EmbeddedFormat.JsonSchema,
     };
 
-    public static SchemaType ToSchemaType(this EmbeddedFormat format) =>
-        (SchemaType)Enum.GetValues<SchemaFormat>().First(candidate => candidate.ToEmbedded() == format);
+    public static SchemaFormat ToSchemaFormat(this EmbeddedFormat format) =>
+        Enum.GetValues<SchemaFormat>().First(candidate => candidate.ToEmbedded() == format);
 
-    public static RecordCodec CreateCodec(this RestNode node, ServiceRequest request) =>
-        NodeSchemaStore.CreateCodec(node.Context, request.Caller)
+    public static async ValueTask<ISchemaRegistry> RequireRegistryAsync(this RestNode node, CancellationToken cancellation) =>
+        await node.Context.GetRegistryAsync(cancellation).ConfigureAwait(false)
         ?? throw RestErrors.Create(400, "The schema registry is disabled (registry.enabled). Use the binary, json or string format.");
 
     /// <summary>Replaces the registry's code, because its 50002 is a timeout, while the REST API's is a permanent error.</summary>
-    public static HttpProblem Unavailable(Exception error) => RestErrors.Create(503, error.Message);
+    public static HttpProblem Unavailable(HttpProblem problem) =>
+        RestErrors.Create(503, $"The schema registry is unavailable: {problem.Message}");
 }

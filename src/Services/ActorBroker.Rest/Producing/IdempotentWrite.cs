@@ -28,7 +28,7 @@ internal sealed class IdempotentWrite(
     private const long FirstProducerId = 1L << 62;
 
     private readonly DeliveryReport[] reports = new DeliveryReport[records.Count];
-    private readonly long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    private readonly long now = clients.Time.GetUtcNow().ToUnixTimeMilliseconds();
     private readonly int sequence = Fingerprint(records);
     private readonly string principal = request.Caller.Principal;
 
@@ -86,8 +86,8 @@ internal sealed class IdempotentWrite(
             for (var number = 0; remaining.Count > 0; number++)
             {
                 var (batch, count) = Build(remaining, number);
-                var stored = await clients
-                    .AtLeaderAsync(partition, leader => AppendAsync(leader, partition, batch, cancellation), cancellation)
+                var stored = await clients.AtLeaderAsync(
+                    partition, ConnectionPurpose.General, leader => AppendAsync(leader, partition, batch, cancellation), cancellation)
                     .ConfigureAwait(false);
                 for (var delta = 0; delta < count; delta++)
                 {

@@ -20,7 +20,7 @@ internal static class RecordSender
         {
             0 => [],
             1 => [await SendOneAsync(clients.Producer, records[0]).ConfigureAwait(false)],
-            _ => await SendManyAsync(clients.Producer, records, request.Cancellation).ConfigureAwait(false),
+            _ => await SendManyAsync(clients, records, request.Cancellation).ConfigureAwait(false),
         };
     }
 
@@ -38,20 +38,18 @@ internal static class RecordSender
     }
 
     private static async Task<DeliveryReport[]> SendManyAsync(
-        KafkaProducer producer, List<ProducerRecord> records, CancellationToken cancellation)
+        CallerClients clients, List<ProducerRecord> records, CancellationToken cancellation)
     {
-        var reports = new DeliveryReport[records.Count];
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var pending = records.Count;
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var (producer, reports) = (clients.Producer, new RequestReports(records.Count));
+        var now = clients.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var gate = await clients.EnterEnqueueGateAsync(records[0].Topic, cancellation).ConfigureAwait(false);
         var next = 0;
         try
         {
             for (; next < records.Count; next++)
             {
-                var index = next;
-                var record = records[index] with { TimestampMs = records[index].TimestampMs ?? now };
-                await producer.EnqueueAsync(record, report => Complete(index, report), cancellation).ConfigureAwait(false);
+                var record = records[next] with { TimestampMs = records[next].TimestampMs ?? now };
+                await producer.EnqueueAsync(record, reports.CallbackOf(next), cancellation).ConfigureAwait(false);
             }
         }
         catch (KafkaException error)
@@ -59,21 +57,15 @@ internal static class RecordSender
             // Each remaining record would wait for the same timeout again.
             for (; next < records.Count; next++)
             {
-                Complete(next, new DeliveryReport(null, error));
+                reports.CallbackOf(next)(new DeliveryReport(null, error));
             }
+        }
+        finally
+        {
+            gate.Release();
         }
 
         _ = producer.FlushAsync(CancellationToken.None); // Ends the linger. Awaiting it would also wait for other requests' records.
-        await done.Task.ConfigureAwait(false);
-        return reports;
-
-        void Complete(int index, DeliveryReport report)
-        {
-            reports[index] = report;
-            if (Interlocked.Decrement(ref pending) == 0)
-            {
-                done.SetResult();
-            }
-        }
+        return await reports.Completion.ConfigureAwait(false);
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActorBroker.Client;
@@ -22,10 +23,15 @@ internal sealed record V3ParsedRecord(ProducerRecord Record, V3DataReport? Key, 
             TimestampMs = source.Timestamp is { } time ? RequestValues.ParseTime(time, "timestamp") : null,
             Headers = Array.ConvertAll(headers, static header => header.Value is null
                 ? new RecordHeader { Key = header.Name }
-                : new RecordHeader(header.Name, header.Value)),
+                : new RecordHeader(header.Name, DecodeHeader(header.Value))),
         };
         return new(record, keyReport, valueReport);
     }
+
+    /// <summary>The framework's decoder skips white space, so it would turn a sentence into bytes.</summary>
+    private static byte[] DecodeHeader(string base64) => Base64.IsValid(base64) && !base64.AsSpan().ContainsAny(" \t\r\n")
+        ? Convert.FromBase64String(base64)
+        : throw RestErrors.Create(400, "A header's value must be base64, without white space.");
 
     private static (ReadOnlyMemory<byte>? Bytes, V3DataReport? Report) Encode(V3Data? field, string name)
     {

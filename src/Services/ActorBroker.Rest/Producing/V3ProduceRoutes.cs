@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Formats;
 
@@ -161,7 +162,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
     private async ValueTask<ReadResult> ReadAsync(ServiceRequest request, CancellationTokenSource ended)
     {
         ended.Token.ThrowIfCancellationRequested();
-        using var idle = CancellationTokenSource.CreateLinkedTokenSource(ended.Token);
+        using var idle = node.Time.Timeout(Timeout.InfiniteTimeSpan, ended.Token);
         var reading = request.Http.Request.BodyReader.ReadAsync(idle.Token);
         if (!reading.IsCompleted)
         {

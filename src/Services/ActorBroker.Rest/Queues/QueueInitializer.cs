@@ -79,8 +79,7 @@ internal sealed class QueueInitializer(RestNode node)
     /// <summary>The coordinator creates the state when a member subscribes. The member acquires nothing, because it never polls.</summary>
     private async Task JoinOnceAsync(ServiceRequest request, string group, TopicDescription topic)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
-        timeout.CancelAfter(node.Options.RequestTimeoutMs);
+        using var timeout = node.Time.Timeout(node.Options.RequestTimeoutMs, request.Cancellation);
         var member = new KafkaShareConsumer(new ShareConsumerOptions
         {
             BootstrapServers = request.Caller.BootstrapServers,
@@ -93,7 +92,7 @@ internal sealed class QueueInitializer(RestNode node)
             await member.SubscribeAsync(topic.Name).ConfigureAwait(false);
             while ((await FindMissingAsync(request, group, topic).ConfigureAwait(false)).Length > 0)
             {
-                await Task.Delay(50, timeout.Token).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(50), node.Time, timeout.Token).ConfigureAwait(false);
             }
         }
     }

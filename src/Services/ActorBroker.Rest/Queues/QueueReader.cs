@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Collections.Concurrent;
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Rest.Common;
@@ -41,7 +42,12 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
     /// <returns>The last retriable error, if any.</returns>
     public async Task<KafkaException?> FetchAsync(TopicDescription current, RecordPage page, bool waits, CancellationToken cancellation)
     {
-        if (!await fetching.WaitAsync(Math.Max(page.RemainingMs, 1000), cancellation).ConfigureAwait(false))
+        using var timeout = node.Time.Timeout(Math.Max(page.RemainingMs, 1000), cancellation);
+        try
+        {
+            await fetching.WaitAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return null;
         }
@@ -87,7 +93,7 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
                 ? ErrorCode.InvalidRecordState
                 : await held.Session.AcknowledgeAsync(partition, batch.Select(static receipt => receipt.Offset), type)
                     .ConfigureAwait(false);
-            var expires = Environment.TickCount64 + LockMs;
+            var expires = node.Time.NowMs() + LockMs;
             foreach (var receipt in batch)
             {
                 if (error != ErrorCode.None)
@@ -149,7 +155,7 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
     {
         var bytes = data.Records is { } payload && payload.TryGetMemory(out var memory) ? memory : default;
         var fetched = new FetchedRecords(new(topic.Name, data.PartitionIndex), bytes, data.AcquiredRecords[0].FirstOffset, null, options);
-        var expires = Environment.TickCount64 + LockMs;
+        var expires = node.Time.NowMs() + LockMs;
         var (records, gaps) = AcquiredRange.Select(fetched, data.AcquiredRecords, expires);
         foreach (var record in records)
         {
@@ -165,7 +171,7 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
 
     private void ForgetExpired()
     {
-        var now = Environment.TickCount64;
+        var now = node.Time.NowMs();
         if (now >= nextSweep)
         {
             nextSweep = now + LockMs;

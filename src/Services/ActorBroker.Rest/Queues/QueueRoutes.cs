@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Http;
+using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Formats;
@@ -14,13 +15,13 @@ internal readonly record struct QueueKey(string Principal, IPAddress Address, st
 internal sealed class QueueRoutes(RestNode node)
 {
     private const string Path = "/topics/{topic}/queues/{group}/";
-    private const int RetryBackoffMs = 100;
 
+    private static readonly Backoff RetryBackoff = new(100, 400);
     private static readonly string[] Parameters = ["timeout", "max_records", "format", "key_format"];
 
     private readonly QueueInitializer initializer = new(node);
 
-    public IdleTable<QueueKey, QueueReader> Readers { get; } = new();
+    public IdleTable<QueueKey, QueueReader> Readers { get; } = new(node);
 
     public ServiceRoute[] Routes =>
     [
@@ -49,7 +50,7 @@ internal sealed class QueueRoutes(RestNode node)
 
         // A disabled registry must fail the request before it uses up a record's delivery attempts.
         var writer = await RecordJsonWriter.From(request).WithSchemasAsync(node, request, []).ConfigureAwait(false);
-        var page = new RecordPage(request, node.Options, defaultRecords: 1);
+        var page = new RecordPage(request, node, defaultRecords: 1);
         var clients = node.ClientsOf(request);
         var topic = await clients.GetTopicAsync(name, create: false, request.Cancellation).ConfigureAwait(false);
         var key = new QueueKey(request.Caller.Principal, request.Caller.Address, group, topic.TopicId);
@@ -80,13 +81,14 @@ internal sealed class QueueRoutes(RestNode node)
     {
         using var ended = request.CreateStreamCancellation();
         page.StartTimeout();
+        var failures = 0;
         for (var waits = false; !waits || (page.Records.Count == 0 && page.RemainingMs > 0); waits = true)
         {
             var topic = await node.ClientsOf(request).GetTopicAsync(name, create: false, ended.Token).ConfigureAwait(false);
             if (await reader.FetchAsync(topic, page, waits, ended.Token).ConfigureAwait(false) is { } failure && page.Records.Count == 0)
             {
                 // An unavailable partition must not look like an empty queue.
-                await Task.Delay(RetryBackoffMs, ended.Token).ConfigureAwait(false);
+                await Task.Delay(RetryBackoff.Delay(++failures), node.Time, ended.Token).ConfigureAwait(false);
                 if (page.RemainingMs == 0)
                 {
                     throw RestErrors.Create(503, $"Failed to read all partitions of {name}; retry the request. {failure.Message}");

@@ -34,7 +34,7 @@ internal sealed class FetchRoutes(RestNode node)
         // Clients of Redpanda's proxy request a v2 media type, and expect a bare array.
         var v2 = MediaTypes.FormatIn(request.Http.Request.Headers.Accept.ToString()) is { } type ? EmbeddedFormat.Resolve(type, 406) : null;
         var writer = v2 is null ? RecordJsonWriter.From(request) : new RecordJsonWriter(v2, v2, EmbeddedFormat.Binary);
-        var page = new RecordPage(request, node.Options);
+        var page = new RecordPage(request, node);
         var clients = node.ClientsOf(request);
         using var reservation = node.ReserveConsumer();
         using var ended = request.CreateStreamCancellation();
@@ -46,9 +46,14 @@ internal sealed class FetchRoutes(RestNode node)
         do
         {
             previous = next;
-            var data = await clients
-                .AtLeaderAsync(partition, leader => SendAsync(leader, partition, next, page, ended.Token), ended.Token)
+            var data = await clients.AtLeaderAsync(partition, ConnectionPurpose.Fetch, FetchWithinQuotaAsync, ended.Token)
                 .ConfigureAwait(false);
+            if (data is null)
+            {
+                end = await request.OffsetAsync(partition, OffsetSpec.Latest, readCommitted: true).ConfigureAwait(false);
+                break;
+            }
+
             if (data.ErrorCode == ErrorCode.OffsetOutOfRange)
             {
                 throw await ReadPositions.OutOfRangeAsync(request, partition, next).ConfigureAwait(false);
@@ -66,6 +71,22 @@ internal sealed class FetchRoutes(RestNode node)
         writer = await writer.WithSchemasAsync(node, request, page.Records).ConfigureAwait(false);
         await writer.RespondAsync(request.Http.Response, page.Records, v2 is null ? [("next_offset", next), ("end_offset", end)] : null)
             .ConfigureAwait(false);
+
+        // Returns null if the caller is still throttled at the request's timeout.
+        async Task<FetchResponse.PartitionData?> FetchWithinQuotaAsync(BrokerConnection leader)
+        {
+            long throttleMs;
+            while ((throttleMs = await WaitForQuotaAsync(clients, leader.Address.NodeId, page, ended.Token).ConfigureAwait(false)) == 0)
+            {
+                if (await SendAsync(clients, leader, partition, next, page, ended.Token).ConfigureAwait(false) is { } fetched)
+                {
+                    return fetched;
+                }
+            }
+
+            request.Http.Response.Headers.RetryAfter = ((throttleMs + 999) / 1000).ToString(CultureInfo.InvariantCulture);
+            return null;
+        }
     }
 
     /// <returns>The offset to fetch next.</returns>
@@ -84,8 +105,22 @@ internal sealed class FetchRoutes(RestNode node)
         return fetched.Position;
     }
 
-    private static async Task<FetchResponse.PartitionData> SendAsync(
-        BrokerConnection leader, TopicPartition partition, long offset, RecordPage page, CancellationToken cancellation)
+    /// <summary>Waits until the throttle or the request's timeout ends, and returns the remaining throttle time.</summary>
+    private static async ValueTask<long> WaitForQuotaAsync(
+        CallerClients clients, int leader, RecordPage page, CancellationToken cancellation)
+    {
+        while (Math.Min(clients.FetchThrottleMs(leader), page.RemainingMs) is > 0 and var waitMs)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(waitMs), clients.Time, cancellation).ConfigureAwait(false);
+        }
+
+        return clients.FetchThrottleMs(leader);
+    }
+
+    /// <returns>Null if a quota withheld the records.</returns>
+    private static async Task<FetchResponse.PartitionData?> SendAsync(
+        CallerClients clients, BrokerConnection leader, TopicPartition partition, long offset, RecordPage page,
+        CancellationToken cancellation)
     {
         var maxBytes = (int)Math.Min(page.RemainingBytes, page.RemainingRecords * 65_536L);
         var wanted =
@@ -101,10 +136,13 @@ internal sealed class FetchRoutes(RestNode node)
         var response = await leader.SendAsync<FetchResponse>(fetch, leader.Versions.Choose(ApiKey.Fetch), cancellation, fetch.MaxWaitMs)
             .ConfigureAwait(false);
         KafkaException.ThrowIf(response.ErrorCode);
+        if (response.ThrottleTimeMs > 0)
+        {
+            clients.ThrottleFetches(leader.Address.NodeId, response.ThrottleTimeMs);
+        }
 
-        // The response to a throttled fetch is empty.
-        var data = response.Responses is [{ Partitions: [var only] }] ? only : throw new KafkaException(ErrorCode.ThrottlingQuotaExceeded);
-        return data.ErrorCode is ErrorCode.None or ErrorCode.OffsetOutOfRange
+        var data = response.Responses is [{ Partitions: [var only] }] ? only : null;
+        return data is null || data.ErrorCode is ErrorCode.None or ErrorCode.OffsetOutOfRange
             ? data
             : throw new KafkaException(data.ErrorCode, $"Failed to fetch {partition}: {data.ErrorCode.Message()}");
     }

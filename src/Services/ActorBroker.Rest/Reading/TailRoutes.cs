@@ -85,7 +85,7 @@ internal sealed class TailRoutes(RestNode node)
     {
         using var buffer = new BodyBuffer();
         consumer.Assign(next);
-        var checkAt = Environment.TickCount64 + KeepAliveMs;
+        var checkAt = node.Time.NowMs() + KeepAliveMs;
         while (count > 0)
         {
             var wait = TimeSpan.FromMilliseconds(KeepAliveMs);
@@ -105,7 +105,7 @@ internal sealed class TailRoutes(RestNode node)
 
             await request.Http.Response.Body.WriteAsync(buffer.Written, cancellation).ConfigureAwait(false);
             buffer.Discard(buffer.Length);
-            if (Environment.TickCount64 >= checkAt)
+            if (node.Time.NowMs() >= checkAt)
             {
                 // Follows added partitions, and ends the stream if the topic was deleted.
                 var topic = await node.ClientsOf(request).GetTopicAsync(request.Route("topic"), create: false, cancellation)
@@ -117,7 +117,7 @@ internal sealed class TailRoutes(RestNode node)
                     consumer.Assign(next);
                 }
 
-                checkAt = Environment.TickCount64 + KeepAliveMs;
+                checkAt = node.Time.NowMs() + KeepAliveMs;
             }
         }
     }
