@@ -69,8 +69,12 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
 
     public Task CatchUpAsync(CancellationToken cancellation) => ReadAsync(cancellation).AsTask();
 
-    public async ValueTask<RegistrySchema?> FindByIdAsync(Caller? caller, int id, string? subject, CancellationToken cancellation) =>
-        Expose(await TranslateAsync(As(caller, cancellation).FindByIdAsync(id, SubjectName.Parse(subject ?? ""))).ConfigureAwait(false));
+    public async ValueTask<RegistrySchema?> FindByIdAsync(Caller? caller, int id, string? subject, CancellationToken cancellation)
+    {
+        var operations = As(caller, cancellation);
+        var hint = operations.InContextOfTopic(SubjectName.Parse(subject ?? ""));
+        return Expose(await TranslateAsync(operations.FindByIdAsync(id, hint)).ConfigureAwait(false));
+    }
 
     public async ValueTask<RegistrySchema?> FindByGuidAsync(Caller? caller, Guid guid, CancellationToken cancellation) =>
         Expose(await TranslateAsync(As(caller, cancellation).FindByGuidAsync(guid)).ConfigureAwait(false));
@@ -83,7 +87,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
 
     public async ValueTask<IReadOnlyList<ListedVersion>> ListVersionsAsync(Caller caller, string? subject, CancellationToken cancellation)
     {
-        var (state, access) = (await ReadAsync(cancellation).ConfigureAwait(false), new SubjectAccess(caller));
+        var (state, access) = (await ReadAsync(cancellation).ConfigureAwait(false), AccessOf(caller));
         var versions = subject is null
             ? state.BySubject.Where(access.CanRead)
             : state.VersionsOf(access.Resolve(state, SubjectName.Parse(subject), AclOperation.Describe).Full, deleted: true);
@@ -125,7 +129,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
         Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation)
     {
         var state = await ReadAsync(cancellation).ConfigureAwait(false);
-        var name = new SubjectAccess(caller).Resolve(state, SubjectName.Parse(subject), AclOperation.Describe);
+        var name = AccessOf(caller).Resolve(state, SubjectName.Parse(subject), AclOperation.Describe);
         var request = new SchemaSubmission(text, format.ToString().ToUpperInvariant());
         var search = store.Work.ComputeAsync(
             () => As(caller, cancellation).Parse(state, name, request, normalize, allowDeleted: true).FindInSubject(false).FirstOrDefault(),
@@ -154,7 +158,9 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
     private ValueTask<RegistryState> ReadAsync(CancellationToken cancellation) =>
         TranslateAsync<RegistryState>(new(store.Reader.CatchUpAsync(cancellation)));
 
-    private RegistryOperations As(Caller? caller, CancellationToken cancellation) => new(store, new SubjectAccess(caller), cancellation);
+    private RegistryOperations As(Caller? caller, CancellationToken cancellation) => new(store, AccessOf(caller), cancellation);
+
+    private SubjectAccess AccessOf(Caller? caller) => new(caller, store.Context.Node);
 
     private RegistrySchema? Expose((RegistryState State, StoredVersion? Version) found) => found is (var state, { } version)
         ? new(version.Id, version.Subject, version.Version, version.Content.Format, () => store.Parser.Parse(state, version))

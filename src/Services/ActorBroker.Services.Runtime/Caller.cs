@@ -50,6 +50,10 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     /// <summary>Checks a permission without writing to the audit log, for filtering lists.</summary>
     public bool Allows(AclOperation operation, AclResourceType type, string name = "") => Authorize(operation, type, name, audit: false);
 
+    /// <inheritdoc cref="INodeGateway.FindAcl"/>
+    public bool? FindAcl(AclOperation operation, AclResourceType type, string name) =>
+        gateway.FindAcl(identity, (sbyte)operation, (sbyte)type, name);
+
     /// <summary>Checks a permission, and writes a denial to the audit log.</summary>
     /// <exception cref="ServiceException">The permission is denied (403).</exception>
     public void Demand(AclOperation operation, AclResourceType type, string name = "")

@@ -63,6 +63,11 @@ internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> cu
         caller.IsNode || current()?.Host.AccessOf(WithListener(caller).Listener!)
             .Allows(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name), audit) == true;
 
+    public bool? FindAcl(CallerIdentity caller, sbyte operation, sbyte resourceType, string name) => caller.IsNode
+        ? null
+        : current()?.Host.AccessOf(WithListener(caller).Listener!)
+            .FindAcl(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name));
+
     public void AuditChange(CallerIdentity caller, string resource, string details) =>
         current()?.Host.AccessOf(WithListener(caller).Listener!).AuditChange(caller, resource, details);
 

@@ -84,6 +84,14 @@ internal sealed class WorkerGateway(NodeId self, Func<WorkerTarget?> current) : 
             && target.Authorizer?.Allows(Principal.Parse(caller.Principal), address, (AclOperation)operation, resource) != false);
     }
 
+    public bool? FindAcl(CallerIdentity caller, sbyte operation, sbyte resourceType, string name)
+    {
+        var address = caller.Address.IsIPv4MappedToIPv6 ? caller.Address.MapToIPv4() : caller.Address;
+        var resource = new Resource((ResourceType)resourceType, name);
+        var found = current()?.Authorizer?.Explain(Principal.Parse(caller.Principal), address, (AclOperation)operation, resource);
+        return caller.IsNode || found?.Acl is null ? null : found.IsAllowed;
+    }
+
     public void AuditChange(CallerIdentity caller, string resource, string details) =>
         throw new NotSupportedException("A dedicated worker serves no requests from users.");
 

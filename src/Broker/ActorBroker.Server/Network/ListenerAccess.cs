@@ -53,6 +53,11 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
         return isAllowed;
     }
 
+    /// <inheritdoc cref="INodeGateway.FindAcl"/>
+    public bool? FindAcl(CallerIdentity caller, AclOperation operation, Resource resource) =>
+        services.Authorizer?.Explain(Principal.Parse(caller.Principal), AddressQuotas.Plain(caller.Address), operation, resource)
+            is { Acl: not null } found ? found.IsAllowed : null;
+
     public void AuditChange(CallerIdentity caller, string resource, string details) => services.Auditor?.Changed(
         new AuditedClient(Principal.Parse(caller.Principal), AddressQuotas.Plain(caller.Address), listener.Name, null, AuditedClient.Http),
         new AuditedChange(resource, details, Protocol.ErrorCode.None));

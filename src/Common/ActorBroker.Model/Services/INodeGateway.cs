@@ -27,6 +27,9 @@ internal interface INodeGateway
     /// <summary>Checks a permission. The operation and the resource type are Kafka's wire codes.</summary>
     bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name, bool audit);
 
+    /// <summary>Returns whether the ACL that decides a permission allows it; null if no ACL decides it.</summary>
+    bool? FindAcl(CallerIdentity caller, sbyte operation, sbyte resourceType, string name) => null;
+
     /// <summary>Writes a successful change to the audit log, if the node has one.</summary>
     void AuditChange(CallerIdentity caller, string resource, string details);
 

@@ -19,7 +19,7 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
 
     public RegistryStore Store => store;
 
-    public SubjectAccess Access => new(request.Caller);
+    public SubjectAccess Access => new(request.Caller, store.Context.Node);
 
     public RegistryOperations Operations => new(store, Access, request.Cancellation);
 
@@ -34,7 +34,7 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
     /// <summary>Gets the subject in the path, or the context if the route has no subject.</summary>
     public SubjectName Subject => SubjectName.Parse(RouteValue("subject") ?? "", Context);
 
-    public SubjectName SubjectHint => SubjectName.Parse(Text("subject") ?? "", Context);
+    public SubjectName SubjectHint => Operations.InContextOfTopic(SubjectName.Parse(Text("subject") ?? "", Context));
 
     public SubjectName SubjectPrefix => SubjectName.Parse(Text("subjectPrefix") ?? (Context is null ? ":*:" : ""), Context);
 
@@ -121,6 +121,13 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
             });
         }
     }
+
+    /// <summary>Returns the names of the fields that are explicitly null in the body that <see cref="ReadBodyAsync"/> has read.</summary>
+    public string[] FindNullFields() =>
+    [
+        .. JsonElement.Parse(body).EnumerateObject().Where(static one => one.Value.ValueKind == JsonValueKind.Null)
+            .Select(static one => one.Name),
+    ];
 
     public Task WriteAsync<T>(Func<RegistryState, RegistryDecision<T>> decide) =>
         WriteAsync(decide, static (_, result) => RegistryApiJson.Serialize(result));

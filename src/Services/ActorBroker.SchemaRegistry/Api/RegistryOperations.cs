@@ -1,7 +1,9 @@
+using System.Collections.ObjectModel;
 using ActorBroker.Client;
 using ActorBroker.SchemaRegistry.Decisions;
 using ActorBroker.SchemaRegistry.State;
 using ActorBroker.SchemaRegistry.Store;
+using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
 
 namespace ActorBroker.SchemaRegistry.Api;
 
@@ -24,6 +26,22 @@ internal readonly struct RegistryOperations(RegistryStore store, SubjectAccess a
         var own = subjects.Select(subject => state.WithId(id, subject.Context, subject.Full)).FirstOrDefault(Enumerable.Any) ?? [];
         var first = own.Concat(subjects.SelectMany(subject => state.WithId(id, subject.Context))).FirstOrDefault();
         return first is null ? [] : own.Concat(state.WithId(id, first.Name.Context));
+    }
+
+    /// <summary>Moves an unqualified hint such as <c>orders-value</c> to the context in which its topic validates that part.</summary>
+    /// <remarks>The result stays unqualified, so that a look-up still falls back to the other contexts.</remarks>
+    public SubjectName InContextOfTopic(SubjectName hint)
+    {
+        var dash = hint.Name.LastIndexOf('-');
+        var settings = hint.IsQualified || dash <= 0 ? null : store.Context.Node.TopicOverridesOf(hint.Name[..dash]);
+        if (settings?.ContainsKey(SchemaValidation.ContextSetting) != true)
+        {
+            return hint;
+        }
+
+        var rules = SchemaValidation.From(settings, ReadOnlyDictionary<string, string>.Empty);
+        var naming = hint.Name[dash..] switch { "-key" => rules?.Key, "-value" => rules?.Value, _ => null };
+        return naming is null ? hint : hint with { Context = SubjectName.Parse(rules!.SubjectPrefix).Context };
     }
 
     public async ValueTask<(RegistryState State, StoredVersion? Version)> FindByIdAsync(int id, SubjectName hint)

@@ -1,19 +1,23 @@
 using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.SchemaRegistry.State;
+using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
 
 namespace ActorBroker.SchemaRegistry.Api;
 
 /// <summary>Maps subjects to Kafka's ACLs. A null caller has every permission.</summary>
-internal readonly struct SubjectAccess(Caller? caller)
+internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
 {
+    private const int MaxTopicLength = 249;
+
     public bool CanRead(StoredVersion version) => CanRead(version.Name);
 
-    public bool CanRead(SubjectName subject) => caller?.Allows(AclOperation.Describe, AclResourceType.Topic, TopicOf(subject)) != false;
+    public bool CanRead(SubjectName subject) =>
+        caller?.Allows(AclOperation.Describe, AclResourceType.Topic, TopicOf(subject, AclOperation.Describe)) != false;
 
     /// <summary>Requires a permission on a subject's topic, or on the cluster for a whole context.</summary>
     public void Demand(AclOperation operation, SubjectName scope) =>
-        caller?.Demand(operation, scope.Name == "" ? AclResourceType.Cluster : AclResourceType.Topic, TopicOf(scope));
+        caller?.Demand(operation, scope.Name == "" ? AclResourceType.Cluster : AclResourceType.Topic, TopicOf(scope, operation));
 
     /// <summary>Follows a subject's alias, and requires the permission on both names.</summary>
     public SubjectName Resolve(RegistryState state, SubjectName subject, AclOperation operation)
@@ -94,8 +98,44 @@ internal readonly struct SubjectAccess(Caller? caller)
         }
     }
 
-    private static string TopicOf(SubjectName subject) =>
-        subject.Name.LastIndexOf('-') is > 0 and var dash && subject.Name.AsSpan(dash) is "-key" or "-value"
-            ? subject.Name[..dash]
-            : subject.Name;
+    /// <summary>Returns the topic whose ACLs decide a permission on a subject.</summary>
+    private string TopicOf(SubjectName subject, AclOperation operation)
+    {
+        var (name, dash) = (subject.Name, subject.Name.LastIndexOf('-'));
+        if (dash <= 0 || name.AsSpan(dash) is "-key" or "-value")
+        {
+            return dash > 0 ? name[..dash] : name;
+        }
+
+        if (FindOwner(name) is { } owner)
+        {
+            // An ACL on the subject's own name keeps its effect, but never overrides a denial on the topic.
+            return AclOn(owner, operation) != false && AclOn(name, operation) is not null ? name : owner;
+        }
+
+        // Serializers can use TopicRecordNameStrategy without the topic's setting. A qualified record name suggests that they do.
+        return name.AsSpan(dash).Contains('.') && AclOn(name[..dash], operation) == false ? name[..dash] : name;
+    }
+
+    private bool? AclOn(string topic, AclOperation operation) => caller!.FindAcl(operation, AclResourceType.Topic, topic);
+
+    /// <summary>Returns the longest topic that precedes a dash in the subject, provided that it uses TopicRecordNameStrategy.</summary>
+    private string? FindOwner(string subject)
+    {
+        for (var end = Math.Min(subject.Length, MaxTopicLength + 1); (end = subject.AsSpan(0, end).LastIndexOf('-')) > 0;)
+        {
+            var topic = subject[..end];
+            if (node.Gateway?.FindStatePartition(topic) is not null)
+            {
+                var settings = node.TopicOverridesOf(topic);
+                return IsByTopicAndRecord(settings, SchemaValidation.KeyStrategySetting)
+                    || IsByTopicAndRecord(settings, SchemaValidation.ValueStrategySetting) ? topic : null;
+            }
+        }
+
+        return null;
+
+        static bool IsByTopicAndRecord(IReadOnlyDictionary<string, string> settings, string name) =>
+            settings.GetValueOrDefault(name)?.Trim() == SchemaValidation.TopicRecordNameStrategy;
+    }
 }
