@@ -11,6 +11,9 @@ internal sealed class RegistryImport(
 {
     private const string ImportMode = "IMPORT";
 
+    /// <summary>Gets whether the target may give the id of a permanently deleted schema to a different one.</summary>
+    public bool ReusesIds { get; init; }
+
     public int Imported { get; private set; }
 
     public int AlreadyPresent { get; private set; }
@@ -18,12 +21,13 @@ internal sealed class RegistryImport(
     public List<string> Errors { get; } = [];
 
     public static async Task<RegistryImport> RunAsync(
-        CommandContext context, SchemaRegistryClient source, SchemaRegistryClient target, bool isDryRun, CancellationToken cancellation)
+        CommandContext context, SchemaRegistryClient source, SchemaRegistryClient target, bool isDryRun, bool reusesIds,
+        CancellationToken cancellation)
     {
         using var progress = new TransferProgress(context);
         var present = await RegistryContents.ReadAsync(target, "Reading the target", progress, cancellation);
         var wanted = await RegistryContents.ReadAsync(source, "Reading the source", progress, cancellation);
-        var import = new RegistryImport(source, target, wanted, present, progress);
+        var import = new RegistryImport(source, target, wanted, present, progress) { ReusesIds = reusesIds };
         await import.CompareAsync(cancellation);
         if (import.Errors.Count > 0)
         {
@@ -164,7 +168,8 @@ internal sealed class RegistryImport(
     private async Task PostAsync(string subject, SchemaDto schema, CancellationToken cancellation)
     {
         var stored = await target.Http.SendAsync<SchemaDto>(
-            HttpMethod.Post, $"{SchemaRegistryClient.PathOf(subject)}/versions", schema with { Subject = null }, cancellation);
+            HttpMethod.Post, $"{SchemaRegistryClient.PathOf(subject)}/versions{(ReusesIds ? "?force=true" : "")}",
+            schema with { Subject = null }, cancellation);
         if (stored.Id != schema.Id || (stored.Version ?? schema.Version) != schema.Version)
         {
             throw new SchemaRegistryException($"the target has it as version {stored.Version} with id {stored.Id}.")

@@ -46,6 +46,8 @@ internal sealed class SchemasCommand(CommandContext context)
     private readonly Option<string?> fromConfig = CommonOptions.Text(
         "--from-config", "file", "A properties file for --from, with basic.auth.user.info, bearer.auth.token or schema.registry.ssl.*.");
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "With --import: count versions and find conflicts only.");
+    private readonly Option<bool> reuseIds = CommonOptions.Flag(
+        "--reuse-deleted-ids", "With --import: also assign ids that permanently deleted schemas had. Their records become unreadable.");
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     private delegate Task<int> Handler(SchemaRegistryClient registry, ParseResult arguments, CancellationToken cancellation);
@@ -59,7 +61,7 @@ internal sealed class SchemasCommand(CommandContext context)
         [check] = (CheckAsync, [subject, file, format, references]),
         [alter] = (AlterAsync, [subject, compatibility, mode]),
         [delete] = (DeleteAsync, [subject, version, permanent, yes]),
-        [import] = (ImportAsync, [from, fromConfig, dryRun]),
+        [import] = (ImportAsync, [from, fromConfig, dryRun, reuseIds]),
     };
 
     private IEnumerable<Option> ActionOptions => Actions.Values.SelectMany(static action => action.Options).Distinct();
@@ -230,7 +232,7 @@ internal sealed class SchemasCommand(CommandContext context)
     {
         using var source = RegistryConnection.OpenOther(context, CommonOptions.Required(arguments, from), arguments.GetValue(fromConfig));
         var isDryRun = arguments.GetValue(dryRun);
-        var run = await RegistryImport.RunAsync(context, source, registry, isDryRun, cancellation);
+        var run = await RegistryImport.RunAsync(context, source, registry, isDryRun, arguments.GetValue(reuseIds), cancellation);
         run.Errors.ForEach(error => context.Error.WriteLine($"actorbroker: {error}"));
         Print(
             arguments, new { DryRun = isDryRun, run.Imported, run.AlreadyPresent, run.Errors },

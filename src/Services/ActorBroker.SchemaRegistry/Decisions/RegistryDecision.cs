@@ -40,6 +40,7 @@ internal sealed record RegistryBatch(LogTerm Term, long Offset, IReadOnlyList<Re
                 (RegistryRecord.ConfigKey, SubjectConfig config) => RegistryRecord.Of(SubjectName.Parse(setting.Key.Scope), config),
                 (RegistryRecord.ModeKey, string mode) => RegistryRecord.Of(SubjectName.Parse(setting.Key.Scope), new SubjectMode(mode)),
                 (RegistryRecord.NoopKey, int id) => RegistryRecord.OfMaxId(setting.Key.Scope, id),
+                (_, DeletedId deleted) => RegistryRecord.Of(deleted),
                 _ => RegistryRecord.OfContext(setting.Key.Scope),
             });
         var versions = state.BySubject.Where(version => version.Origin.Offset < state.LogStartOffset).Select(RegistryRecord.Of);

@@ -46,6 +46,14 @@ internal static class SchemaDeletion
     public static RegistryRecord[] TombstonesOf(RegistryState state, string keyType, string scope) =>
         [.. state.SettingOf(keyType, scope)?.Origin.Tombstones() ?? []];
 
+    /// <summary>Returns the versions' tombstones, and a record for each id that no other version has.</summary>
+    public static IEnumerable<RegistryRecord> Remove(RegistryState state, List<StoredVersion> targets) =>
+        targets.SelectMany(static version => version.Origin.Tombstones()).Concat(
+            from version in targets
+            group version by (version.Name.Context, version.Id) into holders
+            where holders.Count() == state.WithId(holders.Key.Id, holders.Key.Context).Count()
+            select RegistryRecord.Of(new DeletedId(holders.Key.Context, holders.Key.Id, holders.First().Content.ComputeGuid())));
+
     public static void RequireUnreferenced(RegistryState state, List<StoredVersion> targets, bool permanent)
     {
         var ids = state.ReferrersOf(targets).Except(targets).Where(version => permanent || !version.Deleted)
@@ -66,7 +74,7 @@ internal static class SchemaDeletion
 
     private static List<RegistryRecord> Purge(RegistryState state, SubjectName subject, List<StoredVersion> targets)
     {
-        var records = targets.SelectMany(static version => version.Origin.Tombstones()).ToList();
+        var records = Remove(state, targets).ToList();
         if (targets.Count == state.VersionsOf(subject.Full, deleted: true).Count())
         {
             records.AddRange(TombstonesOf(state, RegistryRecord.ConfigKey, subject.Full));

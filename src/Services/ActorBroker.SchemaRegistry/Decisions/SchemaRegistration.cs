@@ -6,14 +6,14 @@ namespace ActorBroker.SchemaRegistry.Decisions;
 /// <summary>Decides a schema's id and version.</summary>
 internal static class SchemaRegistration
 {
-    /// <param name="force">Whether to skip the compatibility check.</param>
+    /// <param name="force">Whether to skip the compatibility check, and to let an import give a deleted id to another schema.</param>
     public static RegistryDecision<StoredVersion> Decide(SchemaCandidate candidate, bool force)
     {
         var (state, subject, request) = (candidate.State, candidate.Subject, candidate.Request);
         RegistryGuards.RequireValidName(subject, allowContext: false);
         if (candidate.IsImport)
         {
-            return Import(candidate, request.Id!.Value);
+            return Import(candidate, request.Id!.Value, force);
         }
 
         var matches = candidate.FindInSubject(deleted: false).Where(version => request.Version is null or 0
@@ -70,7 +70,7 @@ internal static class SchemaRegistration
         return new(added, [.. RecordsOf(state, added), .. replaced.SelectMany(static version => version.Origin.Tombstones())]);
     }
 
-    private static RegistryDecision<StoredVersion> Import(SchemaCandidate candidate, int id)
+    private static RegistryDecision<StoredVersion> Import(SchemaCandidate candidate, int id, bool force)
     {
         var (state, subject, request, content) = (candidate.State, candidate.Subject, candidate.Request, candidate.Submitted);
         var holder = state.WithId(id, subject.Context).FirstOrDefault();
@@ -95,6 +95,14 @@ internal static class SchemaRegistration
         if (candidate.Parsed is ProtobufSchema { IsDescriptor: false } && request.Schema is { Length: > 0 })
         {
             content = content with { Text = request.Schema };
+        }
+
+        if (holder is null && !force && state.FindDeletedId(subject.Context, id) is { Hash: var hash }
+            && hash != content.ComputeGuid() && hash != (content with { Text = request.Schema ?? "" }).ComputeGuid())
+        {
+            throw NotPermitted(
+                $"Id {id} belonged to a different schema that was permanently deleted, and records may still carry it. "
+                + "If no record and no running client uses it, repeat the import with force=true or --reuse-deleted-ids.");
         }
 
         if (Guid.TryParse(request.Guid, out var guid) && state.WithGuid(guid).FirstOrDefault() is { } owner

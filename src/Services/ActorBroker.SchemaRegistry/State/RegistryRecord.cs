@@ -22,6 +22,9 @@ internal sealed record RegistryRecord(RawKey Key, byte[]? Value, long Offset = -
     /// <summary>The subject of the NOOP record that stores a context's highest id.</summary>
     public const string MaxIdSubject = "__actorbroker_max_id";
 
+    /// <summary>The start of the subject of the NOOP record that stores which schema a permanently deleted id had.</summary>
+    public const string DeletedIdPrefix = "__actorbroker_deleted_id_";
+
     private const string DefaultTenant = "default";
 
     private static RegistryRecordJson Json => RegistryRecordJson.Compact;
@@ -46,6 +49,10 @@ internal sealed record RegistryRecord(RawKey Key, byte[]? Value, long Offset = -
 
     public static RegistryRecord OfMaxId(string context, int id) =>
         Create(KeyOf(NoopKey, new(context, MaxIdSubject)), new(Id: id), Json.SchemaRecordValue);
+
+    public static RegistryRecord Of(DeletedId deleted) => Create(
+        KeyOf(NoopKey, DeletedId.SubjectOf(deleted.Context, deleted.Id)),
+        new(Id: deleted.Id, Md5: deleted.Hash.ToByteArray(bigEndian: true)), Json.SchemaRecordValue);
 
     public static RegistryRecord OfContext(string context)
     {

@@ -82,6 +82,9 @@ internal sealed record RegistryState : ITopicState<RegistryState>
 
     public StoredSetting? SettingOf(string keyType, string scope) => Settings.GetValueOrDefault((keyType, scope));
 
+    public DeletedId? FindDeletedId(string context, int id) =>
+        SettingOf(RegistryRecord.NoopKey, DeletedId.SubjectOf(context, id).Full)?.Value as DeletedId;
+
     public SubjectConfig? OwnConfigOf(SubjectName scope) => SettingOf(RegistryRecord.ConfigKey, scope.Full)?.Value as SubjectConfig;
 
     public string? OwnModeOf(SubjectName scope) => SettingOf(RegistryRecord.ModeKey, scope.Full)?.Value as string;

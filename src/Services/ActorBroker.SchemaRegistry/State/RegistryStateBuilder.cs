@@ -227,6 +227,11 @@ internal sealed class RegistryStateBuilder(RegistryState start)
                 RaiseMaxId(subject.Context, id);
                 Set(subject.Context, () => id);
                 break;
+            case RegistryRecord.NoopKey when subject.Name.StartsWith(RegistryRecord.DeletedIdPrefix, StringComparison.Ordinal):
+                Set(subject.Full, () => Read(record.Value, Json.SchemaRecordValue) is { Id: { } deleted, Md5: { Length: 16 } hash }
+                    ? new DeletedId(subject.Context, deleted, new Guid(hash, bigEndian: true))
+                    : null);
+                break;
         }
 
         void Set(string name, Func<object?> read)

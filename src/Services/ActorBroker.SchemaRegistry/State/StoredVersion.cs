@@ -19,7 +19,14 @@ internal sealed record StoredVersion(SubjectName Name, int Version, int Id, Sche
     public string SubjectOf(VersionReference reference) => SubjectName.Parse(reference.Subject, Name.Context).Full;
 }
 
-/// <summary>A config, a mode, a context or a context's highest id.</summary>
+/// <summary>An id whose last version was permanently deleted. Records and client caches may still use it.</summary>
+/// <param name="Hash">The <see cref="SchemaContent.ComputeGuid"/> of the schema that it had.</param>
+internal sealed record DeletedId(string Context, int Id, Guid Hash)
+{
+    public static SubjectName SubjectOf(string context, int id) => new(context, $"{RegistryRecord.DeletedIdPrefix}{id}");
+}
+
+/// <summary>A config, a mode, a context, a context's highest id or a deleted id.</summary>
 internal sealed record StoredSetting(object Value, RecordOrigin Origin);
 
 /// <summary>The records of one entry. Compaction compares bytes, so each spelling of the key needs its own tombstone.</summary>

@@ -149,6 +149,11 @@ public sealed class SchemaCommandTests(RegistryClusters clusters) : SerdeTest(cl
         Assert.Contains($"version 1 of there needs id {purged + 1}", conflict.Error);
         Assert.Equal("\"double\"", (await target.GetSchemaAsync(purged + 1)).Text);
 
+        await target.DeleteSubjectAsync("here");
+        await target.DeleteSubjectAsync("here", permanent: true);
+        Assert.Contains("permanently deleted", (await RunAsync(import, cluster: moved)).Error);
+        Assert.StartsWith("Versions imported: 1.", await SucceedAsync($"{import} --reuse-deleted-ids", cluster: moved));
+
         static async Task<int> RegisterAsync(SchemaRegistryClient registry, string subject, string type) =>
             (await registry.RegisterAsync(subject, new(SchemaType.Avro, $"\"{type}\""))).Id;
     }

@@ -42,7 +42,39 @@ public sealed class SchemasTopicTests(RegistryClusters clusters)
         await api.ExpectAsync("DELETE /subjects/:.x:c", "[1]");
         await api.ExpectAsync("DELETE /subjects/:.x:c?permanent=true", "[1]");
 
-        Assert.Equal(Fixture, await ReadAsync(kafka));
+        // Earlier releases and other registries ignore this record.
+        var hash = Convert.ToBase64String(Replay(Fixture[..4]).BySubject[0].Guid.ToByteArray(bigEndian: true));
+        var deletedId = $"{{'keytype':'NOOP','subject':':.x:__actorbroker_deleted_id_1','magic':0}}\t{{'id':1,'md5':'{hash}'}}";
+        string[] expected = [.. Fixture[..^1], deletedId.Replace('\'', '"'), Fixture[^1]];
+        Assert.Equal(expected, await ReadAsync(kafka));
+    }
+
+    [Fact]
+    public async Task A_deleted_id_keeps_its_meaning_after_compaction_and_a_restart()
+    {
+        await using var kafka = await StartAsync();
+        var api = new RegistryScript(kafka);
+        await api.RegisterAsync("a", Body("'int'"), "{'id':1}");
+        await api.RegisterAsync("b", Body("'long'"), "{'id':2}");
+        await api.ExpectAsync("DELETE /subjects/a", "[1]");
+        await api.ExpectAsync("DELETE /subjects/b", "[1]");
+        await api.ExpectAsync("DELETE /subjects/a?permanent=true", "[1]");
+        await api.ExpectAsync("PUT /mode", "{'mode':'IMPORT'}", "{}"); // Purges b.
+        var compacted = Replay([.. (await ReadAsync(kafka)).Reverse().DistinctBy(static line => line.Split('\t')[0])
+            .Where(static line => line.Contains('\t')).Reverse()]);
+        await kafka.Nodes[0].KillAsync();
+        await kafka.Nodes[0].StartAsync();
+
+        foreach (var id in (int[])[1, 2])
+        {
+            var candidate = new SchemaCandidate(compacted, new(), new(".", "c"), new("\"string\"", Id: id), false, false);
+            Assert.Throws<RegistryRejection>(() => SchemaRegistration.Decide(candidate, force: false));
+            Assert.Contains("permanently", await api.FailsAsync(42205, "POST /subjects/c/versions", Body("'string'", $"'id':{id}")));
+        }
+
+        Assert.Equal(2, compacted.MaxIds["."]);
+        await api.RegisterAsync("restored", Body("{'type':'int'}", "'id':1"), "{'id':1}");
+        await api.ExpectAsync("POST /subjects/c/versions?force=true", Body("'string'", "'id':2"), "{'id':2}");
     }
 
     [Fact]
