@@ -1,5 +1,3 @@
-using ActorBroker.Network.Outbound;
-
 namespace ActorBroker.Client.Serdes;
 
 /// <summary>The address, credentials and timeouts of a <see cref="SchemaRegistryClient"/>.</summary>
@@ -31,6 +29,4 @@ public sealed class SchemaRegistryClientOptions
     /// to 8 s. The default is 3.
     /// </summary>
     public int MaxRetries { get; init; } = 3;
-
-    internal OutboundHttp Outbound { get; init; } = new() { Proxy = HttpClient.DefaultProxy };
 }

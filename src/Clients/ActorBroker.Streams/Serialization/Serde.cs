@@ -1,5 +1,4 @@
 using System.Buffers;
-using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
 
@@ -25,7 +24,4 @@ public abstract class Serde<T>
         Serialize(value, output);
         return output.WrittenSpan.ToArray();
     }
-
-    /// <summary>Deserializes the key or value of a source record, whose headers may name its schema.</summary>
-    internal virtual T Deserialize(ReadOnlySpan<byte> bytes, IReadOnlyList<RecordHeader> headers) => Deserialize(bytes);
 }

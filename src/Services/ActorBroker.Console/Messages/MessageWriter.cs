@@ -1,9 +1,8 @@
 using System.Text;
 using ActorBroker.Client;
-using ActorBroker.Client.Serdes;
 using ActorBroker.Records;
-using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Messages.Showing;
 using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Messages;
@@ -11,7 +10,7 @@ namespace ActorBroker.WebConsole.Messages;
 /// <summary>Writes records that people typed.</summary>
 internal static class MessageWriter
 {
-    public static async Task<StoredMessage> WriteAsync(ConsoleRequest request, NewMessage message, RecordCodec? registry)
+    public static async Task<StoredMessage> WriteAsync(ConsoleRequest request, NewMessage message, ISchemaLookup? registry)
     {
         var name = request.Route("topic");
         var topic = (await request.User.Admin.DescribeTopicsAsync([name], request.Cancellation).ConfigureAwait(false)).Single();
@@ -21,10 +20,9 @@ internal static class MessageWriter
             throw ProblemException.BadInput($"The partition must be between 0 and {topic.Partitions.Count - 1} for topic '{name}'.");
         }
 
-        var key = await new TypedPayload(new(name, true), message.Key, message.KeySubject, message.KeyVersion, message.KeyMessageType)
+        var key = await new TypedPayload("key", message.Key, message.KeySubject, message.KeyVersion, message.KeyMessageType)
             .EncodeAsync(registry, request.Cancellation).ConfigureAwait(false) ?? Bytes(message.Key, message.Encoding, "key");
-        var value = await new TypedPayload(
-            new(name, false), message.Value, message.ValueSubject, message.ValueVersion, message.ValueMessageType)
+        var value = await new TypedPayload("value", message.Value, message.ValueSubject, message.ValueVersion, message.ValueMessageType)
             .EncodeAsync(registry, request.Cancellation).ConfigureAwait(false) ?? Bytes(message.Value, message.Encoding, "value");
         var record = new ProducerRecord(
             name, key, value, message.Partition, null,
@@ -47,7 +45,7 @@ internal static class MessageWriter
             {
                 "text" => Encoding.UTF8.GetBytes(text),
                 "hex" => Convert.FromHexString(string.Concat(text.Where(static one => !char.IsWhiteSpace(one)))),
-                "base64" => PayloadBytes.FindBase64(text.ReplaceLineEndings("").Trim()) ?? throw new FormatException(),
+                "base64" => Convert.FromBase64String(text),
                 _ => throw ProblemException.BadInput($"Unknown encoding '{encoding}'.", "Use text, hex or base64."),
             };
         }

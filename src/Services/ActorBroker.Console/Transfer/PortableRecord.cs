@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Unicode;
 using ActorBroker.Model.Text;
 using ActorBroker.Records;
-using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Transfer;
 
@@ -62,7 +61,7 @@ internal sealed record PortableRecord(
             {
                 null or "" or "text" => Encoding.UTF8.GetBytes(text),
                 "escaped" => Encoding.UTF8.GetBytes(text.StartsWith('\'') ? text[1..] : text),
-                "base64" => PayloadBytes.FindBase64(text.TrimStart('\'').ReplaceLineEndings("").Trim()) ?? throw new FormatException(),
+                "base64" => Convert.FromBase64String(text.TrimStart('\'')),
                 "hex" => Convert.FromHexString(text),
                 _ => null,
             };

@@ -44,7 +44,8 @@ internal static class ScopeRoutes
     {
         var scope = AlterableScope(call);
         var request = await call.ReadBodyAsync<SubjectConfig>(RegistryCode.InvalidLevel).ConfigureAwait(false);
-        await call.WriteAsync(state => ScopeSettings.UpdateConfig(state, scope, request)).ConfigureAwait(false);
+        var removed = call.FindNullFields();
+        await call.WriteAsync(state => ScopeSettings.UpdateConfig(state, scope, request, removed)).ConfigureAwait(false);
     }
 
     private static async Task UpdateModeAsync(RegistryCall call)
@@ -57,7 +58,10 @@ internal static class ScopeRoutes
             call.Access.Demand(AclOperation.AlterConfigs, scope with { Name = "" });
         }
 
-        await call.WriteAsync(state => ScopeSettings.UpdateMode(state, scope, request, call.Flag("force"))).ConfigureAwait(false);
+        var isCleared = call.FindNullFields().Contains("mode");
+        await call.WriteAsync(state => isCleared
+            ? ScopeSettings.ClearMode(state, scope)
+            : ScopeSettings.UpdateMode(state, scope, request, call.Flag("force"))).ConfigureAwait(false);
     }
 
     private static Task DeleteConfigAsync(RegistryCall call) =>

@@ -5,7 +5,9 @@ namespace ActorBroker.SchemaRegistry.Decisions;
 /// <summary>Decides changes to the config and mode of a subject or a context.</summary>
 internal static class ScopeSettings
 {
-    public static RegistryDecision<SubjectConfig> UpdateConfig(RegistryState state, SubjectName scope, SubjectConfig request)
+    /// <param name="removed">The JSON names of the fields that the request sets to null.</param>
+    public static RegistryDecision<SubjectConfig> UpdateConfig(
+        RegistryState state, SubjectName scope, SubjectConfig request, params IEnumerable<string> removed)
     {
         RegistryGuards.RequireValidName(scope, allowContext: true);
         RegistryGuards.RequireValid(request.DefaultMetadata, request.DefaultRuleSet);
@@ -28,9 +30,8 @@ internal static class ScopeSettings
             DefaultRuleSet = SchemaRuleSet.Merge(request.DefaultRuleSet),
             OverrideRuleSet = SchemaRuleSet.Merge(request.OverrideRuleSet),
         };
-        return new(
-            change with { Compatibility = level, CompatibilityLevel = null },
-            RegistryRecord.Of(scope, change.Over(state.OwnConfigOf(scope))));
+        var kept = removed.Aggregate(state.OwnConfigOf(scope), static (config, name) => config?.Without(name));
+        return new(change with { Compatibility = level, CompatibilityLevel = null }, RegistryRecord.Of(scope, change.Over(kept)));
     }
 
     /// <summary>Returns a scope's own config with the effective level, or null. The default context always has a config.</summary>
@@ -63,8 +64,12 @@ internal static class ScopeSettings
         }
 
         SchemaDeletion.RequireUnreferenced(state, purged, permanent: true);
-        return new(mode, [.. purged.SelectMany(static version => version.Origin.Tombstones()), RegistryRecord.Of(scope, mode)]);
+        return new(mode, [.. SchemaDeletion.Remove(state, purged), RegistryRecord.Of(scope, mode)]);
     }
+
+    /// <summary>Removes a scope's own mode, if it has one.</summary>
+    public static RegistryDecision<SubjectMode> ClearMode(RegistryState state, SubjectName scope) =>
+        new(new(), SchemaDeletion.TombstonesOf(state, RegistryRecord.ModeKey, scope.Full));
 
     /// <param name="recursive">Whether to also delete the modes of a context's subjects.</param>
     public static RegistryDecision<SubjectMode> DeleteMode(RegistryState state, SubjectName scope, bool recursive)

@@ -20,6 +20,23 @@ internal sealed record SubjectConfig(
         CompatibilityPolicy ?? other?.CompatibilityPolicy, CompatibilityGroup ?? other?.CompatibilityGroup,
         DefaultMetadata ?? other?.DefaultMetadata, OverrideMetadata ?? other?.OverrideMetadata,
         DefaultRuleSet ?? other?.DefaultRuleSet, OverrideRuleSet ?? other?.OverrideRuleSet);
+
+    /// <summary>Removes a field by its JSON name, so that it is inherited again.</summary>
+    public SubjectConfig Without(string name) => name switch
+    {
+        "alias" => this with { Alias = null },
+        "normalize" => this with { Normalize = null },
+        "validateFields" => this with { ValidateFields = null },
+        "validateNewSchemas" => this with { ValidateNewSchemas = null },
+        "compatibility" or "compatibilityLevel" => this with { CompatibilityLevel = null },
+        "compatibilityPolicy" => this with { CompatibilityPolicy = null },
+        "compatibilityGroup" => this with { CompatibilityGroup = null },
+        "defaultMetadata" => this with { DefaultMetadata = null },
+        "overrideMetadata" => this with { OverrideMetadata = null },
+        "defaultRuleSet" => this with { DefaultRuleSet = null },
+        "overrideRuleSet" => this with { OverrideRuleSet = null },
+        _ => this,
+    };
 }
 
 internal sealed record SubjectMode(string? Mode = null)

@@ -1,4 +1,3 @@
-using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Formats;
@@ -15,9 +14,6 @@ internal abstract class SqlRowReader(int[] slots)
     /// <exception cref="Language.Diagnostics.SqlException">The registry denies access to the schema.</exception>
     /// <exception cref="Connect.RetriableConnectException">The schema registry is unavailable.</exception>
     public abstract bool Read(ReadOnlySpan<byte> bytes, object?[] row);
-
-    /// <inheritdoc cref="Read(ReadOnlySpan{byte}, object?[])"/>
-    public virtual bool Read(RecordFrame frame, object?[] row) => Read(frame.Data.Span, row);
 
     /// <summary>Sets every wanted column to NULL.</summary>
     public void Clear(object?[] row)

@@ -1,5 +1,7 @@
+using System.Net;
 using ActorBroker.Client.Serdes;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Serdes;
 using ActorBroker.Schemas;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
@@ -15,22 +17,27 @@ internal static class SqlSchemas
 
     /// <summary>Returns the columns of the schema id or of the subject's latest schema, or null if there is no subject.</summary>
     public static async Task<IReadOnlyList<SqlField>?> InferAsync(
-        string topic, bool isKey, SqlFormat format, RecordCodec? registry, SqlSpan span, CancellationToken cancellation)
+        string topic, bool isKey, SqlFormat format, IConverterRegistry? registry, SqlSpan span, CancellationToken cancellation)
     {
         var part = new SqlRecordPart(topic, isKey, format, []);
         try
         {
-            var found = format.UsesRegistry ? await FindAsync(part, Require(registry), cancellation) : null;
+            var found = format switch
+            {
+                { UsesRegistry: false } => null,
+                { SchemaId: { } id } => await Require(registry).GetByIdAsync(id, part.Subject, cancellation),
+                _ => await FindLatestAsync(part, Require(registry), cancellation),
+            };
             return found is null ? null : ColumnsOf(part, SqlSchemaCodec.Create(found.Parsed, format).Schema);
         }
-        catch (Exception error) when (error is ConnectDataException or FormatException or SchemaRegistryException)
+        catch (Exception error) when (error is ConnectDataException or FormatException or RetriableConnectException)
         {
             throw new SqlException($"Failed to infer columns from the schema of {part.Subject}: {error.Message}", span);
         }
     }
 
     /// <summary>Checks that the columns can be written, and registers their schema if the subject needs it.</summary>
-    public static async Task RegisterAsync(SqlRecordPart part, RecordCodec? registry, SqlSpan span, CancellationToken cancellation)
+    public static async Task RegisterAsync(SqlRecordPart part, IConverterRegistry? registry, SqlSpan span, CancellationToken cancellation)
     {
         try
         {
@@ -44,7 +51,7 @@ internal static class SqlSchemas
                 _ = SqlSchemaCodec.Derive(part);
             }
         }
-        catch (Exception error) when (error is ConnectDataException or FormatException or SchemaRegistryException)
+        catch (Exception error) when (error is ConnectDataException or FormatException or RetriableConnectException)
         {
             throw new SqlException($"Failed to register the {part.Format.Name} schema of {part.Subject}: {error.Message}", span);
         }
@@ -54,28 +61,32 @@ internal static class SqlSchemas
     /// Returns the schema to write with. The subject's latest schema is used if it has the same columns, so that an
     /// INSERT neither changes another application's subject nor gives a key different bytes.
     /// </summary>
-    public static async Task<RegistrySchema> GetWriterSchemaAsync(SqlRecordPart part, RecordCodec registry, CancellationToken cancellation)
+    public static async Task<ConverterSchema> GetWriterSchemaAsync(
+        SqlRecordPart part, IConverterRegistry registry, CancellationToken cancellation)
     {
-        var found = await FindAsync(part, registry, cancellation);
-        return found is not null && (part.Format.SchemaId is not null || HasColumnsOf(part, found))
-            ? RecordCodec.RequireNoRules(found)
-            : await registry.ChooseForWritingAsync(
-                part.Field, new() { Schema = SchemaDefinition.Of(SqlSchemaCodec.Derive(part)) }, cancellation);
+        var found = part.Format.SchemaId is { } id ? await registry.GetByIdAsync(id, part.Subject, cancellation)
+            : await FindLatestAsync(part, registry, cancellation) is { } latest && HasColumnsOf(part, latest) ? latest
+            : await registry.SubmitAsync(part.Subject, SqlSchemaCodec.Derive(part), register: true, normalize: false, cancellation);
+        return found.HasWriteRules
+            ? throw new FormatException($"Schema {found.Id} has data contract rules, which only Confluent's serializers can run.")
+            : found;
     }
 
-    /// <summary>Returns the schema with the format's id, or else the subject's latest, or null if there is no subject.</summary>
-    public static async Task<RegistrySchema?> FindAsync(SqlRecordPart part, RecordCodec registry, CancellationToken cancellation)
+    public static async Task<ConverterSchema?> FindLatestAsync(
+        SqlRecordPart part, IConverterRegistry registry, CancellationToken cancellation)
     {
         try
         {
-            return await registry.ChooseAsync(
-                part.Field, new() { Id = part.Format.SchemaId, RecordName = part.Format.SchemaFullName }, cancellation);
+            return await registry.GetLatestAsync(part.Subject, cancellation);
         }
-        catch (SchemaRegistryException error) when (error.IsNotFound && part.Format.SchemaId is null)
+        catch (ConnectDataException error) when (IsNotFound(error))
         {
             return null;
         }
     }
+
+    public static bool IsNotFound(ConnectDataException error) =>
+        error.InnerException is null or SchemaRegistryException { StatusCode: HttpStatusCode.NotFound };
 
     /// <summary>Returns the columns of a schema. Names are folded to upper case unless the format has a schema id.</summary>
     public static IReadOnlyList<SqlField> ColumnsOf(SqlRecordPart part, ConnectSchema schema) =>
@@ -87,20 +98,19 @@ internal static class SqlSchemas
         };
 
     /// <summary>Calls the registry from a serde, which is synchronous.</summary>
-    public static RegistrySchema Wait(RecordCodec? registry, Func<RecordCodec, CancellationToken, Task<RegistrySchema>> call)
+    public static ConverterSchema Wait(
+        IConverterRegistry? registry, Func<IConverterRegistry, CancellationToken, Task<ConverterSchema>> call)
     {
-        var codec = registry ?? throw new RetriableConnectException(NoRegistry);
-        using var timeout = new CancellationTokenSource(RequestTimeout, codec.Time);
+        using var timeout = new CancellationTokenSource(RequestTimeout);
         try
         {
-            return Task.Run(() => call(codec, timeout.Token)).GetAwaiter().GetResult();
+            var source = registry ?? throw new RetriableConnectException(NoRegistry);
+            return Task.Run(() => call(source, timeout.Token)).GetAwaiter().GetResult();
         }
-        catch (SchemaRegistryException error)
+        catch (ConnectDataException error) when (!IsNotFound(error))
         {
             // A missing permission affects every record, so skipping them would lose data.
-            throw error.IsRetriable ? new RetriableConnectException(error.Message, error)
-                : error.IsNotFound ? new FormatException(error.Message, error)
-                : (Exception)new SqlException(error.Message, default, error);
+            throw new SqlException(error.Message, default, error);
         }
         catch (OperationCanceledException error)
         {
@@ -108,9 +118,9 @@ internal static class SqlSchemas
         }
     }
 
-    private static RecordCodec Require(RecordCodec? registry) => registry ?? throw new FormatException(NoRegistry);
+    private static IConverterRegistry Require(IConverterRegistry? registry) => registry ?? throw new FormatException(NoRegistry);
 
-    private static bool HasColumnsOf(SqlRecordPart part, RegistrySchema schema)
+    private static bool HasColumnsOf(SqlRecordPart part, ConverterSchema schema)
     {
         try
         {

@@ -13,7 +13,6 @@ namespace ActorBroker.Sql.Engine.Scans;
 internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] columns, bool keepsOthers, SqlRecordPart source)
 {
     private readonly JacksonOutput output = new();
-    private readonly bool readsPayload = source.Columns.Any(static column => !SqlEnvelope.IsMember(column.Name));
 
     /// <summary>Returns the new text, or the original if it is not an object, such as <c>null</c>.</summary>
     public byte[] Apply(byte[] original, object?[] row)
@@ -22,14 +21,7 @@ internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] colu
         string[] names;
         try
         {
-            var json = JsonRowReader.Unframe(original);
-            properties = [.. JsonElement.Parse(json).EnumerateObject()];
-            if (readsPayload && SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
-            {
-                // The envelope's schema would not describe the result.
-                properties = [.. JsonElement.Parse(payload).EnumerateObject(), .. keepsOthers ? [] : properties];
-            }
-
+            properties = [.. JsonElement.Parse(JsonRowReader.Unframe(original)).EnumerateObject()];
             names = Array.ConvertAll(properties, static property => property.Name);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)

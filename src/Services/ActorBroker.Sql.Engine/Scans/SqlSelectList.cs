@@ -1,5 +1,3 @@
-using ActorBroker.Sql.Engine.Catalog;
-using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
@@ -98,11 +96,8 @@ internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSel
             _ => Unused(static number => $"KSQL_COL_{number}"),
         };
 
-        // In an envelope, payload->city is the column CITY itself.
-        string Unused(Func<int, string> name) => Enumerable.Range(0, int.MaxValue).Select(name)
-            .First(next => !items.ContainsKey(next) && (scan.IndexOf(next) < 0 || IsInPayload(next)));
-
-        bool IsInPayload(string name) => scan.Value.IsEnveloped && scan.RoleOf(name) == SqlColumnRole.Value && !SqlEnvelope.IsMember(name);
+        string Unused(Func<int, string> name) =>
+            Enumerable.Range(0, int.MaxValue).Select(name).First(next => !items.ContainsKey(next) && scan.IndexOf(next) < 0);
 
         IEnumerable<SqlFieldAccess> FieldsOf(SqlExpression target) =>
             new SqlScanScope(scan, context).TypeOf(target) is { Kind: SqlTypeKind.Struct } type

@@ -118,9 +118,9 @@ internal sealed class SqlTopicScanner(SqlQueryContext context)
             }
             else if (idle > remaining.Count)
             {
-                var startMs = context.Time.NowMs();
+                var startMs = Environment.TickCount64;
                 await cursor.WaitAsync(cancellation);
-                (idle, waitedMs) = (0, waitedMs + context.Time.NowMs() - startMs);
+                (idle, waitedMs) = (0, waitedMs + Environment.TickCount64 - startMs);
             }
         }
     }

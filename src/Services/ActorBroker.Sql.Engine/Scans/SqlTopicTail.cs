@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
-using ActorBroker.Model;
 using ActorBroker.Sql.Language.Diagnostics;
 
 namespace ActorBroker.Sql.Engine.Scans;
@@ -25,9 +24,9 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
     {
         await using var cursor = context.Topics.OpenCursor(ranges);
         var heads = new PriorityQueue<TailInput, (long, int)>();
-        List<TailInput> empty = [.. ranges.Select((range, index) => new TailInput(range, index, context.Time))];
+        List<TailInput> empty = [.. ranges.Select(static (range, index) => new TailInput(range, index))];
         List<ConsumeResult> batch = [];
-        for (var checkedMs = context.Time.NowMs(); ; batch.Clear())
+        for (var checkedMs = Environment.TickCount64; ; batch.Clear())
         {
             cancellation.ThrowIfCancellationRequested();
             empty.RemoveAll(input => input.Fill(cursor) && TryEnqueue(input));
@@ -52,10 +51,10 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
                 await cursor.WaitAsync(cancellation);
             }
 
-            if (context.Time.NowMs() - checkedMs > PartitionCheckMs)
+            if (Environment.TickCount64 - checkedMs > PartitionCheckMs)
             {
                 await CheckPartitionsAsync(cancellation);
-                checkedMs = context.Time.NowMs();
+                checkedMs = Environment.TickCount64;
             }
         }
 
@@ -82,7 +81,7 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
         }
     }
 
-    private sealed class TailInput(SqlOffsetRange range, int index, TimeProvider time)
+    private sealed class TailInput(SqlOffsetRange range, int index)
     {
         private readonly List<ConsumeResult> records = [];
         private int next;
@@ -93,7 +92,7 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
 
         public ConsumeResult? Head => next < records.Count ? records[next] : null;
 
-        public bool IsAwaited => lags && !(time.NowMs() - emptySinceMs > MaxWaitMs);
+        public bool IsAwaited => lags && !(Environment.TickCount64 - emptySinceMs > MaxWaitMs);
 
         public ConsumeResult Take() => records[next++];
 
@@ -102,7 +101,7 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
             records.Clear();
             var (position, end) = cursor.Read(range.Partition, records);
             (next, lags) = (0, position < (end ?? range.End));
-            emptySinceMs = records.Count > 0 || !lags ? null : emptySinceMs ?? time.NowMs();
+            emptySinceMs = records.Count > 0 || !lags ? null : emptySinceMs ?? Environment.TickCount64;
             return records.Count > 0;
         }
     }

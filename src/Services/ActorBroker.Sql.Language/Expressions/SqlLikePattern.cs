@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
@@ -47,7 +48,7 @@ internal sealed class SqlLikePattern
         {
             if (steps % StepsPerTimeCheck == 0)
             {
-                var elapsed = limits.Time.GetElapsedTime(started ??= limits.Time.GetTimestamp());
+                var elapsed = Stopwatch.GetElapsedTime(started ??= Stopwatch.GetTimestamp());
                 limits.RegexTime.Check((long)elapsed.TotalMilliseconds, "The LIKE pattern", span);
             }
 

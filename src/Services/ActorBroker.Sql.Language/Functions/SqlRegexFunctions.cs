@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Data;
@@ -27,7 +28,7 @@ internal static class SqlRegexFunctions
             .Bind("STRING text, STRING pattern", "ARRAY<STRING>", call =>
             {
                 var pattern = Pattern(call, 1);
-                return a => Collect(call, Split(pattern.From(a), (string)a[0]!, call.Limits.Time));
+                return a => Collect(call, Split(pattern.From(a), (string)a[0]!));
             });
     }
 
@@ -58,7 +59,7 @@ internal static class SqlRegexFunctions
     {
         var pattern = Pattern(call, 0);
         return a => GroupNumber(pattern.From(a), a) is { } group
-            ? Collect(call, Matches(pattern.From(a), (string)a[1]!, call.Limits.Time).Select(match => GroupText(match, group)))
+            ? Collect(call, Matches(pattern.From(a), (string)a[1]!).Select(match => GroupText(match, group)))
             : null;
     }
 
@@ -69,12 +70,12 @@ internal static class SqlRegexFunctions
     private static string? GroupText(Match match, int number) => match.Groups[number] is { Success: true } group ? group.Value : null;
 
     // The timeout of a Regex restarts with each match, but the limit applies to the whole value.
-    private static IEnumerable<Match> Matches(Regex regex, string text, TimeProvider time)
+    private static IEnumerable<Match> Matches(Regex regex, string text)
     {
-        var started = time.GetTimestamp();
+        var started = Stopwatch.GetTimestamp();
         for (var match = regex.Match(text); match.Success; match = match.NextMatch())
         {
-            yield return time.GetElapsedTime(started) <= regex.MatchTimeout ? match : throw new RegexMatchTimeoutException();
+            yield return Stopwatch.GetElapsedTime(started) <= regex.MatchTimeout ? match : throw new RegexMatchTimeoutException();
         }
     }
 
@@ -83,7 +84,7 @@ internal static class SqlRegexFunctions
         var result = new StringBuilder();
         var copied = 0;
         long references = replacement.AsSpan().Count('$');
-        foreach (var match in Matches(regex, text, call.Limits.Time))
+        foreach (var match in Matches(regex, text))
         {
             call.CheckSize(result.Length + (references == 0 ? 0 : references * match.Groups.Values.Max(group => group.Length)));
             result.Append(text, copied, match.Index - copied).Append(JavaRegex.Expand(replacement, match));
@@ -93,10 +94,10 @@ internal static class SqlRegexFunctions
         return result.Append(text.AsSpan(copied)).ToString();
     }
 
-    private static IEnumerable<string> Split(Regex regex, string text, TimeProvider time)
+    private static IEnumerable<string> Split(Regex regex, string text)
     {
         var start = 0;
-        foreach (var match in Matches(regex, text, time))
+        foreach (var match in Matches(regex, text))
         {
             if (match.Length > 0 || (match.Index > start && match.Index < text.Length))
             {

@@ -1,4 +1,5 @@
-using ActorBroker.Client.Serdes;
+using ActorBroker.Connect.Hosting;
+using ActorBroker.Connect.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
@@ -13,7 +14,7 @@ internal sealed class SqlQueryEnvironment : IDisposable
 {
     public SqlQueryEnvironment(ServiceContext context)
     {
-        (Context, Limits) = (context, LimitsOf(context.Options.Sql, SqlLimits.Default with { Time = context.Time }));
+        (Context, Limits) = (context, LimitsOf(context.Options.Sql, SqlLimits.Default));
         Logger = context.Loggers.CreateLogger(SqlServiceTrace.Category);
         Log = new(context, Logger);
         Groups = new(context, Logger);
@@ -41,7 +42,8 @@ internal sealed class SqlQueryEnvironment : IDisposable
 
     public string ApplicationIdOf(string queryId) => Inventory.QueryPrefixOf(Options) + queryId;
 
-    public RecordCodec? RegistryOf(Caller caller) => NodeSchemaStore.CreateCodec(Context, caller, NodeSchemaStore.TaskRetries);
+    public IConverterRegistry? RegistryOf(Caller caller) =>
+        Context.Options.Registry.Enabled ? new NodeConverterRegistry(Context, caller) : null;
 
     public void Dispose()
     {

@@ -198,6 +198,53 @@ public sealed class RegistryApiTests(RegistryClusters clusters)
     }
 
     [Fact]
+    public async Task Null_removes_a_config_field()
+    {
+        var api = In("nulls");
+        const string rules = "{'domainRules':[{'name':'r'}]}";
+        string[] fields =
+        [
+            "'alias':'a'", "'normalize':true", "'validateFields':true", "'validateNewSchemas':false", "'compatibilityPolicy':'LENIENT'",
+            "'compatibilityGroup':'major'", "'defaultMetadata':{'sensitive':['a']}", "'overrideMetadata':{'sensitive':['a']}",
+            $"'defaultRuleSet':{rules}", $"'overrideRuleSet':{rules}",
+        ];
+        await api.ExpectAsync("PUT /config/s", $"{{'compatibility':'NONE',{string.Join(',', fields)}}}", "{}");
+        foreach (var (index, field) in fields.Index())
+        {
+            await api.ExpectAsync("PUT /config/s", $"{{{field.Split(':')[0]}:null}}", "{}");
+            await api.ExpectAsync("GET /config/s", $"{{{string.Join(',', fields[(index + 1)..].Append($"{field.Split(':')[0]}:null"))}}}");
+        }
+
+        await api.RegisterAsync("s", Int);
+        await api.ExpectAsync("PUT /config/s", "{'compatibility':null}", "{}");
+        await api.FailsAsync(40901, Post, Text);
+    }
+
+    [Theory]
+    [InlineData("/mode/s")]
+    [InlineData("/mode")]
+    public async Task Null_removes_a_mode(string path)
+    {
+        var api = In($"null{path.Length}");
+        await api.ExpectAsync($"PUT {path}", "{'mode':null}", "{'mode':null}");
+        await api.ExpectAsync($"PUT {path}", "{'mode':'READONLY'}", "{}");
+        await api.FailsAsync(42204, $"PUT {path}", "{}");
+        await api.FailsAsync(42205, Post, Int);
+        await api.ExpectAsync($"PUT {path}", "{'mode':null}", "{}");
+        await api.RegisterAsync("s", Int);
+    }
+
+    [Fact]
+    public async Task A_pattern_in_the_dialect_of_Java_can_only_be_imported()
+    {
+        var api = In("dialect");
+        const string schema = @"{'pattern':'^\\p{Alnum}+$'}";
+        await api.FailsAsync(42201, Post, Body(schema, "'schemaType':'JSON'"));
+        await api.ExpectAsync("PUT /mode", "{'mode':'IMPORT'}", "{}");
+        await api.RegisterAsync("s", Body(schema, "'schemaType':'JSON','id':7"), "{'id':7}");
+    }
+
+    [Fact]
     public async Task Metadata_and_rules_are_merged_and_inherited()
     {
         var api = In("contract");

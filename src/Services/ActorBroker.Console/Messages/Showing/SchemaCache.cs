@@ -1,12 +1,11 @@
-using ActorBroker.Client.Serdes;
-using ActorBroker.Model;
+using ActorBroker.Http;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Showing;
 
 /// <summary>The schemas of the keys, values or headers in one request. This class is not thread-safe.</summary>
 /// <param name="isRequired">Whether an unavailable registry fails the request, instead of leaving records undecoded.</param>
-internal sealed class SchemaCache(RecordCodec? codec, TopicField field, bool isRequired)
+internal sealed class SchemaCache(ISchemaLookup? lookup, string subject, bool isRequired)
 {
     /// <summary>Binary data such as a 64-bit key can resemble a different id in every record.</summary>
     private const int MaxMisses = 32;
@@ -26,14 +25,15 @@ internal sealed class SchemaCache(RecordCodec? codec, TopicField field, bool isR
     /// <summary>Gets the total time spent waiting for the registry.</summary>
     public long WaitedMs { get; private set; }
 
-    public async ValueTask<DisplaySchema?> FindAsync(RecordFrame? frame, CancellationToken cancellation)
+    public async ValueTask<DisplaySchema?> FindAsync(
+        ReadOnlyMemory<byte>? payload, ReadOnlyMemory<byte>? header, CancellationToken cancellation)
     {
-        if (codec is null || frame?.LikelyPointer is not { } address)
+        if (lookup is null || RecordPointers.Read(payload, header) is not { } address)
         {
             return null;
         }
 
-        var now = codec.Time.NowMs();
+        var now = Environment.TickCount64;
         if (now >= expiresMs)
         {
             entries.Clear();
@@ -43,7 +43,7 @@ internal sealed class SchemaCache(RecordCodec? codec, TopicField field, bool isR
         if (!entries.TryGetValue(address, out var schema) && !isUnavailable)
         {
             schema = await LoadAsync(address, cancellation).ConfigureAwait(false);
-            WaitedMs += codec.Time.NowMs() - now;
+            WaitedMs += Environment.TickCount64 - now;
             misses += schema is null ? 1 : 0;
             if (entries.Count < MaxEntries)
             {
@@ -51,31 +51,22 @@ internal sealed class SchemaCache(RecordCodec? codec, TopicField field, bool isR
             }
         }
 
-        return schema is not null && frame.Value.Header is { } header ? schema with { Header = header } : schema;
+        return schema is not null && header is { } value ? schema with { HeaderIndexes = value[address.Length..] } : schema;
     }
 
     private async ValueTask<DisplaySchema?> LoadAsync(SchemaPointer address, CancellationToken cancellation)
     {
-        using var timeout = codec!.Time.Timeout(isRequired ? Timeout.Infinite : OptionalTimeoutMs, cancellation);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(isRequired ? Timeout.Infinite : OptionalTimeoutMs);
         try
         {
-            var found = await codec.FindAsync(field, address, loadedOnly: misses >= MaxMisses, timeout.Token).ConfigureAwait(false);
-            return found is null ? null : DisplaySchema.Create(found, found.Id > 0 ? $"id {found.Id}" : $"guid {address.Guid}");
-        }
-        catch (Exception error) when (error is FormatException
-            or SchemaRegistryException { IsNotFound: true } or SchemaRegistryException { InnerException: HttpProblem { Status: 403 } })
-        {
-            return null; // The user may still read the record's bytes.
+            return await lookup!.FindAsync(address, subject, cachedOnly: misses >= MaxMisses, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception error)
-            when (error is SchemaRegistryException or OperationCanceledException && !isRequired && !cancellation.IsCancellationRequested)
+            when (error is HttpProblem or OperationCanceledException && !isRequired && !cancellation.IsCancellationRequested)
         {
             isUnavailable = true;
             return null;
-        }
-        catch (SchemaRegistryException error)
-        {
-            throw SchemaRegistry.ProblemOf(error);
         }
     }
 }
