@@ -52,9 +52,12 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
 
     private protected override LocalSchema SchemaOf(T value) => locals.GetValue(
         Primitive ?? (value as GenericRecord)?.Schema ?? ((ISpecificRecord)value!).Schema,
-        static schema => new LocalSchema((schema as NamedSchema)?.Fullname, schema.ToString()));
+        static schema => new LocalSchema((schema as NamedSchema)?.Fullname, AvroLibraryText.Of(schema)));
 
-    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, int id, LinkedSchema registered, bool isLatest)
+    private protected override Task<string> SpellAsync(LocalSchema local, SchemaRegistryClient client, string subject) =>
+        Primitive is null ? AvroLibraryText.FindOriginalAsync(local.Text, client, subject) : Task.FromResult(local.Text);
+
+    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest)
     {
         var resolver = isLatest ? new AvroResolver(AvroSchema.Parse(new(local.Text)), (AvroSchema)registered.Parsed) : null;
         return value =>
@@ -65,22 +68,22 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
                 : new DefaultWriter(Primitive ?? (value as GenericRecord)!.Schema);
             writer.Write(value, new BinaryEncoder(stream));
             var written = new ArraySegment<byte>(stream.GetBuffer(), 0, (int)stream.Length);
-            return registered.Parsed.Frame(id, resolver?.Resolve(written) ?? written);
+            return registered.Parsed.Frame(registered.Id, resolver?.Resolve(written) ?? written);
         };
     }
 
-    private protected override T? Read(FramedPayload payload)
+    private protected override T? Read(RegistrySchema schema, ReadOnlyMemory<byte> payload, int[]? messageIndexes)
     {
-        var writer = (AvroSchema)payload.Schema.Parsed;
+        var writer = (AvroSchema)schema.Parsed;
         var written = writer.Root.Kind != AvroKind.Union ? writer.Root
-            : writer.Root.Children.ElementAtOrDefault(Open(payload.Bytes.AsSegment()).ReadUnionIndex())
+            : writer.Root.Children.ElementAtOrDefault(Open(payload.AsSegment()).ReadUnionIndex())
                 ?? throw new FormatException("the union index is out of range");
         if (written.Kind == AvroKind.Null)
         {
             return default;
         }
 
-        return readers.GetOrAdd(written, CreateReader, writer)(writer.ToPayload(payload.Bytes));
+        return readers.GetOrAdd(written, CreateReader, writer)(writer.ToPayload(payload));
     }
 
     private static BinaryDecoder Open(ArraySegment<byte> bytes) => new(new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count));
@@ -97,7 +100,7 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
             : typeof(T).IsAbstract ? ObjectCreator.Instance.GetType(written.FullName, Schema.Type.Record)
             : typeof(T);
         var own = Primitive ?? ReaderSchema ?? Create()?.Schema;
-        var resolver = new AvroResolver(writer, own is null ? writer : AvroSchema.Parse(new(own.ToString())));
+        var resolver = new AvroResolver(writer, own is null ? writer : AvroSchema.Parse(new(AvroLibraryText.Of(own))));
         var schema = own ?? Schema.Parse(writer.Render("resolved"));
         var reader = generated is null ? new DefaultReader(schema, schema) : new SpecificDefaultReader(schema, schema);
         return bytes => (T)reader.Read<object?>(Create(), Open(resolver.Resolve(bytes)))!;

@@ -49,15 +49,16 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
 
     private protected override Task<IReadOnlyList<SchemaReference>> GetReferencesAsync() => Task.FromResult(Schema?.References ?? []);
 
-    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, int id, LinkedSchema registered, bool isLatest) => value =>
+    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest) => value =>
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(value, JsonOptions);
         return ValidateOnSerialize && registered.Parsed.Validate(json) is { } violation
             ? throw new FormatException(violation)
-            : ConfluentFraming.Frame(id, json);
+            : ConfluentFraming.Frame(registered.Id, json);
     };
 
-    private protected override T? Read(FramedPayload payload) => JsonSerializer.Deserialize<T>(payload.Bytes.Span, JsonOptions);
+    private protected override T? Read(RegistrySchema schema, ReadOnlyMemory<byte> payload, int[]? messageIndexes) =>
+        JsonSerializer.Deserialize<T>(payload.Span, JsonOptions);
 
     private static JsonNode AdjustObject(JsonSchemaExporterContext context, JsonNode node)
     {

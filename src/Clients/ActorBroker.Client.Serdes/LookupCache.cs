@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Client.Serdes;
 
-/// <summary>A bounded cache in which concurrent callers share one request. Failures are not cached.</summary>
+/// <summary>A bounded cache in which concurrent callers share one request. Failures and nulls are not cached.</summary>
 /// <param name="refreshMs">The age at which a value is reloaded in the background; null for never.</param>
 internal sealed class LookupCache<TKey, TValue>(Func<TKey, Task<TValue>> load, int? refreshMs = null)
     where TKey : notnull
@@ -11,9 +11,12 @@ internal sealed class LookupCache<TKey, TValue>(Func<TKey, Task<TValue>> load, i
 
     private readonly ConcurrentDictionary<TKey, Entry> entries = [];
 
+    public bool HasValue(TKey key) =>
+        entries.TryGetValue(key, out var entry) && entry.Load.Value is { IsCompletedSuccessfully: true, Result: not null };
+
     public async ValueTask<TValue> GetAsync(TKey key, CancellationToken cancellation)
     {
-        if (!entries.TryGetValue(key, out var entry) || entry.Load.Value is { IsCompleted: true, IsCompletedSuccessfully: false })
+        if (!entries.TryGetValue(key, out var entry) || entry.IsFailed)
         {
             entry = Replace(key, entry);
         }
@@ -55,6 +58,8 @@ internal sealed class LookupCache<TKey, TValue>(Func<TKey, Task<TValue>> load, i
     private sealed class Entry(Lazy<Task<TValue>> load)
     {
         public Lazy<Task<TValue>> Load => load;
+
+        public bool IsFailed => load.Value is { IsCompleted: true } task && (!task.IsCompletedSuccessfully || task.Result is null);
 
         public long CreatedMs { get; } = Environment.TickCount64;
     }

@@ -35,9 +35,9 @@ public sealed class ProtobufSerde<T> : SchemaSerde<T>
         SchemaReference[] ReferencesOf(FileDescriptor file) => [.. file.Dependencies.Where(IsCustom).Select(import => registered[import])];
     }
 
-    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, int id, LinkedSchema registered, bool isLatest)
+    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest)
     {
-        var indexes = registered.FindMessage(Descriptor.FullName);
+        var indexes = registered.Parsed.FindMessage(Descriptor.FullName);
         if (isLatest)
         {
             var imports = ImportsOf(Descriptor.File, []).Select(file => new ReferencedSchema(file.Name, file.SerializedData.ToBase64()));
@@ -48,17 +48,17 @@ public sealed class ProtobufSerde<T> : SchemaSerde<T>
             }
         }
 
-        return value => ConfluentFraming.Frame(id, value.ToByteArray(), indexes);
+        return value => ConfluentFraming.Frame(registered.Id, value.ToByteArray(), indexes);
     }
 
     /// <summary>Checks the message's name first, because Protobuf reads most payloads as any type without an error.</summary>
-    private protected override T Read(FramedPayload payload)
+    private protected override T Read(RegistrySchema schema, ReadOnlyMemory<byte> payload, int[]? messageIndexes)
     {
-        var written = ((ProtobufSchema)payload.Schema.Parsed).Find(payload.MessageIndexes)?.FullName;
+        var written = ((ProtobufSchema)schema.Parsed).Find(messageIndexes)?.FullName;
         if ((written is not null && written.AsSpan(written.LastIndexOf('.') + 1).SequenceEqual(Descriptor.Name))
-            || IsCountingMapEntries(payload.MessageIndexes))
+            || IsCountingMapEntries(messageIndexes))
         {
-            return (T)Descriptor.Parser.ParseFrom(payload.Bytes.Span);
+            return (T)Descriptor.Parser.ParseFrom(payload.Span);
         }
 
         throw new FormatException($"its message type is {written?[1..] ?? "not in its schema"}; expected {Descriptor.FullName}");

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Model;
 
 namespace ActorBroker.Client.Serdes;
 
@@ -12,6 +13,8 @@ internal sealed class RegistryHttpClient : IDisposable
 {
     private const string MediaType = "application/vnd.schemaregistry.v1+json";
     private const int MaxResponseBytes = 64 << 20;
+
+    private static readonly Backoff RetryBackoff = new(250, 8_000);
 
     private readonly SchemaRegistryClientOptions options;
     private readonly (Uri Url, HttpClient Client)[] nodes;
@@ -81,7 +84,7 @@ internal sealed class RegistryHttpClient : IDisposable
             {
                 if (attempt % nodes.Length == 0)
                 {
-                    await Task.Delay(125 << Math.Min(attempt / nodes.Length, 6), cancellation).ConfigureAwait(false);
+                    await Task.Delay(RetryBackoff.Delay(attempt / nodes.Length), cancellation).ConfigureAwait(false);
                 }
             }
         }
@@ -132,12 +135,11 @@ internal sealed class RegistryHttpClient : IDisposable
 
     private HttpClient CreateClient(Uri url)
     {
-        // Connections are renewed so that DNS changes take effect. Following a redirect would turn a POST into a GET.
-        var handler = new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5), AllowAutoRedirect = false };
+        var outbound = options.Outbound;
         if (options.Tls is { } tls)
         {
-            handler.SslOptions = tls.ToOptions(url.IdnHost, new CertificateCheck(url.IdnHost, tls));
-            handler.SslOptions.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+            outbound = outbound with { Tls = tls.ToOptions(url.IdnHost, new CertificateCheck(url.IdnHost, tls)) };
+            outbound.Tls!.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
             {
                 var check = new CertificateCheck(url.IdnHost, tls); // A check remembers its rejection, so it cannot be shared.
                 return check.Accepts(sender, certificate, chain, errors) ? true : throw new AuthenticationException(check.Refusal);
@@ -145,16 +147,11 @@ internal sealed class RegistryHttpClient : IDisposable
         }
 
         var login = options.UserName is { } user ? $"{user}:{options.Password}" : Uri.UnescapeDataString(url.UserInfo);
-        return new HttpClient(handler)
-        {
-            Timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs),
-            MaxResponseContentBufferSize = MaxResponseBytes,
-            DefaultRequestHeaders =
-            {
-                Accept = { new(MediaType) },
-                Authorization = login.Length == 0 ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login))),
-            },
-        };
+        var client = outbound.CreateClient(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), MaxResponseBytes);
+        client.DefaultRequestHeaders.Accept.Add(new(MediaType));
+        client.DefaultRequestHeaders.Authorization =
+            login.Length == 0 ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
+        return client;
     }
 
     private async Task<T> SendOnceAsync<T>(int node, HttpMethod method, string path, object? body, CancellationToken cancellation)

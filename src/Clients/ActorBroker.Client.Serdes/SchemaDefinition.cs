@@ -1,3 +1,5 @@
+using ActorBroker.Schemas;
+
 namespace ActorBroker.Client.Serdes;
 
 /// <summary>The language of a schema.</summary>
@@ -31,8 +33,12 @@ public sealed class SchemaDefinition(SchemaType type, string text)
     /// <summary>Gets the schemas that the text refers to. The default is none.</summary>
     public IReadOnlyList<SchemaReference> References { get; init; } = [];
 
+    internal SchemaFormat Format => (SchemaFormat)type;
+
     /// <summary>Gets whether the registry holds rules that writers must run, such as field encryption.</summary>
     internal bool HasWriteRules { get; init; }
+
+    internal static SchemaDefinition Of(ParsedSchema schema) => new((SchemaType)schema.Format, schema.Canonicalize(normalize: false));
 }
 
 /// <summary>A version of a subject.</summary>

@@ -54,7 +54,7 @@ internal sealed record SchemaDto
     {
         References = References ?? [],
         HasWriteRules = RuleSet?.SelectMany(static list => list.Value as JsonArray ?? [])
-            .Any(static rule => $"{rule?["mode"]}" is "WRITE" or "WRITEREAD" && $"{rule?["disabled"]}" != "true") ?? false,
+            .Any(static rule => $"{rule?["mode"]}" is "WRITE" or "WRITEREAD" or "" && $"{rule?["disabled"]}" != "true") ?? false,
     };
 
     public RegisteredSchema ToRegistered(string subject) => this is { Version: { } version, Id: { } id }

@@ -1,3 +1,5 @@
+using ActorBroker.Network.Outbound;
+
 namespace ActorBroker.Client.Serdes;
 
 /// <summary>The address, credentials and timeouts of a <see cref="SchemaRegistryClient"/>.</summary>
@@ -29,4 +31,6 @@ public sealed class SchemaRegistryClientOptions
     /// to 8 s. The default is 3.
     /// </summary>
     public int MaxRetries { get; init; } = 3;
+
+    internal OutboundHttp Outbound { get; init; } = new() { Proxy = HttpClient.DefaultProxy };
 }

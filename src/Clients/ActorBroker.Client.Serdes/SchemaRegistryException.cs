@@ -12,5 +12,8 @@ public sealed class SchemaRegistryException(string message, Exception? inner = n
     public int? ErrorCode { get; init; }
 
     /// <summary>Gets whether the request may succeed if it is retried.</summary>
-    public bool IsRetriable => (int?)StatusCode is null or 408 or 429 or 500 or 502 or 503 or 504;
+    public bool IsRetriable => (int?)StatusCode is null or 408 or 429 or 500 or 502 or 503 or 504
+        && InnerException is not HttpRequestException { InnerException: UnauthorizedAccessException };
+
+    internal bool IsNotFound => StatusCode == HttpStatusCode.NotFound;
 }

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.Client.Serdes;
 
@@ -16,7 +17,7 @@ public abstract class SchemaSerde<T>
     private readonly SchemaRegistryClient registry;
     private readonly SerdeOptions options;
     private readonly SchemaType type;
-    private readonly FramedPayloadReader reader;
+    private readonly RecordCodec codec;
     private readonly LookupCache<(string Topic, LocalSchema Schema), Func<T, byte[]>> writers;
 
     private protected SchemaSerde(SchemaRegistryClient registry, SerdeOptions? options, SchemaType type)
@@ -25,7 +26,7 @@ public abstract class SchemaSerde<T>
         options ??= new SerdeOptions();
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.LatestVersionRefreshMs);
         (this.registry, this.options, this.type) = (registry, options, type);
-        reader = new FramedPayloadReader(registry, options.IsKey);
+        codec = new(new RemoteSchemaStore(registry));
         writers = new(key => LoadWriterAsync(key.Topic, key.Schema), options.UseLatestVersion ? options.LatestVersionRefreshMs : null);
     }
 
@@ -75,9 +76,13 @@ public abstract class SchemaSerde<T>
 
     /// <summary>Returns a function that encodes and frames values of the local schema.</summary>
     /// <param name="isLatest">Whether the registered schema may differ from the local one.</param>
-    private protected abstract Func<T, byte[]> CreateWriter(LocalSchema local, int id, LinkedSchema registered, bool isLatest);
+    private protected abstract Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest);
 
-    private protected abstract T? Read(FramedPayload payload);
+    private protected abstract T? Read(RegistrySchema schema, ReadOnlyMemory<byte> payload, int[]? messageIndexes);
+
+    /// <summary>Returns the text to register or look up, if the subject has the local schema in another spelling.</summary>
+    private protected virtual Task<string> SpellAsync(LocalSchema local, SchemaRegistryClient client, string subject) =>
+        Task.FromResult(local.Text);
 
     /// <summary>Returns the references of the local schema, registering them if the format calls for it.</summary>
     private protected virtual Task<IReadOnlyList<SchemaReference>> GetReferencesAsync() =>
@@ -100,9 +105,10 @@ public abstract class SchemaSerde<T>
 
         try
         {
-            var payload = await reader.ReadAsync(topic, bytes, record?.Headers ?? [], cancellation).ConfigureAwait(false);
-            payload.Schema.Require(type);
-            return Read(payload);
+            var frame = RecordFrame.Of(bytes, record?.Headers ?? [], options.IsKey);
+            var schema = await codec.GetAsync(new(topic, options.IsKey), frame.RequirePointer(), cancellation).ConfigureAwait(false);
+            var (payload, indexes) = frame.Open(schema.Require((SchemaFormat)type).Format);
+            return Read(schema, payload, indexes);
         }
         catch (Exception error) when (IsDataError(error))
         {
@@ -113,19 +119,19 @@ public abstract class SchemaSerde<T>
 
     private async Task<Func<T, byte[]>> LoadWriterAsync(string topic, LocalSchema local)
     {
-        var subject = options.SubjectNameStrategy switch
+        var field = new TopicField(topic, options.IsKey);
+        var subject = field.SubjectOf(options.SubjectNameStrategy, local.Name);
+        var schema = options.UseLatestVersion ? null
+            : new SchemaDefinition(type, await SpellAsync(local, registry, subject).ConfigureAwait(false))
+            {
+                References = await GetReferencesAsync().ConfigureAwait(false),
+            };
+        var choice = new SchemaChoice
         {
-            SubjectNameStrategy.Topic => $"{topic}-{Part}",
-            _ when local.Name is null => throw new FormatException("the subject name strategy needs a schema with a name or title"),
-            SubjectNameStrategy.Record => local.Name,
-            _ => $"{topic}-{local.Name}",
+            Subject = subject, Schema = schema, Registers = options.AutoRegisterSchemas, Normalizes = options.NormalizeSchemas,
         };
-        var found = await (options.UseLatestVersion
-            ? registry.GetLatestVersionAsync(subject)
-            : RegisterOrLookupAsync(subject, new(type, local.Text) { References = await GetReferencesAsync().ConfigureAwait(false) }))
-            .ConfigureAwait(false);
-        var linked = await LinkedSchema.LoadForWritingAsync(registry, found.Schema, found.Subject, default).ConfigureAwait(false);
-        return CreateWriter(local, found.Id, linked.Require(type), options.UseLatestVersion);
+        var found = await codec.ChooseForWritingAsync(field, choice, CancellationToken.None).ConfigureAwait(false);
+        return CreateWriter(local, found.Require((SchemaFormat)type), options.UseLatestVersion);
     }
 }
 

@@ -1,22 +1,18 @@
-using System.Globalization;
-using System.Numerics;
 using System.Text;
+using System.Text.Json;
 using Avro.IO;
 
 namespace ActorBroker.Schemas;
 
 /// <summary>Streams Avro to JSON. The library's datum readers allocate whatever length a payload declares, so they are not used.</summary>
-internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream stream, JsonSink output)
+internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream stream, JsonSink output, bool roundTrips = false)
 {
-    /// <summary>Formatting a decimal takes quadratic time, so longer ones are shown as bytes.</summary>
-    private const int MaxDecimalBytes = 64;
-
     private readonly BinaryDecoder input = new(stream);
 
-    public static void Decode(AvroType schema, ArraySegment<byte> payload, JsonSink output)
+    public static void Decode(AvroType schema, ArraySegment<byte> payload, JsonSink output, bool roundTrips = false)
     {
         using var stream = new MemoryStream(payload.Array!, payload.Offset, payload.Count, writable: false);
-        new AvroDecoder(payload, stream, output).Write(schema);
+        new AvroDecoder(payload, stream, output, roundTrips).Write(schema);
         if (output.HasRoom() && stream.Position < stream.Length)
         {
             throw new FormatException($"unexpected data after the value, at byte {stream.Position}");
@@ -31,7 +27,7 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
                 WriteRecord(schema);
                 break;
             case AvroKind.Union:
-                WriteBranch(Choose(schema.Children));
+                WriteBranch(schema, Choose(schema.Children));
                 break;
             case AvroKind.Enum:
                 output.Json.WriteStringValue(Choose(schema.Symbols.Keys));
@@ -118,9 +114,9 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
         output.Json.WriteEndObject();
     }
 
-    private void WriteBranch(AvroType branch)
+    private void WriteBranch(AvroType union, AvroType branch)
     {
-        if (output.IsPreview || branch.Kind == AvroKind.Null)
+        if (branch.Kind == AvroKind.Null || (output.IsPreview && (!roundTrips || IsImplied(union, branch))))
         {
             Write(branch);
             return;
@@ -130,6 +126,23 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
         output.Json.WritePropertyName(branch.FullName);
         Write(branch);
         output.Json.WriteEndObject();
+    }
+
+    /// <summary>Returns whether the encoder would select the branch for the next value if it had no wrapper.</summary>
+    private bool IsImplied(AvroType union, AvroType branch)
+    {
+        // An object with one property can be mistaken for a wrapper.
+        if (union.Children.All(other => other == branch || other.Kind == AvroKind.Null)
+            && branch is { Kind: not AvroKind.Map, Fields.Count: not 1 })
+        {
+            return true;
+        }
+
+        var start = stream.Position;
+        var bare = JsonSink.Preview("Avro value", output.MaxBytes, sink => new AvroDecoder(payload, stream, sink).Write(branch));
+        stream.Position = start;
+        return bare.Truncated || (AvroBranches.Select(union, new(JsonElement.Parse(bare.Text)) { IsPreview = true }, new WorkBudget())
+            is (var index, Wrapped: null) && index == Array.IndexOf(union.Children, branch));
     }
 
     private void WriteBlocks(AvroType item, bool hasKeys)
@@ -155,34 +168,17 @@ internal sealed class AvroDecoder(ArraySegment<byte> payload, MemoryStream strea
             throw new FormatException($"{number} before byte {stream.Position} does not fit an int");
         }
 
-        var (unit, format) = (output.IsPreview ? schema.LogicalType : "") switch
+        if (output.IsPreview && AvroLogicalText.FormatTime(schema, number) is { } text)
         {
-            "date" => (TimeSpan.TicksPerDay, "yyyy-MM-dd"),
-            "timestamp-millis" => (TimeSpan.TicksPerMillisecond, "O"),
-            "timestamp-micros" => (TimeSpan.TicksPerMicrosecond, "O"),
-            _ => (0, ""),
-        };
-        var ticks = ((Int128)number * unit) + DateTime.UnixEpoch.Ticks;
-        if (unit == 0 || ticks < 0 || ticks > DateTime.MaxValue.Ticks)
-        {
-            output.Json.WriteNumberValue(number);
+            output.Json.WriteStringValue(text);
         }
         else
         {
-            output.Json.WriteStringValue(new DateTime((long)ticks, DateTimeKind.Utc).ToString(format, CultureInfo.InvariantCulture));
+            output.Json.WriteNumberValue(number);
         }
     }
 
-    private void WriteBytes(ReadOnlySpan<byte> bytes, AvroType schema) => output.Json.WriteStringValue(
-        !output.IsPreview ? Encoding.Latin1.GetString(output.Clip(bytes))
-        : schema.LogicalType is "decimal" && bytes.Length is > 0 and <= MaxDecimalBytes ? FormatDecimal(bytes, schema)
-        : output.HexOf(bytes));
-
-    private static string FormatDecimal(ReadOnlySpan<byte> bytes, AvroType schema)
-    {
-        var scale = Math.Clamp(schema.DecimalScale, 0, 1_000);
-        var number = new BigInteger(bytes, isUnsigned: false, isBigEndian: true);
-        var digits = BigInteger.Abs(number).ToString(CultureInfo.InvariantCulture).PadLeft(scale + 1, '0');
-        return (number.Sign < 0 ? "-" : "") + (scale == 0 ? digits : $"{digits[..^scale]}.{digits[^scale..]}");
-    }
+    private void WriteBytes(ReadOnlySpan<byte> bytes, AvroType schema) => output.Json.WriteStringValue(output.IsPreview
+        ? AvroLogicalText.FormatDecimal(schema, bytes) ?? output.HexOf(bytes)
+        : Encoding.Latin1.GetString(output.Clip(bytes)));
 }

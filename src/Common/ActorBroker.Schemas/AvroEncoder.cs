@@ -17,6 +17,16 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
         return stream.ToArray();
     }
 
+    /// <summary>Returns the bytes of a <c>bytes</c> or <c>fixed</c> value, or null if it is not valid.</summary>
+    public static byte[]? FindBytes(AvroType schema, JsonDatum value) => AvroLogicalText.ParseDecimal(schema, value)
+        ?? (value.Kind != JsonValueKind.String ? null : value.Hex() ?? value.Text() switch
+        {
+            // A mistyped number must not be stored as its characters.
+            var text when value.IsPreview && schema.LogicalType == "decimal" && !text.Any(char.IsControl)
+                && (text.Any(char.IsAsciiDigit) || Ascii.IsValid(text)) => null,
+            var text => text.AsSpan().ContainsAnyExceptInRange('\0', '\u00ff') ? null : Encoding.Latin1.GetBytes(text),
+        });
+
     private void Write(AvroType schema, JsonDatum value, bool isDefault)
     {
         budget.Check(value.Depth, stream.Length);
@@ -40,7 +50,13 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
                     : throw value.Error($"expected one of {string.Join(", ", schema.Symbols.Keys)}"));
                 break;
             case AvroKind.Fixed:
-                output.WriteFixed(value.Text().Length == schema.Size ? Bytes(value) : throw value.Error($"expected {schema.Size} bytes"));
+                output.WriteFixed(Bytes(schema, value, isDefault));
+                break;
+            case AvroKind.Bytes:
+                output.WriteBytes(Bytes(schema, value, isDefault));
+                break;
+            case AvroKind.Int or AvroKind.Long when AvroLogicalText.ParseTime(schema, value) is { } time:
+                output.WriteLong(time);
                 break;
             default:
                 WritePrimitive(schema.Kind, value);
@@ -67,9 +83,6 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
             case AvroKind.Double:
                 output.WriteDouble(value.Real<double>());
                 break;
-            case AvroKind.Bytes:
-                output.WriteBytes(Bytes(value));
-                break;
             case AvroKind.String:
                 output.WriteString(value.Text());
                 break;
@@ -78,9 +91,16 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
         }
     }
 
-    private static byte[] Bytes(JsonDatum value) => value.Text() is var text && text.AsSpan().ContainsAnyExceptInRange('\0', '\u00ff')
-        ? throw value.Error("expected one character from U+0000 to U+00FF for each byte")
-        : Encoding.Latin1.GetBytes(text);
+    private static byte[] Bytes(AvroType schema, JsonDatum value, bool isDefault) => FindBytes(schema, value) switch
+    {
+        null when value.IsPreview && schema.LogicalType == "decimal" =>
+            throw value.Error($"expected a decimal that fits the type, with at most {schema.DecimalScale} digits after the point"),
+        null => throw value.Error("expected a string with one character from U+0000 to U+00FF for each byte"),
+        var bytes when schema.Kind == AvroKind.Fixed && bytes.Length != schema.Size => throw value.Error($"expected {schema.Size} bytes"),
+        var bytes when !isDefault && AvroLogicalText.ExceedsPrecision(schema, bytes) => throw value.Error(
+            "the decimal exceeds its precision" + (value.IsPreview ? "" : ". Avro's JSON has one character for each of its bytes")),
+        var bytes => bytes,
+    };
 
     private void WriteRecord(AvroType record, JsonDatum value, bool isDefault)
     {
@@ -107,7 +127,7 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
             else
             {
                 var fallback = field.Default ?? throw value.Error($"'{field.Name}' is missing and has no default");
-                Write(field.Type, new JsonDatum(fallback, value, field.Name), isDefault: true);
+                Write(field.Type, new JsonDatum(fallback, value, field.Name) { IsPreview = false }, isDefault: true);
             }
         }
     }
@@ -130,37 +150,13 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
 
     private void WriteUnion(AvroType union, JsonDatum value, bool isDefault)
     {
-        var branches = Enumerable.Range(0, union.Children.Length);
-        var wrapped = !isDefault && value.Kind == JsonValueKind.Object && value.Value.GetPropertyCount() == 1
-            ? value.Properties().First()
-            : null;
-        var named = wrapped is null ? -1 : branches.FirstOrDefault(i => union.Children[i].FullName == wrapped.Name, -1);
-        var index = named >= 0 ? named : branches.FirstOrDefault(i => Fits(union.Children[i], value), -1);
+        var (index, wrapped) = AvroBranches.Select(union, value, budget, isDefault);
         if (index < 0)
         {
             throw value.Error($"expected one of {string.Join(", ", union.Children.Select(static branch => branch.FullName))}");
         }
 
         output.WriteUnionIndex(index);
-        Write(union.Children[index], named >= 0 ? wrapped! : value, isDefault);
-    }
-
-    /// <summary>Looks at one level only: trying each branch in full would take exponential time on nested unions.</summary>
-    private bool Fits(AvroType schema, JsonDatum value)
-    {
-        budget.Check();
-        return (value.Kind, schema.Kind) switch
-        {
-            (JsonValueKind.Object, AvroKind.Record) => value.Properties().All(property => schema.Fields.ContainsKey(property.Name)),
-            (JsonValueKind.Object, AvroKind.Map) or (JsonValueKind.Array, AvroKind.Array) => true,
-            (JsonValueKind.String, AvroKind.Enum) => schema.Symbols.ContainsKey(value.Text()),
-            (JsonValueKind.String, AvroKind.Fixed) => value.Text().Length == schema.Size,
-            (JsonValueKind.String, _) => schema.Kind is AvroKind.String or AvroKind.Bytes,
-            (JsonValueKind.Number, AvroKind.Int) => value.Value.TryGetInt32(out _),
-            (JsonValueKind.Number, AvroKind.Long) => value.Value.TryGetInt64(out _),
-            (JsonValueKind.Number, _) => schema.Kind is AvroKind.Float or AvroKind.Double,
-            (JsonValueKind.True or JsonValueKind.False, _) => schema.Kind == AvroKind.Boolean,
-            _ => value.Kind == JsonValueKind.Null && schema.Kind == AvroKind.Null,
-        };
+        Write(union.Children[index], wrapped ?? value, isDefault);
     }
 }

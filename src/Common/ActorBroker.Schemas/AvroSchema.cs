@@ -49,6 +49,7 @@ internal sealed class AvroSchema : ParsedSchema
         WorkBudget.Run(Subject, budget => AvroEncoder.Encode(Root, new JsonDatum(value), budget));
 
     /// <summary>Shows unions without their wrappers, bytes in hexadecimal, and dates and decimals as text.</summary>
-    public JsonPreview Preview(ReadOnlyMemory<byte> payload, int maxBytes) =>
-        JsonSink.Preview(Subject, maxBytes, output => AvroDecoder.Decode(Root, payload.AsSegment(), output));
+    /// <param name="roundTrips">Whether a union keeps its wrapper if the value alone would select another branch.</param>
+    public JsonPreview Preview(ReadOnlyMemory<byte> payload, int maxBytes, bool roundTrips = false) =>
+        JsonSink.Preview(Subject, maxBytes, output => AvroDecoder.Decode(Root, payload.AsSegment(), output, roundTrips));
 }

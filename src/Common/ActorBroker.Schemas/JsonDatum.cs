@@ -12,6 +12,9 @@ internal sealed class JsonDatum(JsonElement value, JsonDatum? parent = null, str
 
     public int Depth { get; } = parent is null ? 0 : parent.Depth + 1;
 
+    /// <summary>Gets whether the value may also use the forms of a <see cref="JsonPreview"/>, which then take precedence.</summary>
+    public bool IsPreview { get; init; } = parent?.IsPreview ?? false;
+
     public string Name => name ?? "";
 
     private string Path => parent is null ? "$" : name is null ? $"{parent.Path}[{index}]" : $"{parent.Path}.{name}";
@@ -36,6 +39,11 @@ internal sealed class JsonDatum(JsonElement value, JsonDatum? parent = null, str
         && (T.IsFinite(number) || Digits is "NaN" or "Infinity" or "-Infinity")
             ? number
             : throw Error("expected a number within the range of the type");
+
+    /// <summary>Returns the bytes of a preview's hexadecimal form, or null for any other value.</summary>
+    public byte[]? Hex() => IsPreview && Text() is ['0', 'x', .. var digits] && digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit)
+        ? Convert.FromHexString(digits)
+        : null;
 
     public IEnumerable<JsonDatum> Items() => Kind == JsonValueKind.Array
         ? value.EnumerateArray().Select((item, position) => new JsonDatum(item, this, index: position))

@@ -7,7 +7,7 @@ using System.Text.Unicode;
 
 namespace ActorBroker.Schemas;
 
-/// <summary>Indented JSON for people to read. It cannot be encoded again.</summary>
+/// <summary>Indented JSON for people to read.</summary>
 internal readonly record struct JsonPreview(string Text, bool Truncated);
 
 /// <summary>The bounded output of a decoder. At its limit a preview is truncated, whereas a full conversion fails.</summary>

@@ -12,6 +12,11 @@ internal static class PayloadBytes
 
     public static bool IsText(ReadOnlySpan<byte> bytes) => !bytes.ContainsAny(Unprintable) && Utf8.IsValid(bytes);
 
+    /// <summary>Decodes base64 with or without padding, or returns null. Ignoring white space would make most sentences valid.</summary>
+    public static byte[]? FindBase64(string text) =>
+        !text.AsSpan().ContainsAny(" \t\r\n") && new byte[text.Length] is var bytes
+        && Convert.TryFromBase64String(text.PadRight((text.Length + 3) / 4 * 4, '='), bytes, out var length) ? bytes[..length] : null;
+
     /// <summary>The libraries read from arrays. This copies only memory that is not backed by one.</summary>
     public static ArraySegment<byte> AsSegment(this ReadOnlyMemory<byte> bytes) =>
         MemoryMarshal.TryGetArray(bytes, out var segment) ? segment : bytes.ToArray();

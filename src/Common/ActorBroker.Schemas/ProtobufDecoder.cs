@@ -11,6 +11,9 @@ internal sealed class ProtobufDecoder(JsonSink output)
     /// <summary>The library builds a Struct in memory, at many times its encoded size.</summary>
     public const int MaxWellKnownBytes = 1024 * 1024;
 
+    /// <summary>Gets whether absent fields that have no presence are written, as zero, false, empty or the first enum value.</summary>
+    public bool WritesDefaults { get; init; }
+
     public void WriteMessage(ProtobufType? type, ArraySegment<byte> bytes)
     {
         if (!output.IsPreview && type?.WellKnown is { } wellKnown)
@@ -29,11 +32,14 @@ internal sealed class ProtobufDecoder(JsonSink output)
         }
 
         output.Json.WriteStartObject();
-        foreach (var group in fields.TakeWhile(_ => output.HasRoom()))
+        var numbers = WritesDefaults
+            ? type!.Fields.Values.Where(field => fields.Contains(field.Number) || HasDefault(field)).Select(field => field.Number).Order()
+            : fields.Select(static group => group.Key);
+        foreach (var number in numbers.TakeWhile(_ => output.HasRoom()))
         {
-            var field = type?.Fields.GetValueOrDefault(group.Key);
-            output.Json.WritePropertyName((output.IsPreview ? field?.Name : field?.Descriptor.JsonName) ?? Format(group.Key));
-            WriteField(field, group);
+            var field = type?.Fields.GetValueOrDefault(number);
+            output.Json.WritePropertyName((output.IsPreview ? field?.Name : field?.Descriptor.JsonName) ?? Format(number));
+            WriteField(field, fields.Contains(number) || field!.IsRepeated ? fields[number] : [DefaultOf(field)]);
         }
 
         output.Json.WriteEndObject();
@@ -130,6 +136,8 @@ internal sealed class ProtobufDecoder(JsonSink output)
 
         output.Json.WriteEndObject();
     }
+
+    private static bool HasDefault(ProtobufField field) => !field.Descriptor.HasExtendee && (field.IsRepeated || field.OmitsDefault);
 
     private static Occurrence DefaultOf(ProtobufField field) =>
         new(field.Number, field.Wire, new byte[

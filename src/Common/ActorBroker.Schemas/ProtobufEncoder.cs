@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using FieldKind = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
@@ -29,7 +28,7 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
 
     private void WriteMessage(CodedOutputStream output, ProtobufType type, JsonDatum value)
     {
-        if (type.WellKnown is not null)
+        if (type.WellKnown is not null && !IsPreviewOfFields(type, value))
         {
             ParseWellKnown(type, value).WriteTo(output);
             return;
@@ -62,6 +61,12 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
             WriteField(output, type.Fields[number], property);
         }
     }
+
+    /// <summary>A preview shows a well-known type by its fields, like any other message.</summary>
+    private static bool IsPreviewOfFields(ProtobufType type, JsonDatum value) => value is { IsPreview: true, Kind: JsonValueKind.Object }
+        && value.Properties().All(property => type.FieldsByName.GetValueOrDefault(property.Name) is { } field
+            && (!field.IsMap || property.Kind == JsonValueKind.Object))
+        && (type.FullName != ".google.protobuf.Value" || value.Value.GetPropertyCount() == 1);
 
     private static IMessage ParseWellKnown(ProtobufType type, JsonDatum value)
     {
@@ -195,9 +200,8 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
         }
     }
 
-    private static byte[] Bytes(JsonDatum value) => value.Text().Replace('+', '-').Replace('/', '_') is var text && Base64Url.IsValid(text)
-        ? Base64Url.DecodeFromChars(text)
-        : throw value.Error("expected base64");
+    private static byte[] Bytes(JsonDatum value) => value.Hex()
+        ?? PayloadBytes.FindBase64(value.Text().Replace('-', '+').Replace('_', '/')) ?? throw value.Error("expected base64");
 
     private static int EnumNumber(ProtobufType type, JsonDatum value) => value.Kind switch
     {

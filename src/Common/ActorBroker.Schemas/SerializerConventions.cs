@@ -14,12 +14,51 @@ internal static class SerializerConventions
         _ => null,
     };
 
-    /// <summary>Returns the bytes that a serializer writes, with the id prefix. Protobuf defaults to the first message.</summary>
-    public static byte[] Serialize(this ParsedSchema schema, int id, JsonElement value, int[]? messageIndexes = null)
+    /// <summary>Returns the indexes of the Protobuf message with a full or unambiguous shorter name; null for other formats.</summary>
+    /// <param name="name">Null for the first message.</param>
+    public static int[]? FindMessage(this ParsedSchema schema, string? name)
     {
-        var indexes = schema.Format == SchemaFormat.Protobuf ? messageIndexes ?? [0] : null;
-        return schema.Frame(id, schema.Encode(value, indexes), indexes);
+        if (schema is not ProtobufSchema file)
+        {
+            return name is null ? null : throw new FormatException("only a Protobuf schema has message types");
+        }
+
+        var all = Flatten(file.Messages, []).Select(static one => (Name: one.Type.FullName[1..], one.Type.LocalName, one.Indexes));
+        return name is null ? [0]
+            : all.FirstOrDefault(one => one.Name == name || one.LocalName == name).Indexes
+            ?? (all.Where(one => one.Name.EndsWith($".{name}", StringComparison.Ordinal)).ToList() is [var only] ? only.Indexes : null)
+            ?? throw new FormatException(
+                $"the schema has no message '{name}'; it has {string.Join(", ", all.Take(20).Select(static one => one.Name))}");
     }
+
+    /// <summary>Returns the bytes that a serializer writes, with the id prefix. Protobuf defaults to the first message.</summary>
+    /// <param name="isPreview">Whether the value may also use the forms of a <see cref="JsonPreview"/>.</param>
+    public static byte[] Serialize(
+        this ParsedSchema schema, int id, JsonElement value, int[]? messageIndexes = null, bool isPreview = false)
+    {
+        var (indexes, datum) = (messageIndexes ?? schema.FindMessage(null), new JsonDatum(value) { IsPreview = isPreview });
+        var payload = schema switch
+        {
+            AvroSchema avro => WorkBudget.Run("Avro value", budget => AvroEncoder.Encode(avro.Root, datum, budget)),
+            ProtobufSchema file =>
+                WorkBudget.Run("Protobuf message", budget => new ProtobufEncoder(budget).Encode(file.At(indexes), datum)),
+            _ => schema.Encode(value),
+        };
+        return schema.Frame(id, payload, indexes);
+    }
+
+    /// <summary>Converts what a serializer wrote after the framing to JSON. Like a deserializer, it does not validate JSON.</summary>
+    public static ReadOnlyMemory<byte> Deserialize(this ParsedSchema schema, ReadOnlyMemory<byte> serialized, int[]? messageIndexes) =>
+        schema switch
+        {
+            ProtobufSchema file => JsonSink.Complete("Protobuf message", output =>
+                new ProtobufDecoder(output) { WritesDefaults = true }.WriteMessage(file.At(messageIndexes), serialized.AsSegment())),
+            AvroSchema => schema.Decode(schema.ToPayload(serialized)),
+            _ => serialized,
+        };
+
+    public static ProtobufType At(this ProtobufSchema schema, int[]? messageIndexes) => schema.Find(messageIndexes)
+        ?? throw new FormatException($"the schema has no message at [{string.Join(", ", messageIndexes ?? [0])}]");
 
     /// <summary>Converts the output of <see cref="ParsedSchema.Encode"/> to the bytes that a serializer writes.</summary>
     public static byte[] Frame(this ParsedSchema schema, int id, ReadOnlySpan<byte> payload, int[]? messageIndexes = null)
@@ -41,6 +80,9 @@ internal static class SerializerConventions
         stream.Write(serialized.Span);
         return stream.ToArray();
     }
+
+    private static IEnumerable<(ProtobufType Type, int[] Indexes)> Flatten(IEnumerable<ProtobufType> messages, int[] parent) =>
+        messages.SelectMany((message, i) => Flatten(message.Messages, [.. parent, i]).Prepend((message, [.. parent, i])));
 
     /// <summary>A top-level Avro <c>bytes</c> value is written without its length.</summary>
     private static bool IsRawBytes(ParsedSchema schema) => schema is AvroSchema { Root.Kind: AvroKind.Bytes };

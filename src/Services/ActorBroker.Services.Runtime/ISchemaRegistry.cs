@@ -43,24 +43,12 @@ internal interface ISchemaRegistry
     ValueTask<IReadOnlyList<ListedVersion>> ListVersionsAsync(Caller caller, string? subject, CancellationToken cancellation);
 
     /// <summary>Registers a schema without references, or returns the version that already has it.</summary>
-    Task<RegistrySchema> RegisterAsync(Caller caller, string subject, SchemaFormat format, string text, CancellationToken cancellation) =>
-        RegisterAsync(caller, subject, format, text, normalize: false, cancellation);
-
-    /// <inheritdoc cref="RegisterAsync(Caller, string, SchemaFormat, string, CancellationToken)"/>
     Task<RegistrySchema> RegisterAsync(
         Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation);
 
     /// <summary>Returns the live version of a subject that has a schema without references, or null if there is none.</summary>
     Task<RegistrySchema?> LookUpAsync(
         Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation);
-}
-
-/// <summary>A version of a subject.</summary>
-/// <param name="Parse">Returns the cached schema with its transitive references, or throws <see cref="FormatException"/>.</param>
-internal sealed record RegistrySchema(int Id, string Subject, int Version, SchemaFormat Format, Func<ParsedSchema> Parse)
-{
-    /// <summary>Gets whether a serializer must run data contract rules, such as field encryption, before it writes.</summary>
-    public bool HasWriteRules { get; init; }
 }
 
 internal sealed record ListedVersion(string Subject, int Version, int Id, Guid Guid, SchemaFormat Format, bool Deleted);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Services;
@@ -19,9 +20,7 @@ internal sealed class RegistryFieldValidator(
 
     private readonly List<AcceptedFrame> accepted = [];
 
-    private string Field => isKey ? "key" : "value";
-
-    private SubjectNaming? Naming => isKey ? rules.Key : rules.Value;
+    private string Field => new TopicField(topic, isKey).Name;
 
     public FieldRejection? Validate(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header)
     {
@@ -48,7 +47,7 @@ internal sealed class RegistryFieldValidator(
         if (SchemaPointer.Read(framed) is not { } pointer)
         {
             return new(isHeader
-                ? $"The header __{Field}_schema_id has no valid schema id or GUID."
+                ? $"The header {RecordFrame.HeaderName(isKey)} has no valid schema id or GUID."
                 : $"The {Field} has no schema id. Topic {topic} requires a schema registry serializer.");
         }
 
@@ -64,7 +63,8 @@ internal sealed class RegistryFieldValidator(
 
     private FieldRejection? Accept(ReadOnlySpan<byte> framed, SchemaPointer pointer)
     {
-        var subject = Naming == SubjectNaming.Topic ? $"{rules.SubjectPrefix}{topic}-{Field}" : null;
+        var (field, strategy) = (new TopicField(topic, isKey), (SubjectNameStrategy)(isKey ? rules.Key : rules.Value)!);
+        var subject = strategy == SubjectNameStrategy.Topic ? rules.SubjectPrefix + field.Subject : null;
         if (Find(subject, pointer) is not { } schema)
         {
             return NotRegistered(pointer, subject);
@@ -74,15 +74,15 @@ internal sealed class RegistryFieldValidator(
         if (schema.Format == SchemaFormat.Protobuf && (subject is null || rules.DecodesPayload))
         {
             var end = Math.Min(framed.Length, length + MaxIndexBytes);
-            (indexes, var rest) = ConfluentFraming.ReadMessageIndexes(framed[length..end].ToArray());
+            (var rest, indexes) = new RecordFrame(framed[..end].ToArray()).Open(schema.Format);
             length = end - rest.Length;
         }
 
         if (subject is null)
         {
             var name = RecordNameOf(schema, framed[..length], indexes);
-            subject = Naming == SubjectNaming.Record ? rules.SubjectPrefix + name : $"{rules.SubjectPrefix}{topic}-{name}";
-            if (name is null || Find(subject, pointer) is null)
+            subject = name is null ? null : rules.SubjectPrefix + field.SubjectOf(strategy, name);
+            if (subject is null || Find(subject, pointer) is null)
             {
                 return NotRegistered(pointer, subject);
             }
@@ -114,7 +114,7 @@ internal sealed class RegistryFieldValidator(
             return recordNames.GetValueOrDefault(key);
         }
 
-        if (schema.Parse().RecordName(indexes) is not { Length: <= MaxRecordNameLength } name)
+        if (schema.Parse().RecordName(indexes) is not { Length: > 0 and <= MaxRecordNameLength } name)
         {
             throw new FormatException(
                 "the topic's subject name strategy needs an Avro record, a Protobuf message or a JSON Schema title, "

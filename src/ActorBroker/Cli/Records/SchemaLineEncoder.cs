@@ -15,11 +15,11 @@ internal sealed class SchemaLineEncoder(Func<JsonElement, byte[]>? keys, Func<Js
     public static async Task<SchemaLineEncoder> CreateAsync(
         CommandContext context, ClientSettings settings, ConsoleProperties properties, string topic, CancellationToken cancellation)
     {
-        using var registry = await RegistryConnection.OpenAsync(
-            context, settings, null, SchemaOptions.ConnectionOf(properties), cancellation);
+        using var codecs = await SchemaOptions.ConnectAsync(context, settings, properties, cancellation);
+        var codec = codecs.Create();
         return await RegistryConnection.ReportErrorsAsync(async () => new SchemaLineEncoder(
-            await LoadAsync(registry, properties, topic, "key", cancellation),
-            await LoadAsync(registry, properties, topic, "value", cancellation)));
+            await LoadAsync(codec, properties, new(topic, IsKey: true), cancellation),
+            await LoadAsync(codec, properties, new(topic, IsKey: false), cancellation)));
     }
 
     public ProducerRecord Encode(ProducerRecord record, int line) =>
@@ -48,35 +48,41 @@ internal sealed class SchemaLineEncoder(Func<JsonElement, byte[]>? keys, Func<Js
     }
 
     private static async Task<Func<JsonElement, byte[]>?> LoadAsync(
-        SchemaRegistryClient registry, ConsoleProperties properties, string topic, string part, CancellationToken cancellation)
+        RecordCodec codec, ConsoleProperties properties, TopicField field, CancellationToken cancellation)
     {
+        var part = field.Name;
         if (!SchemaOptions.IsSet(properties, part))
         {
             return null;
         }
 
         var type = SchemaFile.TypeOf(Get("format"));
-        var subject = Get("subject") ?? $"{topic}-{part}";
-        var found = (Get("schema"), Get("schema.file"), Get("schema.id")) switch
+        var choice = new SchemaChoice { Subject = Get("subject"), RecordName = Get("message") };
+        choice = (Get("schema"), Get("schema.file"), Get("schema.id")) switch
         {
-            (null, null, null) => (await registry.Http.FindAsync<SchemaDto>(SchemaRegistryClient.PathOf(subject, -1), cancellation))
-                ?.ToRegistered(subject) ?? throw new CommandException($"{subject} has no schema. Register one with --{part}-schema-file."),
-            ({ } text, null, null) => await RegisterAsync(
-                new(type ?? throw CommandException.Usage($"{part}.schema needs --{part}-format avro, protobuf or jsonschema."), text)),
-            (null, { } file, null) => await RegisterAsync(SchemaFile.Read(file, type, $"--{part}-format")),
+            (null, null, null) => choice,
+            ({ } text, null, null) => choice with
+            {
+                Schema = new(type
+                    ?? throw CommandException.Usage($"{part}.schema needs --{part}-format avro, protobuf or jsonschema."), text),
+            },
+            (null, { } file, null) => choice with { Schema = SchemaFile.Read(file, type, $"--{part}-format") },
             (null, null, { } text) => int.TryParse(text, CultureInfo.InvariantCulture, out var id)
-                ? new RegisteredSchema(subject, 0, id, (await registry.Http.GetAsync<SchemaDto>(
-                    $"schemas/ids/{id}?subject={Uri.EscapeDataString(Get("subject") ?? "")}", cancellation)).ToDefinition())
+                ? choice with { Id = id }
                 : throw CommandException.Usage($"--{part}-schema-id: expected a number, found \"{text}\"."),
             _ => throw CommandException.Usage($"specify only one of --{part}-schema-file, --{part}-schema-id and {part}.schema."),
         };
-        var schema = await LinkedSchema.LoadForWritingAsync(registry, found.Schema, found.Subject, cancellation);
-        var parsed = schema.Require(type ?? schema.Type).Parsed;
-        var indexes = Get("message") is { } name ? schema.FindMessage(name) : null;
-        return json => parsed.Serialize(found.Id, json, indexes);
+        try
+        {
+            var schema = (await codec.ChooseForWritingAsync(field, choice, cancellation)).Require((SchemaFormat?)type);
+            var indexes = schema.Parsed.FindMessage(Get("message"));
+            return json => schema.Parsed.Serialize(schema.Id, json, indexes);
+        }
+        catch (SchemaRegistryException error) when (error.ErrorCode / 100 == 404 && choice is { Schema: null, Id: null })
+        {
+            throw new CommandException($"{await codec.SubjectAsync(field, choice)} has no schema. Register one with --{part}-schema-file.");
+        }
 
         string? Get(string name) => properties.Optional($"{part}.{name}");
-
-        Task<RegisteredSchema> RegisterAsync(SchemaDefinition schema) => registry.RegisterAsync(subject, schema, false, cancellation);
     }
 }

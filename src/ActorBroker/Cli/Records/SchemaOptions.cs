@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Cli.Clients;
 using ActorBroker.Cli.Options;
 using ActorBroker.Cli.Registry;
 
@@ -41,8 +42,16 @@ internal sealed class SchemaOptions
     public static bool IsSet(ConsoleProperties properties, string part) => Array.Exists(
         ["format", "schema", "schema.file", "schema.id", "subject", "message"], name => properties.Optional($"{part}.{name}") is not null);
 
-    public static Dictionary<string, string> ConnectionOf(ConsoleProperties properties) => ConnectionProperties
-        .Where(name => properties.Optional(name) is not null).ToDictionary(static name => name, name => properties.Optional(name)!);
+    /// <summary>Connects before the first record, so that a wrong URL fails the command immediately.</summary>
+    public static async Task<CommandCodecs> ConnectAsync(
+        CommandContext context, ClientSettings settings, ConsoleProperties properties, CancellationToken cancellation)
+    {
+        var given = ConnectionProperties.Where(name => properties.Optional(name) is not null)
+            .ToDictionary(static name => name, name => properties.Optional(name)!);
+        var codecs = new CommandCodecs(settings.Admin(), token => RegistryConnection.OpenAsync(context, settings, null, given, token));
+        await codecs.ConnectAsync(cancellation);
+        return codecs;
+    }
 
     public void AddTo(Command command)
     {

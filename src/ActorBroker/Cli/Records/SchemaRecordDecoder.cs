@@ -8,45 +8,46 @@ using ActorBroker.Schemas;
 namespace ActorBroker.Cli.Records;
 
 /// <summary>Decodes consumed keys and values to single lines of JSON, with the schemas that their ids name.</summary>
-internal sealed class SchemaRecordDecoder(SchemaRegistryClient registry, ConsoleProperties properties) : IDisposable
+internal sealed class SchemaRecordDecoder(CommandCodecs codecs, ConsoleProperties properties) : IDisposable
 {
-    private readonly FramedPayloadReader keys = new(registry, isKey: true);
-    private readonly FramedPayloadReader values = new(registry, isKey: false);
+    private readonly RecordCodec codec = codecs.Create();
 
     public static async Task<SchemaRecordDecoder> CreateAsync(
         CommandContext context, ClientSettings settings, ConsoleProperties properties, CancellationToken cancellation) =>
-        new(await RegistryConnection.OpenAsync(context, settings, null, SchemaOptions.ConnectionOf(properties), cancellation), properties);
+        new(await SchemaOptions.ConnectAsync(context, settings, properties, cancellation), properties);
 
     /// <exception cref="FormatException">The key or value cannot be decoded.</exception>
     public Task<ConsumeResult> DecodeAsync(ConsumeResult record, CancellationToken cancellation) =>
         RegistryConnection.ReportErrorsAsync(async () => record with
         {
-            Key = await DecodeAsync(record, "key", keys, record.Key, cancellation),
-            Value = await DecodeAsync(record, "value", values, record.Value, cancellation),
+            Key = await DecodeAsync(record, isKey: true, cancellation),
+            Value = await DecodeAsync(record, isKey: false, cancellation),
         });
 
-    public void Dispose() => registry.Dispose();
+    public void Dispose() => codecs.Dispose();
 
-    private async ValueTask<ReadOnlyMemory<byte>?> DecodeAsync(
-        ConsumeResult record, string part, FramedPayloadReader reader, ReadOnlyMemory<byte>? data, CancellationToken cancellation)
+    private async ValueTask<ReadOnlyMemory<byte>?> DecodeAsync(ConsumeResult record, bool isKey, CancellationToken cancellation)
     {
-        var format = properties.Optional($"{part}.format");
-        var type = SchemaFile.TypeOf(format);
-        if (format is null || data is not { } bytes || (type is null && !reader.IsFramed(bytes, record.Headers)))
+        var field = new TopicField(record.Partition.Topic, isKey);
+        var format = properties.Optional($"{field.Name}.format");
+        var type = (SchemaFormat?)SchemaFile.TypeOf(format);
+        if (format is null || RecordFrame.Of(record, isKey) is not { } frame || (type is null && frame.LikelyPointer is null))
         {
-            return data;
+            return isKey ? record.Key : record.Value;
         }
 
         try
         {
-            var (schema, payload, indexes) = await reader.ReadAsync(record.Partition.Topic, bytes, record.Headers, cancellation);
-            return schema.Require(type ?? schema.Type).Type == SchemaType.Json
-                ? JsonSerializer.SerializeToUtf8Bytes(JsonElement.Parse(payload.Span), SchemaDto.Options)
-                : schema.Parsed.Decode(schema.Parsed.ToPayload(payload), indexes);
+            var schema = (await codec.GetAsync(field, frame.RequirePointer(), cancellation)).Require(type);
+            var json = frame.ToJson(schema);
+            return schema.Format == SchemaFormat.Json
+                ? JsonSerializer.SerializeToUtf8Bytes(JsonElement.Parse(json.Span), SchemaDto.Options)
+                : json;
         }
         catch (Exception error) when (error is FormatException or JsonException or InvalidOperationException)
         {
-            throw new FormatException($"failed to decode the {part} at offset {record.Offset} of {record.Partition}: {error.Message}");
+            throw new FormatException(
+                $"failed to decode the {field.Name} at offset {record.Offset} of {record.Partition}: {error.Message}");
         }
     }
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using ActorBroker.Cli.Registry;
 using ActorBroker.Client;
-using ActorBroker.Connect.Serdes;
 using ActorBroker.Sql.Api;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
@@ -15,7 +15,7 @@ using ActorBroker.Sql.Language.Types;
 namespace ActorBroker.Cli.Sql;
 
 /// <summary>Runs statements over topics in this process. It needs only the Kafka protocol.</summary>
-internal sealed class SqlLocalEngine(ClientOptions cluster, IConverterRegistry registry, SqlLimits limits) : IAsyncDisposable
+internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs, SqlLimits limits) : IAsyncDisposable
 {
     private const int MaxReportedErrors = 5;
 
@@ -27,7 +27,7 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, IConverterRegistry r
 
     public SqlLimits Limits => limits;
 
-    private SqlQueryContext Context => new(cluster, SqlCatalog.Empty, limits) { Registry = registry };
+    private SqlQueryContext Context => new(cluster, SqlCatalog.Empty, limits) { Registry = codecs.Create() };
 
     public async Task ExecuteAsync(
         SqlStatement statement, IReadOnlyDictionary<string, string> properties, SqlOutput output, CancellationToken cancellation)

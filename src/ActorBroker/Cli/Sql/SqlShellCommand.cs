@@ -76,7 +76,8 @@ internal sealed class SqlShellCommand(CommandContext context)
         var usesSamePort = address?.AbsolutePath is "/sql" or "/sql/"
             && !settings.RegistrySettings().Any(static setting => setting.Key == "schema.registry.url");
         var registryUrl = arguments.GetValue(registry) ?? (usesSamePort ? new Uri(address!, "/registry").AbsoluteUri : null);
-        using var schemas = new LazyConverterRegistry(token => RegistryConnection.OpenAsync(context, settings, registryUrl, [], token));
+        using var schemas = new CommandCodecs(
+            settings.Admin(), token => RegistryConnection.OpenAsync(context, settings, registryUrl, [], token));
         await using var engine = new SqlLocalEngine(settings.Admin(), schemas, SqlLimitArguments.Parse(arguments.GetRequiredValue(limits)));
         using var session = new SqlShellSession(context, engine, address, arguments.GetValue(local))
         {

@@ -36,8 +36,8 @@ internal sealed class SourceProcessor<TKey, TValue>(
         public long Decode(ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, long timestampMs, RecordHeader[]? headers)
         {
             head = new(
-                key is { } keyBytes ? new Maybe<TKey>(keys.Deserialize(keyBytes.Span)) : default,
-                value is { } valueBytes ? new Maybe<TValue>(values.Deserialize(valueBytes.Span)) : default,
+                key is { } keyBytes ? new Maybe<TKey>(keys.Deserialize(keyBytes.Span, headers ?? [])) : default,
+                value is { } valueBytes ? new Maybe<TValue>(values.Deserialize(valueBytes.Span, headers ?? [])) : default,
                 timestampMs,
                 headers);
             if (extract is not null)

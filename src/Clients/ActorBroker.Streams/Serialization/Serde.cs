@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
 
@@ -24,4 +25,7 @@ public abstract class Serde<T>
         Serialize(value, output);
         return output.WrittenSpan.ToArray();
     }
+
+    /// <summary>Deserializes the key or value of a source record, whose headers may name its schema.</summary>
+    internal virtual T Deserialize(ReadOnlySpan<byte> bytes, IReadOnlyList<RecordHeader> headers) => Deserialize(bytes);
 }

@@ -31,7 +31,7 @@ internal sealed class ConnectAvroConverter() : RegistryConverter<AvroConverterOp
     protected override PayloadReader CreateReader(ParsedSchema schema, int? version)
     {
         var reader = new ConnectAvroReader((AvroSchema)schema, Mapping, version);
-        return payload => reader.Read(schema.ToPayload(payload));
+        return (payload, _) => reader.Read(schema.ToPayload(payload));
     }
 
     private PayloadWriter Bind(ConnectAvroWriter writer, AvroSchema target)

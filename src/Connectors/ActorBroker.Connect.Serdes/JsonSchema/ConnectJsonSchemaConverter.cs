@@ -19,7 +19,7 @@ internal sealed class ConnectJsonSchemaConverter() : RegistryConverter<JsonSchem
     {
         var mapped = WorkBudget.Run("JSON Schema", budget =>
             new JsonSchemaToConnect(new(schema.Source, budget), Options, Payloads, budget).MapRoot(version));
-        return payload =>
+        return (payload, _) =>
         {
             using var document = Parse(payload);
             return Options.Validates && schema.Validate(payload) is { } violation

@@ -13,6 +13,7 @@ internal sealed class JsonSchemaToConnect(
     private static readonly ConnectSchema Untyped = ConnectSchema.String with { Name = UntypedName, IsOptional = true };
 
     private readonly Stack<(JsonObject[] Properties, RecursionTarget Target)> enclosing = [];
+    private readonly HashSet<JsonNode> dictionaries = [];
 
     /// <summary>Returns null for a schema that allows any type.</summary>
     public ConnectSchema? MapRoot(int? version) =>
@@ -34,6 +35,7 @@ internal sealed class JsonSchemaToConnect(
         JsonArray types => [.. types.Select(static type => $"{type}")],
         { } type => [$"{type}"],
         _ when First(keywords, "properties") is not null => ["object"],
+        _ when First(keywords, "additionalProperties") is JsonObject => ["object"],
         _ when First(keywords, "items") is not null => ["array"],
         _ => [.. Symbols(keywords).Select(TypeOf).Distinct()],
     };
@@ -110,8 +112,45 @@ internal sealed class JsonSchemaToConnect(
             ConnectSchema.Map(Map(entry["key"], depth), Map(entry["value"], depth)),
         ("array", _) => ConnectSchema.Array(Map(First(keywords, "items"), depth)),
         (_, "map") => ConnectSchema.Map(ConnectSchema.String, Map(First(keywords, "additionalProperties"), depth)),
+        _ when IsDictionary(keywords) => ConnectSchema.Map(ConnectSchema.String, MapDictionaryValues(keywords, depth)),
         _ => MapObject(keywords, depth),
     };
+
+    /// <summary>A struct would have no fields, and so lose all data. An empty struct itself has <c>"properties":{}</c>.</summary>
+    private static bool IsDictionary(Keywords keywords) => !Every<JsonObject>(keywords, "properties").Any(static one => one.Count > 0)
+        && (First(keywords, "patternProperties") is not null || (First(keywords, "additionalProperties") is { } others
+            ? others.GetValueKind() != JsonValueKind.False
+            : First(keywords, "properties") is null));
+
+    /// <summary>Values of several schemas are untyped, and so are values that are recursive other than through a property.</summary>
+    private ConnectSchema MapDictionaryValues(Keywords keywords, int depth)
+    {
+        var (others, level) = (First(keywords, "additionalProperties"), enclosing.Count);
+        var schemas = Every<JsonObject>(keywords, "patternProperties").SelectMany(static patterns => patterns.Select(one => one.Value));
+        if (schemas.Append(others).Where(static one => one?.GetValueKind() != JsonValueKind.False).ToList() is not [{ } only]
+            || !dictionaries.Add(only))
+        {
+            return Untyped;
+        }
+
+        try
+        {
+            return Map(only, depth);
+        }
+        catch (FormatException)
+        {
+            while (enclosing.Count > level)
+            {
+                enclosing.Pop();
+            }
+
+            return Untyped;
+        }
+        finally
+        {
+            dictionaries.Remove(only);
+        }
+    }
 
     private ConnectSchema MapObject(Keywords keywords, int depth)
     {

@@ -16,11 +16,9 @@ internal sealed class ConnectProtobufConverter() : RegistryConverter<ProtobufCon
     protected override PayloadReader CreateReader(ParsedSchema schema, int? version)
     {
         var mappings = new Dictionary<ProtobufType, ProtobufMapping>();
-        return framed =>
+        return (payload, indexes) =>
         {
-            var (indexes, payload) = ConfluentFraming.ReadMessageIndexes(framed);
-            var type = ((ProtobufSchema)schema).Find(indexes)
-                ?? throw new FormatException($"The schema has no message at [{string.Join(", ", indexes)}].");
+            var type = ((ProtobufSchema)schema).At(indexes);
             return WorkBudget.Run("Protobuf message", budget =>
             {
                 var mapping = mappings.GetValueOrDefault(type)

@@ -1,22 +1,30 @@
 using System.Buffers;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.Connect.Serdes;
 
-/// <summary>A converter in Confluent's wire format: a zero byte, the schema's id, and the payload.</summary>
-internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : RecordConverter<TOptions>
+/// <summary>A converter whose schema may be named in a record's headers.</summary>
+internal interface IFrameConverter
+{
+    ValueTask<ConnectData> ReadAsync(string topic, RecordFrame frame, CancellationToken cancellation);
+}
+
+/// <summary>A converter in Confluent's wire format. The node provides its own <see cref="RecordCodec"/> as a service.</summary>
+internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : RecordConverter<TOptions>, IFrameConverter
     where TOptions : RegistryConverterOptions
 {
     private readonly Dictionary<(string Topic, ConnectSchema? Schema), (byte[] Prefix, PayloadWriter Write, long Loaded)> writers = [];
-    private readonly Dictionary<(string Topic, int Id), PayloadReader> readers = [];
-    private IConverterRegistry registry = null!;
+    private readonly Dictionary<(string Topic, SchemaPointer Pointer), PayloadReader> readers = [];
+    private RecordCodec codec = null!;
+    private SchemaRegistryClient? client;
 
     /// <summary>Returns the bytes after the id, which are valid until the next call.</summary>
     protected delegate ReadOnlySpan<byte> PayloadWriter(object value);
 
-    protected delegate ConnectData PayloadReader(ReadOnlyMemory<byte> payload);
+    protected delegate ConnectData PayloadReader(ReadOnlyMemory<byte> payload, int[]? messageIndexes);
 
-    private string Part => Context.Role == ConverterRole.Key ? "key" : "value";
+    private bool IsKey => Context.Role == ConverterRole.Key;
 
     public sealed override async ValueTask<bool> WriteAsync(
         string topic, ConnectData data, IBufferWriter<byte> output, CancellationToken cancellationToken)
@@ -38,53 +46,55 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
             output.Write(payload);
             return true;
         }
-        catch (Exception error) when (error is FormatException or ConnectDataException)
+        catch (Exception error) when (error is FormatException or ConnectDataException or SchemaRegistryException)
         {
-            throw new ConnectDataException($"Failed to write a {Part} for topic {topic} as {format}: {error.Message}", error);
+            throw Failure($"write a {(IsKey ? "key" : "value")} for topic {topic}", error);
         }
     }
 
-    public sealed override async ValueTask<ConnectData> ReadAsync(
-        string topic, ReadOnlyMemory<byte>? bytes, CancellationToken cancellationToken)
-    {
-        if (bytes is not { } framed)
-        {
-            return default;
-        }
+    public sealed override ValueTask<ConnectData> ReadAsync(
+        string topic, ReadOnlyMemory<byte>? bytes, CancellationToken cancellationToken) =>
+        bytes is { } data ? ReadAsync(topic, new RecordFrame(data), cancellationToken) : default;
 
+    public async ValueTask<ConnectData> ReadAsync(string topic, RecordFrame frame, CancellationToken cancellation)
+    {
+        var field = new TopicField(topic, IsKey);
         try
         {
-            var id = ConfluentFraming.ReadId(framed.Span) ?? throw new FormatException(
-                $"Unknown magic byte: the data does not start with a schema id. Set {Part}.converter to the format of the topic.");
-            if (!readers.TryGetValue((topic, id), out var read))
+            var pointer = frame.Pointer ?? throw new FormatException(
+                $"Unknown magic byte: the data does not start with a schema id. Set {field.Name}.converter to the format of the topic.");
+            if (!readers.TryGetValue((topic, pointer), out var read))
             {
-                var found = await registry.GetByIdAsync(id, $"{topic}-{Part}", cancellationToken);
-                read = Cache(readers, (topic, id), CreateReader(RequireFormat(found), found.Version));
+                var found = await codec.FindAsync(field, pointer, loadedOnly: false, cancellation) ?? throw new FormatException(
+                    $"The schema with {pointer} was not found. If it is in another registry, set schema.registry.url.");
+                read = Cache(readers, (topic, pointer), CreateReader(RequireFormat(found), found.Version > 0 ? found.Version : null));
             }
 
-            return read(framed[ConfluentFraming.IdPrefixBytes..]);
+            var (payload, indexes) = frame.Open(format);
+            return read(payload, indexes);
         }
-        catch (Exception error) when (error is FormatException or ConnectDataException)
+        catch (Exception error) when (error is FormatException or ConnectDataException or SchemaRegistryException)
         {
-            throw new ConnectDataException($"Failed to read a {Part} of topic {topic} as {format}: {error.Message}", error);
+            throw Failure($"read a {field.Name} of topic {topic}", error);
         }
     }
 
     public override ValueTask DisposeAsync()
     {
-        (registry as RemoteConverterRegistry)?.Dispose();
+        client?.Dispose();
         return base.DisposeAsync();
     }
 
-    protected sealed override void Configure() => registry = Options switch
+    protected sealed override void Configure() => codec = (Options, Context.Services?.GetService(typeof(RecordCodec)) as RecordCodec) switch
     {
         _ when Context.Role == ConverterRole.Header =>
             throw new PluginSettingsException("converter.type", "This converter does not support headers. Use SimpleHeaderConverter."),
-        { Url.Length: > 0 } => new RemoteConverterRegistry(Options, Context),
+        ({ Url.Length: > 0 }, var own) =>
+            new(new RemoteSchemaStore(client = ConverterRegistryClient.Create(Options, Context))) { SettingsOf = own?.SettingsOf },
         _ when (Options.UserInfo ?? Options.Token ?? Options.KeyStore ?? Options.TrustStore) is { Length: > 0 } =>
             throw new PluginSettingsException("schema.registry.url", "Set the URL of the registry that the credentials are for."),
-        _ => Context.Services?.GetService(typeof(IConverterRegistry)) as IConverterRegistry
-            ?? throw new PluginSettingsException("schema.registry.url", "Set the registry's URL, since this worker has no registry."),
+        (_, var own) =>
+            own ?? throw new PluginSettingsException("schema.registry.url", "Set the registry's URL, since this worker has no registry."),
     };
 
     /// <summary>Derives the schema to register. <c>Bind</c> creates a writer for that schema, or for one from the registry.</summary>
@@ -106,28 +116,31 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
         return cache[key] = value;
     }
 
-    private ParsedSchema RequireFormat(ConverterSchema schema) => schema.Parsed.Format == format
+    private Exception Failure(string action, Exception error) => error is SchemaRegistryException { IsRetriable: true }
+        ? new RetriableConnectException(error.Message, error)
+        : new ConnectDataException($"Failed to {action} as {format}: {error.Message}", error);
+
+    private ParsedSchema RequireFormat(RegistrySchema schema) => schema.Format == format
         ? schema.Parsed
-        : throw new FormatException($"Schema {schema.Id} is {schema.Parsed.Format}. Use the converter for that format.");
+        : throw new FormatException($"Schema {schema.Id} is {schema.Format}. Use the converter for that format.");
 
     private async Task<(byte[], PayloadWriter, long)> LoadWriterAsync(string topic, ConnectSchema? schema, CancellationToken cancellation)
     {
         var (derived, name, bind) = Derive(schema);
-        var subject = (Context.Role == ConverterRole.Key ? Options.KeyStrategy : Options.ValueStrategy) switch
+        var choice = new SchemaChoice { RecordName = name, Registers = Options.AutoRegister, Normalizes = Options.Normalize };
+        choice = (IsKey ? Options.KeyStrategy : Options.ValueStrategy) switch
         {
-            RegistryConverterOptions.ByTopic => $"{topic}-{Part}",
-            _ when string.IsNullOrEmpty(name) => throw new FormatException("The subject name strategy needs a struct with a name."),
-            RegistryConverterOptions.ByRecord => name,
-            _ => $"{topic}-{name}",
+            RegistryConverterOptions.ByTopic => choice,
+            RegistryConverterOptions.ByRecord => choice with { Strategy = SubjectNameStrategy.Record },
+            _ => choice with { Strategy = SubjectNameStrategy.TopicRecord },
         };
-        var (request, kind, isStrict) = Options switch
+        (choice, var kind, var isStrict) = Options switch
         {
-            { AutoRegister: false, SchemaId: >= 0 and var id } =>
-                (registry.GetByIdAsync(id, subject, cancellation), "id", Options.ChecksSchemaId),
-            { AutoRegister: false, UseLatest: true } => (registry.GetLatestAsync(subject, cancellation), "latest", Options.ChecksLatest),
-            _ => (registry.SubmitAsync(subject, derived, Options.AutoRegister, Options.Normalize, cancellation), null, false),
+            { AutoRegister: false, SchemaId: >= 0 and var id } => (choice with { Id = id }, "id", Options.ChecksSchemaId),
+            { AutoRegister: false, UseLatest: true } => (choice, "latest", Options.ChecksLatest),
+            _ => (choice with { Schema = SchemaDefinition.Of(derived) }, (string?)null, false),
         };
-        var found = await request;
+        var found = await codec.ChooseForWritingAsync(new(topic, IsKey), choice, cancellation);
         var target = kind is null ? derived : RequireFormat(found);
         if (isStrict && target.CheckCanRead(derived, lenient: false) is [var violation, ..])
         {
@@ -136,8 +149,6 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
                 + $"Change the schema, or set {kind}.compatibility.strict=false.");
         }
 
-        return found.HasWriteRules
-            ? throw new FormatException($"Schema {found.Id} has data contract rules, which only Confluent's serializers can run.")
-            : (ConfluentFraming.Frame(found.Id, []), bind(target), Context.Time.GetTimestamp());
+        return (ConfluentFraming.Frame(found.Id, []), bind(target), Context.Time.GetTimestamp());
     }
 }

@@ -1,5 +1,7 @@
 using System.Buffers;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
+using ActorBroker.Connect.Serdes;
 using ActorBroker.Records;
 
 namespace ActorBroker.Connect.Runtime;
@@ -106,9 +108,9 @@ internal sealed class RecordPipeline : IAsyncDisposable
     {
         var topic = record.Partition.Topic;
         step = KeyStep;
-        var key = await keys.ReadAsync(topic, record.Key, cancellation);
+        var key = await ReadAsync(keys, record, isKey: true, cancellation);
         step = ValueStep;
-        var value = await values.ReadAsync(topic, record.Value, cancellation);
+        var value = await ReadAsync(values, record, isKey: false, cancellation);
         step = HeaderStep;
         var read = record.Headers.Count == 0 ? [] : new ConnectHeader[record.Headers.Count];
         for (var i = 0; i < read.Length; i++)
@@ -129,6 +131,12 @@ internal sealed class RecordPipeline : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => new(DisposeAllAsync(plugins));
+
+    private static ValueTask<ConnectData> ReadAsync(
+        RecordConverter converter, ConsumeResult record, bool isKey, CancellationToken cancellation) =>
+        converter is IFrameConverter framed && RecordFrame.Of(record, isKey) is { } frame
+            ? framed.ReadAsync(record.Partition.Topic, frame, cancellation)
+            : converter.ReadAsync(record.Partition.Topic, isKey ? record.Key : record.Value, cancellation);
 
     private static Task DisposeAllAsync(List<Plugin> plugins) => Task.WhenAll(plugins.Select(static async one => await one.DisposeAsync()));
 

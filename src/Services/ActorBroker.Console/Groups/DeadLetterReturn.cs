@@ -18,7 +18,8 @@ internal static class DeadLetterReturn
     public static async Task<ResentMessage> SendAsync(ConsoleRequest request, ResendBody body)
     {
         // Nobody sees these records here, so nothing of them is hidden.
-        var reader = new MessageReader(request.User.Client(), request.User.Admin, new MessagePresenter(new RecordMask([], body.Topic), null));
+        var reader = new MessageReader(
+            request.User.Client(), request.User.Admin, new MessagePresenter(new RecordMask([], body.Topic), null), request.Services.Time);
         var letter = await reader.ReadOneAsync(body.Topic, body.Partition, body.Offset, request.Cancellation).ConfigureAwait(false)
             ?? throw ProblemException.NotFound($"{body.Topic}-{body.Partition} has no record at offset {body.Offset}.");
         var topic = Header(letter, "topic");

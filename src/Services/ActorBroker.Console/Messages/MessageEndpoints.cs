@@ -42,15 +42,15 @@ internal sealed class MessageEndpoints(RecordRegistries registries)
     private async Task<MessagePage> ReadAsync(ConsoleRequest request)
     {
         var query = QueryOf(request);
-        using var turn = await reading.EnterAsync(request.Cancellation).ConfigureAwait(false);
+        using var turn = await reading.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
         return await ReaderOf(request).ReadAsync(query, request.Cancellation).ConfigureAwait(false);
     }
 
     private async Task FollowAsync(ConsoleRequest request, EventStream events)
     {
         var query = QueryOf(request);
-        using var turn = await following.EnterAsync(events.Ended).ConfigureAwait(false);
-        var tail = new LiveTail(request.User.Client(), ReaderOf(request), PresenterOf(request));
+        using var turn = await following.EnterAsync(request.Services.Time, events.Ended).ConfigureAwait(false);
+        var tail = new LiveTail(request.User.Client(), ReaderOf(request), PresenterOf(request), request.Services.Time);
         try
         {
             await foreach (var (record, dropped) in tail.FollowAsync(query, events.Ended).ConfigureAwait(false))
@@ -83,7 +83,7 @@ internal sealed class MessageEndpoints(RecordRegistries registries)
             throw ProblemException.BadInput("'offset' must be a non-negative integer.");
         }
 
-        using var turn = await reading.EnterAsync(request.Cancellation).ConfigureAwait(false);
+        using var turn = await reading.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
         var record = await ReaderOf(request).ReadOneAsync(topic, partition, offset, request.Cancellation).ConfigureAwait(false) ?? throw ProblemException.NotFound($"{topic}-{partition} has no record at offset {offset}.");
         var value = record.Value ?? throw ProblemException.NotFound("The record is a tombstone: its value is null.");
         var response = request.Http.Response;
@@ -135,12 +135,13 @@ internal sealed class MessageEndpoints(RecordRegistries registries)
         }
     }
 
-    private MessageReader ReaderOf(ConsoleRequest request) => new(request.User.Client(), request.User.Admin, PresenterOf(request));
+    private MessageReader ReaderOf(ConsoleRequest request) =>
+        new(request.User.Client(), request.User.Admin, PresenterOf(request), request.Services.Time);
 
     private MessagePresenter PresenterOf(ConsoleRequest request) => new(
         new RecordMask(request.Services.Options.Masking, request.Route("topic")), null, FormatOf(request, "key"), FormatOf(request, "value"))
     {
-        Lookup = registries.For(request),
+        Codec = registries.For(request),
     };
 
     private static string FormatOf(ConsoleRequest request, string part) =>

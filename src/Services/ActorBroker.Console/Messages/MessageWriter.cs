@@ -1,8 +1,9 @@
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Records;
+using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Http;
-using ActorBroker.WebConsole.Messages.Showing;
 using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Messages;
@@ -10,7 +11,7 @@ namespace ActorBroker.WebConsole.Messages;
 /// <summary>Writes records that people typed.</summary>
 internal static class MessageWriter
 {
-    public static async Task<StoredMessage> WriteAsync(ConsoleRequest request, NewMessage message, ISchemaLookup? registry)
+    public static async Task<StoredMessage> WriteAsync(ConsoleRequest request, NewMessage message, RecordCodec? registry)
     {
         var name = request.Route("topic");
         var topic = (await request.User.Admin.DescribeTopicsAsync([name], request.Cancellation).ConfigureAwait(false)).Single();
@@ -20,9 +21,10 @@ internal static class MessageWriter
             throw ProblemException.BadInput($"The partition must be between 0 and {topic.Partitions.Count - 1} for topic '{name}'.");
         }
 
-        var key = await new TypedPayload("key", message.Key, message.KeySubject, message.KeyVersion, message.KeyMessageType)
+        var key = await new TypedPayload(new(name, true), message.Key, message.KeySubject, message.KeyVersion, message.KeyMessageType)
             .EncodeAsync(registry, request.Cancellation).ConfigureAwait(false) ?? Bytes(message.Key, message.Encoding, "key");
-        var value = await new TypedPayload("value", message.Value, message.ValueSubject, message.ValueVersion, message.ValueMessageType)
+        var value = await new TypedPayload(
+            new(name, false), message.Value, message.ValueSubject, message.ValueVersion, message.ValueMessageType)
             .EncodeAsync(registry, request.Cancellation).ConfigureAwait(false) ?? Bytes(message.Value, message.Encoding, "value");
         var record = new ProducerRecord(
             name, key, value, message.Partition, null,
@@ -45,7 +47,7 @@ internal static class MessageWriter
             {
                 "text" => Encoding.UTF8.GetBytes(text),
                 "hex" => Convert.FromHexString(string.Concat(text.Where(static one => !char.IsWhiteSpace(one)))),
-                "base64" => Convert.FromBase64String(text),
+                "base64" => PayloadBytes.FindBase64(text.ReplaceLineEndings("").Trim()) ?? throw new FormatException(),
                 _ => throw ProblemException.BadInput($"Unknown encoding '{encoding}'.", "Use text, hex or base64."),
             };
         }

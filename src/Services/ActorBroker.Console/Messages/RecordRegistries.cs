@@ -1,5 +1,5 @@
+using ActorBroker.Client.Serdes;
 using ActorBroker.WebConsole.Http;
-using ActorBroker.WebConsole.Messages.Showing;
 
 namespace ActorBroker.WebConsole.Messages;
 
@@ -9,16 +9,16 @@ internal sealed class RecordRegistries
     private readonly Lock gate = new();
     private Showing.SchemaRegistry? external;
 
-    public ISchemaLookup? For(ConsoleRequest request)
+    public RecordCodec? For(ConsoleRequest request)
     {
         if (request.Services.Options.SchemaRegistry is not { } address)
         {
-            return request.Services.RegistryHost is { } host ? new BuiltInSchemaLookup(host, request.Hosted.Caller) : null;
+            return request.Services.RegistryHost is { } host ? NodeSchemaStore.CreateCodec(host, request.Hosted.Caller) : null;
         }
 
         lock (gate)
         {
-            return external ??= new Showing.SchemaRegistry(address);
+            return (external ??= new Showing.SchemaRegistry(address)).Codec;
         }
     }
 }

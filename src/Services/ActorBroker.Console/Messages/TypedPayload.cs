@@ -1,18 +1,17 @@
 using System.Text.Json;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Http;
-using ActorBroker.WebConsole.Messages.Showing;
 
 namespace ActorBroker.WebConsole.Messages;
 
-/// <summary>A key or value in JSON, and the schema to encode it with.</summary>
-/// <param name="Part"><c>key</c> or <c>value</c>.</param>
-internal sealed record TypedPayload(string Part, string? Text, string? Subject, int? Version, string? MessageType)
+/// <summary>A key or value in JSON, standard or as the console shows it, and the schema to encode it with.</summary>
+internal sealed record TypedPayload(TopicField Field, string? Text, string? Subject, int? Version, string? MessageType)
 {
-    private const int MaxListedTypes = 20;
+    private string Part => Field.Name;
 
     /// <returns>The payload in Confluent's wire format, or null if there is no subject or no text.</returns>
-    public async Task<ReadOnlyMemory<byte>?> EncodeAsync(ISchemaLookup? registry, CancellationToken cancellation)
+    public async Task<ReadOnlyMemory<byte>?> EncodeAsync(RecordCodec? registry, CancellationToken cancellation)
     {
         if (Subject is null && (Version is not null || MessageType is not null))
         {
@@ -31,11 +30,14 @@ internal sealed record TypedPayload(string Part, string? Text, string? Subject, 
 
         try
         {
-            var (id, schema) = await registry.FindVersionAsync(Subject, Version ?? -1, cancellation).ConfigureAwait(false)
-                ?? throw ProblemException.NotFound(
-                    Version is null ? $"Subject '{Subject}' does not exist." : $"Subject '{Subject}' has no version {Version}.");
+            var choice = new SchemaChoice { Subject = Subject, Version = Version ?? -1 };
+            var schema = await registry.ChooseForWritingAsync(Field, choice, cancellation).ConfigureAwait(false);
             using var json = JsonDocument.Parse(Text.TrimStart('\uFEFF'));
-            return schema.Serialize(id, json.RootElement, IndexesIn(schema));
+            return schema.Parsed.Serialize(schema.Id, json.RootElement, schema.Parsed.FindMessage(MessageType), isPreview: true);
+        }
+        catch (SchemaRegistryException error)
+        {
+            throw (int?)error.StatusCode is 404 or 422 ? ProblemException.NotFound(error.Message) : Showing.SchemaRegistry.ProblemOf(error);
         }
         catch (JsonException error)
         {
@@ -43,31 +45,9 @@ internal sealed record TypedPayload(string Part, string? Text, string? Subject, 
                 $"The {Part} is not valid JSON at line {error.LineNumber + 1}, position {error.BytePositionInLine + 1}.",
                 $"A {Part} with a subject must be JSON. Put strings in double quotes.");
         }
-        catch (FormatException error)
+        catch (Exception error) when (error is FormatException or ArgumentException)
         {
             throw ProblemException.BadInput($"Failed to encode the {Part} with subject '{Subject}': {error.Message.TrimEnd('.')}.");
         }
-    }
-
-    private static IEnumerable<(string Name, int[] Indexes)> Flatten(IEnumerable<ProtobufType> types, int[] parent) =>
-        types.SelectMany((type, index) => Flatten(type.Messages, [.. parent, index]).Prepend((type.FullName[1..], [.. parent, index])));
-
-    private int[]? IndexesIn(ParsedSchema schema)
-    {
-        if (schema is not ProtobufSchema protobuf)
-        {
-            return MessageType is null ? null : throw new FormatException("only a Protobuf schema has message types");
-        }
-
-        if (MessageType is null)
-        {
-            return [0];
-        }
-
-        var types = Flatten(protobuf.Messages, []).ToList();
-        return types.Find(type => type.Name == MessageType || type.Name == $"{protobuf.Descriptor.Package}.{MessageType}").Indexes
-            ?? throw ProblemException.BadInput(
-                $"Subject '{Subject}' has no message type '{MessageType}'.",
-                $"Valid types: {string.Join(", ", types.Take(MaxListedTypes).Select(static type => type.Name))}.");
     }
 }

@@ -1,9 +1,9 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages.Reading;
-using ActorBroker.WebConsole.Messages.Showing;
 using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Subjects;
@@ -55,7 +55,7 @@ internal sealed class SubjectOverview
         var unqualified = subject.Split(':', 3) is ["", ['.', ..], var rest] ? rest : subject;
         var topics = await request.User.Admin.ListTopicsAsync(cancellation: request.Cancellation).ConfigureAwait(false);
         var readable = topics.Where(topic => request.Hosted.Caller.Allows(AclOperation.Read, AclResourceType.Topic, topic.Name)).ToList();
-        using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
+        using var permit = await limiter.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
         var (found, complete) = await SampleAsync(request, readable, IsNamedAfter).ConfigureAwait(false);
 
         // An id is unique only within one context of one registry, whereas a GUID is a hash of the schema.
@@ -85,13 +85,13 @@ internal sealed class SubjectOverview
             static end => end.Key,
             end => new OffsetRange(Math.Max(starts.GetValueOrDefault(end.Key), end.Value - SampledOffsets), end.Value));
         var found = new HashSet<(string Topic, SchemaPointer? Address)>();
-        var budget = new ReadBudget(MessageReader.MaxReadBytes, MessageReader.MaxReadMs);
+        var budget = new ReadBudget(MessageReader.MaxReadBytes, MessageReader.MaxReadMs, request.Services.Time);
         await using var reader = new RangeReader(request.User.Client());
         await foreach (var record in reader.ReadAsync(ranges, budget, cancellation).ConfigureAwait(false))
         {
             var topic = record.Partition.Topic;
-            found.Add((topic, RecordPointers.Read(record.Key, RecordPointers.LastHeader(record.Headers, RecordPointers.KeyHeader))));
-            found.Add((topic, RecordPointers.Read(record.Value, RecordPointers.LastHeader(record.Headers, RecordPointers.ValueHeader))));
+            found.Add((topic, RecordFrame.Of(record, isKey: true)?.LikelyPointer));
+            found.Add((topic, RecordFrame.Of(record, isKey: false)?.LikelyPointer));
         }
 
         return (

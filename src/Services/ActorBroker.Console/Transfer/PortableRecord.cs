@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Unicode;
 using ActorBroker.Model.Text;
 using ActorBroker.Records;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Transfer;
 
@@ -61,7 +62,7 @@ internal sealed record PortableRecord(
             {
                 null or "" or "text" => Encoding.UTF8.GetBytes(text),
                 "escaped" => Encoding.UTF8.GetBytes(text.StartsWith('\'') ? text[1..] : text),
-                "base64" => Convert.FromBase64String(text.TrimStart('\'')),
+                "base64" => PayloadBytes.FindBase64(text.TrimStart('\'').ReplaceLineEndings("").Trim()) ?? throw new FormatException(),
                 "hex" => Convert.FromHexString(text),
                 _ => null,
             };

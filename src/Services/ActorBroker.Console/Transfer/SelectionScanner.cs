@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages;
 using ActorBroker.WebConsole.Messages.Masking;
 using ActorBroker.WebConsole.Messages.Reading;
-using ActorBroker.WebConsole.Messages.Showing;
 using ActorBroker.WebConsole.Sessions;
 
 namespace ActorBroker.WebConsole.Transfer;
@@ -25,7 +25,7 @@ internal sealed class SelectionScanner
     private HashSet<RecordAddress>? addresses;
     private int? limit;
 
-    private SelectionScanner(ConsoleRequest request, RecordSelection selection, ISchemaLookup? registry)
+    private SelectionScanner(ConsoleRequest request, RecordSelection selection, RecordCodec? registry)
     {
         (this.request, this.selection, limit) = (request, selection, selection.Limit);
         var from = MessageEndpoints.ParsePosition(selection.From ?? "beginning");
@@ -35,7 +35,7 @@ internal sealed class SelectionScanner
         // A plain transfer must work without the registry, but a filter must not skip records because it is unavailable.
         var isRequired = request.QueryFlag("decode") || !query.Filter.IsEverything;
         presenter =
-            new MessagePresenter(mask, null) { Lookup = isRequired || !mask.IsEmpty ? registry : null, RequiresSchemas = isRequired };
+            new MessagePresenter(mask, null) { Codec = isRequired || !mask.IsEmpty ? registry : null, RequiresSchemas = isRequired };
         addresses = selection.Records?.ToHashSet();
     }
 
@@ -56,7 +56,7 @@ internal sealed class SelectionScanner
     };
 
     /// <exception cref="ProblemException">The selection is invalid, or a selected partition is unavailable.</exception>
-    public static async Task<SelectionScanner> OpenAsync(ConsoleRequest request, RecordSelection selection, ISchemaLookup? registry)
+    public static async Task<SelectionScanner> OpenAsync(ConsoleRequest request, RecordSelection selection, RecordCodec? registry)
     {
         var scanner = new SelectionScanner(request, selection, registry);
         await scanner.ResolveAsync().ConfigureAwait(false);
@@ -71,7 +71,8 @@ internal sealed class SelectionScanner
 
         // A copy of an aborted record would be visible to all consumers, so such a record must be selected explicitly.
         await using var reader = new RangeReader(request.User.Client(), readCommitted: addresses is null);
-        await foreach (var stored in reader.ReadAsync(ranges, new ReadBudget(MaxStepBytes, MaxStepMs), cancellation).ConfigureAwait(false))
+        var budget = new ReadBudget(MaxStepBytes, MaxStepMs, request.Services.Time);
+        await foreach (var stored in reader.ReadAsync(ranges, budget, cancellation).ConfigureAwait(false))
         {
             if (addresses?.Remove(new RecordAddress(stored.Partition.Partition, stored.Offset)) != false
                 && await presenter.OpenAsync(stored, cancellation).ConfigureAwait(false) is var masked && masked.Matches(query.Filter))
@@ -102,7 +103,7 @@ internal sealed class SelectionScanner
         var until = selection.Until is null ? null : ReadPosition.TryParse(selection.Until) is { From: ReadFrom.Onward } cursor
             ? cursor.Offsets
             : throw ProblemException.BadInput("'until' must be the cursor of a previous copy response.");
-        var reader = new MessageReader(request.User.Client(), admin, presenter);
+        var reader = new MessageReader(request.User.Client(), admin, presenter, request.Services.Time);
         var topic = await reader.FindAsync(query.Topic, cancellation).ConfigureAwait(false);
         if (query.From.IsBackward && limit is { } count)
         {

@@ -59,7 +59,7 @@ internal sealed class TransferEndpoints(RecordRegistries registries)
             throw ProblemException.BadInput($"Unknown export format '{format}'.", "Use jsonl or csv.");
         }
 
-        using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
+        using var permit = await limiter.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
         using var hosted = request.Hosted.CreateStreamCancellation();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(hosted.Token, request.User.Ended);
         var scanner = await SelectionScanner.OpenAsync(request, selection, registries.For(request)).ConfigureAwait(false);
@@ -104,7 +104,7 @@ internal sealed class TransferEndpoints(RecordRegistries registries)
         var destination = await TransferDestination.FindAsync(
             request, request.Route("topic"), request.QueryFlag("keepPartitions"), request.QueryFlag("keepTimestamps"))
             .ConfigureAwait(false);
-        using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
+        using var permit = await limiter.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
         var (records, count) = Validate(await request.Hosted.ReadBodyAsync().ConfigureAwait(false), destination);
         if (!request.QueryFlag("validateOnly"))
         {
@@ -146,7 +146,7 @@ internal sealed class TransferEndpoints(RecordRegistries registries)
 
         var destination = await TransferDestination.FindAsync(request, body.To, body.KeepPartitions, body.KeepTimestamps)
             .ConfigureAwait(false);
-        using var permit = await limiter.EnterAsync(request.Cancellation).ConfigureAwait(false);
+        using var permit = await limiter.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
         var scanner = await SelectionScanner.OpenAsync(request, body.Selection, registries.For(request)).ConfigureAwait(false);
         destination.CheckPartition(scanner.LastPartition);
         var records = scanner.ReadStepAsync(request.Cancellation).Select(static match => new PortableRecord(

@@ -11,9 +11,12 @@ namespace ActorBroker.Rest.Consumers;
 /// <summary>A v2 consumer instance: a Kafka consumer on one node. Call its members inside <see cref="RunAsync"/>.</summary>
 internal sealed class ConsumerInstance(RestNode node, Caller creator, string group, InstanceSettings settings) : IAsyncDisposable
 {
+    private const int KafkaError = 50002;
     private const int CheckMs = 20;
     private const int MaxJoinMs = 15_000;
     private const int MaxSubscribeMs = 2000;
+
+    private static readonly Backoff PollBackoff = new(CheckMs, 250);
 
     private readonly IDisposable reservation = node.ReserveConsumer();
     private readonly SemaphoreSlim gate = new(1);
@@ -51,6 +54,8 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         : subscription.Topics ?? [.. consumer.Assignment.Select(static partition => partition.Topic).Distinct()];
 
     public IReadOnlyList<TopicPartition> Assignment => consumer.Assignment;
+
+    private TimeProvider Time => node.Context.Time;
 
     public static HttpProblem NotFound() => RestErrors.Create(
         RestErrors.InstanceNotFound, "Consumer instance not found. If it has expired or its node has stopped, create it again.");
@@ -141,21 +146,12 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
                 request.Caller.Demand(AclOperation.Read, AclResourceType.Topic, topic);
             }
 
-            var writer = await new RecordJsonWriter(Format, Format, null).WithSchemasAsync(node, request, page.Records)
-                .ConfigureAwait(false);
-            ended.Token.ThrowIfCancellationRequested();
-            await writer.RespondAsync(request.Http.Response, page.Records).ConfigureAwait(false);
+            await RespondAsync(request, page.Records, ended.Token).ConfigureAwait(false);
             hasUncommitted |= page.Records.Count > 0;
         }
         catch
         {
-            // The client has not received these records.
-            foreach (var first in page.Records.DistinctBy(static record => record.Partition)
-                .IntersectBy(Assignment, static r => r.Partition))
-            {
-                Seek(first.Partition, first.Offset);
-            }
-
+            Unread(page.Records);
             throw;
         }
     }
@@ -173,7 +169,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
             catch (KafkaException error) when (error.Error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId)
             {
                 RequireState(attempt < 5, "the group rejected the commit because its members have changed. Poll, then commit again.");
-                await Task.Delay(CheckMs * attempt, cancellation).ConfigureAwait(false);
+                await Task.Delay(PollBackoff.Delay(attempt), Time, cancellation).ConfigureAwait(false);
             }
         }
     }
@@ -212,6 +208,38 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         }
     }
 
+    /// <summary>Ends the response before a record that cannot be decoded. Confluent's clients would read its null as a deletion.</summary>
+    private async Task RespondAsync(ServiceRequest request, List<ConsumeResult> records, CancellationToken cancellation)
+    {
+        var writer = await new RecordJsonWriter(Format, Format, null) { IsStrict = !settings.ReportsErrors }
+            .WithSchemasAsync(node, request, records).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        try
+        {
+            await writer.RespondAsync(request.Http.Response, records).ConfigureAwait(false);
+        }
+        catch (UndecodableRecordException error)
+        {
+            var count = records.IndexOf(error.Record);
+            if (count == 0)
+            {
+                throw RestErrors.Create(KafkaError, $"{error.Message} Seek past it, or create the instance with decode.errors=report.");
+            }
+
+            Unread(records[count..]);
+            await RespondAsync(request, records[..count], cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Moves the positions back to records that the client has not received.</summary>
+    private void Unread(List<ConsumeResult> records)
+    {
+        foreach (var first in records.DistinctBy(static record => record.Partition).IntersectBy(Assignment, static r => r.Partition))
+        {
+            Seek(first.Partition, first.Offset);
+        }
+    }
+
     private async Task FillAsync(RecordPage page, CancellationToken cancellation)
     {
         page.StartTimeout(settings.TimeoutMs);
@@ -236,8 +264,8 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         surplus ??= await consumer.ConsumeAsync(TimeSpan.Zero, cancellation).ConfigureAwait(false); // Reports a failed join.
         await WaitForPositionsAsync(request, MaxJoinMs).ConfigureAwait(false);
         var ends = await request.OffsetsAsync(Assignment, OffsetSpec.Latest, settings.ReadCommitted).ConfigureAwait(false);
-        var deadline = Environment.TickCount64 + MaxJoinMs;
-        while (surplus is null && Environment.TickCount64 < deadline
+        var deadline = Time.NowMs() + MaxJoinMs;
+        while (surplus is null && Time.NowMs() < deadline
             && Assignment.Any(partition => (PositionOf(partition) ?? 0) < ends.GetValueOrDefault(partition)))
         {
             surplus = await consumer.ConsumeAsync(TimeSpan.FromMilliseconds(CheckMs), cancellation).ConfigureAwait(false);
@@ -246,8 +274,8 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
 
     private async Task WaitForPositionsAsync(ServiceRequest request, int maxMs)
     {
-        var deadline = Environment.TickCount64 + maxMs;
-        for (var delayMs = CheckMs; Environment.TickCount64 < deadline; delayMs = Math.Min(delayMs * 2, 250))
+        var deadline = Time.NowMs() + maxMs;
+        for (var attempt = 1; Time.NowMs() < deadline; attempt++)
         {
             if ((subscription is null || await HasJoinedAsync(request).ConfigureAwait(false))
                 && (settings.Reset == AutoOffsetReset.None || Assignment.All(partition => PositionOf(partition) is not null)))
@@ -255,7 +283,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
                 return;
             }
 
-            await Task.Delay(delayMs, closing.Token).ConfigureAwait(false);
+            await Task.Delay(PollBackoff.Delay(attempt), Time, closing.Token).ConfigureAwait(false);
         }
     }
 

@@ -18,6 +18,9 @@ internal sealed record InstanceSettings
 
     public bool ReadCommitted { get; init; }
 
+    /// <summary>Gets whether a record that does not fit the format is returned with its error, instead of failing the poll.</summary>
+    public bool ReportsErrors { get; init; }
+
     public int MinBytes { get; init; }
 
     public int? TimeoutMs { get; init; }
@@ -55,11 +58,12 @@ internal sealed record InstanceSettings
         ("auto.commit.enable" or "enable.auto.commit", "true" or "false") => this with { AutoCommit = bool.Parse(text) },
         ("isolation.level", "read_committed") => this with { ReadCommitted = true },
         ("isolation.level", "read_uncommitted") => this with { ReadCommitted = false },
+        ("decode.errors", "fail" or "report") => this with { ReportsErrors = text.Equals("report", StringComparison.OrdinalIgnoreCase) },
         ("fetch.min.bytes", _) when int.TryParse(text, out var bytes) && bytes >= -1 => this with { MinBytes = bytes },
         ("consumer.request.timeout.ms", _) when int.TryParse(text, out var ms) && ms >= 0 => this with { TimeoutMs = ms },
         _ => throw RestErrors.Create(
             RestErrors.InvalidConsumerConfig,
             $"Invalid consumer configuration: {name} = {text}. The settings are name, format, auto.offset.reset (earliest, latest, none), "
-            + "auto.commit.enable, isolation.level, fetch.min.bytes and consumer.request.timeout.ms."),
+            + "auto.commit.enable, isolation.level, decode.errors (fail, report), fetch.min.bytes and consumer.request.timeout.ms."),
     };
 }

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorBroker.Rest.Common;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.Rest.Formats;
 
@@ -57,16 +58,11 @@ internal abstract class EmbeddedFormat(string name)
             var decoded = ArrayPool<byte>.Shared.Rent(json.Length);
             try
             {
-                if (json.Span is not [(byte)'"', .. var text, _]
+                if (json.Span is not [(byte)'"', .. var text, _] || text.Contains((byte)' ')
                     || Base64.DecodeFromUtf8(text, decoded, out _, out var length) != OperationStatus.Done)
                 {
                     // Some encoders escape slashes or omit the padding.
-                    var unescaped = JsonBytes.ReadString(json.Span);
-                    if (!Convert.TryFromBase64String(unescaped, decoded, out length)
-                        && !Convert.TryFromBase64String(unescaped.PadRight((unescaped.Length + 3) / 4 * 4, '='), decoded, out length))
-                    {
-                        throw new FormatException("is not valid base64");
-                    }
+                    return PayloadBytes.FindBase64(JsonBytes.ReadString(json.Span)) ?? throw new FormatException("is not valid base64");
                 }
 
                 decoded.AsSpan(0, length).CopyTo(json.Span);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Rest.Common;
 using ActorBroker.Schemas;
@@ -12,22 +13,19 @@ internal sealed class PageSchemas(RestNode node, ServiceRequest request)
     /// <summary>A page is limited by its stored size, and a few stored bytes can decode to megabytes.</summary>
     private const long MaxGrowthBytes = 128 * 1024 * 1024;
 
-    private readonly Dictionary<(string Topic, bool IsKey, SchemaPointer Pointer), (ParsedSchema? Schema, string? Error)> schemas = [];
+    private readonly RecordCodec codec = node.CreateCodec(request);
+    private readonly Dictionary<(TopicField, SchemaPointer), (RegistrySchema? Schema, string? Error)> schemas = [];
     private long growthBytes;
     private bool hasCaughtUp;
 
     public async Task LoadAsync(IEnumerable<ConsumeResult> records, bool isKey)
     {
-        var registry = await node.RequireRegistryAsync(request.Cancellation).ConfigureAwait(false);
         foreach (var record in records)
         {
-            var topic = record.Partition.Topic;
-            if ((isKey ? record.Key : record.Value) is { } field
-                && SchemaPointer.Read((HeaderOf(record, isKey) ?? field).Span) is { } pointer
-                && !schemas.ContainsKey((topic, isKey, pointer)))
+            var field = new TopicField(record.Partition.Topic, isKey);
+            if (RecordFrame.Of(record, isKey)?.Pointer is { } pointer && !schemas.ContainsKey((field, pointer)))
             {
-                var subject = topic + (isKey ? "-key" : "-value");
-                schemas[(topic, isKey, pointer)] = await FindAsync(registry, pointer, subject).ConfigureAwait(false);
+                schemas[(field, pointer)] = await FindAsync(field, pointer).ConfigureAwait(false);
             }
         }
     }
@@ -36,13 +34,12 @@ internal sealed class PageSchemas(RestNode node, ServiceRequest request)
     public string? TryWrite(Utf8JsonWriter json, ConsumeResult record, bool isKey, EmbeddedFormat format)
     {
         request.Cancellation.ThrowIfCancellationRequested();
-        var (field, header) = ((isKey ? record.Key : record.Value)!.Value, HeaderOf(record, isKey));
-        if (SchemaPointer.Read((header ?? field).Span) is not { } pointer)
+        if (RecordFrame.Of(record, isKey) is not { Pointer: { } pointer } frame)
         {
             return "No schema id. The data was not written by a schema registry serializer.";
         }
 
-        var (schema, error) = schemas[(record.Partition.Topic, isKey, pointer)];
+        var (schema, error) = schemas[(new(record.Partition.Topic, isKey), pointer)];
         if (schema?.Format.ToEmbedded() != format)
         {
             return error ?? $"The schema with {pointer} is {schema!.Format.ToEmbedded().Name}, not {format.Name}.";
@@ -55,14 +52,8 @@ internal sealed class PageSchemas(RestNode node, ServiceRequest request)
 
         try
         {
-            var (indexes, rest) = ((int[]?)null, (header ?? field)[pointer.Length..]);
-            if (schema!.Format == SchemaFormat.Protobuf)
-            {
-                (indexes, rest) = ConfluentFraming.ReadMessageIndexes(rest);
-            }
-
-            var decoded = schema.Decode(schema.ToPayload(header is null ? rest : field), indexes);
-            growthBytes += decoded.Length - field.Length;
+            var decoded = frame.ToJson(schema!);
+            growthBytes += decoded.Length - frame.Data.Length;
             return format.TryWrite(json, decoded.Span);
         }
         catch (FormatException problem)
@@ -71,31 +62,21 @@ internal sealed class PageSchemas(RestNode node, ServiceRequest request)
         }
     }
 
-    private static ReadOnlyMemory<byte>? HeaderOf(ConsumeResult record, bool isKey)
-    {
-        var name = isKey ? "__key_schema_id" : "__value_schema_id";
-        var value = record.Headers.LastOrDefault(header => header.Key == name).Value;
-        return value is { IsEmpty: false } ? value : default;
-    }
-
     /// <summary>Only a failure that a retry can fix fails the response. Any other would block the consumer at this record.</summary>
-    private async Task<(ParsedSchema? Schema, string? Error)> FindAsync(ISchemaRegistry registry, SchemaPointer pointer, string subject)
+    private async Task<(RegistrySchema? Schema, string? Error)> FindAsync(TopicField field, SchemaPointer pointer)
     {
         try
         {
-            // The first miss makes the registry catch up. Binary data can look like thousands of ids.
-            var found = pointer.Guid is { } guid
-                ? await registry.FindByGuidAsync(request.Caller, guid, request.Cancellation).ConfigureAwait(false)
-                : hasCaughtUp && !registry.HasLoaded(pointer.Id) ? null
-                : await registry.FindByIdAsync(request.Caller, pointer.Id, subject, request.Cancellation).ConfigureAwait(false);
+            // The first miss makes the registry catch up.
+            var found = await codec.FindAsync(field, pointer, loadedOnly: hasCaughtUp, request.Cancellation).ConfigureAwait(false);
             hasCaughtUp |= found is null;
-            return found is null ? (null, $"The registry has no schema with {pointer}.") : (found.Parse(), null);
+            return (found, found is null ? $"The registry has no schema with {pointer}." : null);
         }
-        catch (HttpProblem problem) when (problem.Status >= 500)
+        catch (SchemaRegistryException error) when (error.IsRetriable)
         {
-            throw RegistryFormats.Unavailable(problem);
+            throw RegistryFormats.Unavailable(error);
         }
-        catch (Exception error) when (error is HttpProblem or FormatException)
+        catch (SchemaRegistryException error)
         {
             return (null, $"Failed to read the schema with {pointer}: {error.Message}");
         }

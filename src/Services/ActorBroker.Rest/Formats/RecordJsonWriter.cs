@@ -10,6 +10,9 @@ namespace ActorBroker.Rest.Formats;
 /// <param name="Headers">The format of header values, or null to omit headers and the timestamp, as Confluent does.</param>
 internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value, EmbeddedFormat? Headers)
 {
+    /// <summary>Gets whether a field that does not fit its format throws <see cref="UndecodableRecordException"/> instead.</summary>
+    public bool IsStrict { get; init; }
+
     private PageSchemas? Schemas { get; init; }
 
     /// <summary>Selects the formats from the query. Keys and headers are text, unless the format is binary.</summary>
@@ -103,9 +106,20 @@ internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value
         else if ((format.UsesRegistry ? Schemas!.TryWrite(json, record, name == "key", format) : format.TryWrite(json, bytes.Span))
             is { } error)
         {
+            if (IsStrict)
+            {
+                throw new UndecodableRecordException(
+                    record, $"Failed to decode the {name} at offset {record.Offset} of {record.Partition}: {error}");
+            }
+
             json.WriteNullValue();
             json.WriteString(name + "_error", error);
             json.WriteBase64String(name + "_base64", bytes.Span);
         }
     }
+}
+
+internal sealed class UndecodableRecordException(ConsumeResult record, string message) : Exception(message)
+{
+    public ConsumeResult Record => record;
 }

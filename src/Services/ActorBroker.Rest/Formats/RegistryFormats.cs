@@ -1,3 +1,4 @@
+using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Rest.Common;
 using ActorBroker.Schemas;
@@ -14,14 +15,13 @@ internal static class RegistryFormats
         _ => EmbeddedFormat.JsonSchema,
     };
 
-    public static SchemaFormat ToSchemaFormat(this EmbeddedFormat format) =>
-        Enum.GetValues<SchemaFormat>().First(candidate => candidate.ToEmbedded() == format);
+    public static SchemaType ToSchemaType(this EmbeddedFormat format) =>
+        (SchemaType)Enum.GetValues<SchemaFormat>().First(candidate => candidate.ToEmbedded() == format);
 
-    public static async ValueTask<ISchemaRegistry> RequireRegistryAsync(this RestNode node, CancellationToken cancellation) =>
-        await node.Context.GetRegistryAsync(cancellation).ConfigureAwait(false)
+    public static RecordCodec CreateCodec(this RestNode node, ServiceRequest request) =>
+        NodeSchemaStore.CreateCodec(node.Context, request.Caller)
         ?? throw RestErrors.Create(400, "The schema registry is disabled (registry.enabled). Use the binary, json or string format.");
 
     /// <summary>Replaces the registry's code, because its 50002 is a timeout, while the REST API's is a permanent error.</summary>
-    public static HttpProblem Unavailable(HttpProblem problem) =>
-        RestErrors.Create(503, $"The schema registry is unavailable: {problem.Message}");
+    public static HttpProblem Unavailable(Exception error) => RestErrors.Create(503, error.Message);
 }

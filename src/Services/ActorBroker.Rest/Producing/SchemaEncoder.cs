@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Formats;
@@ -26,8 +27,8 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
     {
         RequireSchema(key, "key", KeySchemaMissing, records.Exists(static record => record.Key is not null));
         RequireSchema(value, "value", ValueSchemaMissing, records.Exists(static record => record.Value is not null));
-        var keys = key is not null ? await SelectAsync("key", key, InvalidSchema).ConfigureAwait(false) : null;
-        var values = value is not null ? await SelectAsync("value", value, InvalidSchema).ConfigureAwait(false) : null;
+        var keys = key is not null ? await SelectAsync(isKey: true, key, InvalidSchema).ConfigureAwait(false) : null;
+        var values = value is not null ? await SelectAsync(isKey: false, value, InvalidSchema).ConfigureAwait(false) : null;
         for (var index = 0; index < records.Count; index++)
         {
             var record = records[index];
@@ -78,7 +79,7 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
         var selection = data with { Data = null };
         if (!(selected ??= []).TryGetValue((field, selection), out var selecting))
         {
-            selected[(field, selection)] = selecting = SelectAsync(field, selection, 400);
+            selected[(field, selection)] = selecting = SelectAsync(field == "key", selection, 400);
         }
 
         var schema = await selecting.ConfigureAwait(false);
@@ -86,23 +87,71 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
         return (bytes, new(schema.Format.ToEmbedded().Name.ToUpperInvariant(), bytes.Length, schema.Subject, schema.Id, schema.Version));
     }
 
-    private async Task<RegistrySchema> SelectAsync(string field, V3Data selection, int errorCode)
+    private static SchemaChoice ChoiceOf(V3Data selection, EmbeddedFormat? format) => selection switch
     {
+        { Subject: not null, SubjectNameStrategy: not null } => throw new FormatException("Set either subject or subject_name_strategy."),
+        { Schema: not null, SchemaId: not null } or ({ SchemaVersion: not null } and not { Schema: null, SchemaId: null }) =>
+            throw new FormatException("Set only one of schema, schema_id and schema_version."),
+        _ => new()
+        {
+            Id = selection.SchemaId,
+            Schema = selection.Schema is not { } text ? null
+                : new(format?.ToSchemaType() ?? throw new FormatException("A schema needs a type: AVRO, PROTOBUF or JSONSCHEMA."), text),
+            Version = selection.SchemaVersion ?? -1,
+            Subject = selection.Subject,
+            Strategy = selection.SubjectNameStrategy?.ToUpperInvariant() switch
+            {
+                null => null,
+                "TOPIC_NAME" => SubjectNameStrategy.Topic,
+                "RECORD_NAME" => SubjectNameStrategy.Record,
+                "TOPIC_RECORD_NAME" => SubjectNameStrategy.TopicRecord,
+                _ => throw new FormatException("subject_name_strategy must be TOPIC_NAME, RECORD_NAME or TOPIC_RECORD_NAME."),
+            },
+        },
+    };
+
+    private async Task<RegistrySchema> SelectAsync(bool isKey, V3Data selection, int errorCode)
+    {
+        var (codec, field) = (node.CreateCodec(request), new TopicField(topic, isKey));
         try
         {
-            var registry = await node.RequireRegistryAsync(request.Cancellation).ConfigureAwait(false);
-            var schema = await new SchemaSelector(registry, request, topic, field, selection).SelectAsync().ConfigureAwait(false);
-            var parsed = schema.Parse();
-            return schema with { Parse = () => parsed };
+            var format = selection.Type is { } type ? EmbeddedFormat.Resolve(type, 400, hasSchema: true) : null;
+            var choice = ChoiceOf(selection, format);
+            var schema = await codec.ChooseForWritingAsync(field, choice, request.Cancellation).ConfigureAwait(false);
+            var parsed = (format ?? schema.Format.ToEmbedded()) == schema.Format.ToEmbedded() ? schema.Parsed
+                : throw new FormatException($"The schema with id {schema.Id} is {schema.Format.ToEmbedded().Name}, not {format!.Name}.");
+            return choice is { Id: null } or { Subject: null, Strategy: null } ? schema : await RequireInSubjectAsync(
+                await codec.SubjectAsync(field, choice with { RecordName = parsed.RecordName() }).ConfigureAwait(false), schema.Id)
+                .ConfigureAwait(false);
         }
-        catch (HttpProblem problem) when (problem.Status >= 500)
+        catch (Exception error) when (error is SchemaRegistryException { IsRetriable: true } or HttpProblem { Status: >= 500 })
         {
-            throw RegistryFormats.Unavailable(problem);
+            throw RegistryFormats.Unavailable(error);
         }
-        catch (Exception error) when (error is FormatException or HttpProblem { Status: 404 or 409 or 422 })
+        catch (SchemaRegistryException error) when (error.InnerException is HttpProblem { Status: not (404 or 409 or 422) } rejection)
         {
-            throw RestErrors.Create(errorCode, $"Cannot use the {field} schema: {error.Message}");
+            throw rejection;
         }
+        catch (Exception error) when (error is FormatException or SchemaRegistryException)
+        {
+            var advice = selection.Type is null && !selection.SelectsSchema() && error is SchemaRegistryException
+                ? $" Register one, or set {field.Name}.type to BINARY, JSON or STRING."
+                : "";
+            throw RestErrors.Create(errorCode, $"Cannot use the {field.Name} schema: {error.Message.TrimEnd('.')}.{advice}");
+        }
+    }
+
+    private async Task<RegistrySchema> RequireInSubjectAsync(string subject, int id)
+    {
+        var registry = (await node.Context.GetRegistryAsync(request.Cancellation).ConfigureAwait(false))!;
+        if (registry.FindLoaded(subject, id) is null)
+        {
+            await registry.CatchUpAsync(request.Cancellation).ConfigureAwait(false);
+        }
+
+        // The subject may be in another context, where the id has another meaning.
+        return RecordCodec.RequireNoRules(
+            registry.FindLoaded(subject, id) ?? throw new FormatException($"Subject {subject} has no schema with id {id}."));
     }
 
     private ReadOnlyMemory<byte>? Encode(RegistrySchema? schema, ReadOnlyMemory<byte>? json, string path)
@@ -127,7 +176,7 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
 
         try
         {
-            var bytes = schema.Parse().Serialize(schema.Id, data);
+            var bytes = schema.Parsed.Serialize(schema.Id, data);
             encodedBytes += bytes.Length;
             return bytes;
         }

@@ -9,6 +9,7 @@ namespace ActorBroker.Sql.Engine.Formats;
 internal sealed class JsonRowReader(SqlRecordPart part, int[] slots) : SqlRowReader(slots)
 {
     private readonly JsonFieldsDecoder? fields = part.IsBare ? null : new(part.Columns, slots, part.IsSampled);
+    private readonly JsonFieldsDecoder? enveloped = CreatePayloadDecoder(part, slots);
     private readonly JsonValueDecoder? bare = part.IsBare && slots[0] >= 0 ? new(part.Columns[0].Type, part.IsSampled) : null;
 
     /// <summary>Returns the text without a byte order mark, a schema id or the white space around it.</summary>
@@ -27,6 +28,11 @@ internal sealed class JsonRowReader(SqlRecordPart part, int[] slots) : SqlRowRea
         var json = Unframe(bytes);
         if (fields is not null && json is [(byte)'{', ..])
         {
+            if (enveloped is not null && SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
+            {
+                enveloped.Read(payload, row);
+            }
+
             return fields.Read(json, row) ? true : throw Malformed(json);
         }
 
@@ -46,6 +52,14 @@ internal sealed class JsonRowReader(SqlRecordPart part, int[] slots) : SqlRowRea
         }
 
         return fields is null ? true : throw new FormatException("Expected a JSON object. For bare values, set WRAP_SINGLE_VALUE=false.");
+    }
+
+    private static JsonFieldsDecoder? CreatePayloadDecoder(SqlRecordPart part, int[] slots)
+    {
+        int[] inner = [.. part.Columns.Zip(slots, static (column, slot) => SqlEnvelope.IsMember(column.Name) ? -1 : slot)];
+        return part is { IsBare: false, Format.Kind: SqlFormatKind.Json } && Array.Exists(inner, static slot => slot >= 0)
+            ? new(part.Columns, inner, part.IsSampled)
+            : null;
     }
 
     private static FormatException Malformed(ReadOnlySpan<byte> json)

@@ -1,43 +1,35 @@
+using ActorBroker.Client.Serdes;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Model;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.Sql.Engine.Formats;
 
 /// <summary>Reads each record with the schema that wrote it, and matches its fields to the columns by name.</summary>
-internal sealed class SchemaRowReader(SqlRecordPart part, int[] slots, IConverterRegistry? registry) : SqlRowReader(slots)
+internal sealed class SchemaRowReader(SqlRecordPart part, int[] slots, RecordCodec? registry) : SqlRowReader(slots)
 {
     private const int MaxCachedSchemas = 1000;
 
     // An unknown id costs one request per interval instead of one per record.
     private const int FailureTtlMs = 1000;
 
-    private readonly Dictionary<(int Id, string? Message), (PayloadReader Read, long ExpiresMs)> readers = [];
+    private readonly Dictionary<(SchemaPointer? Pointer, string? Message), (PayloadReader Read, long? ExpiresMs)> readers = [];
     private readonly Lock gate = new();
 
-    private delegate bool PayloadReader(ReadOnlySpan<byte> payload, object?[] row);
+    private delegate bool PayloadReader(ReadOnlyMemory<byte> payload, object?[] row);
 
-    public override bool Read(ReadOnlySpan<byte> bytes, object?[] row)
+    public override bool Read(ReadOnlySpan<byte> bytes, object?[] row) => Read(new RecordFrame(bytes.ToArray()), row);
+
+    public override bool Read(RecordFrame frame, object?[] row)
     {
-        var (id, indexes) = (0, (int[]?)null);
-        if (part.Format.UsesRegistry)
-        {
-            id = ConfluentFraming.ReadId(bytes)
-                ?? throw new FormatException($"Unknown magic byte: the record has no schema id, so it is not {part.Format.Name}.");
-            bytes = bytes[ConfluentFraming.IdPrefixBytes..];
-        }
-
-        if (part.Format.Kind == SqlFormatKind.Protobuf)
-        {
-            (indexes, var payload) = ConfluentFraming.ReadMessageIndexes(bytes.ToArray());
-            bytes = payload.Span;
-        }
-
+        var pointer = !part.Format.UsesRegistry ? default(SchemaPointer?) : frame.Pointer
+            ?? throw new FormatException($"Unknown magic byte: the record has no schema id, so it is not {part.Format.Name}.");
+        var (payload, indexes) = pointer is null ? (frame.Data, null) : frame.Open(part.Format.SchemaFormat);
         try
         {
             lock (gate)
             {
-                return GetReader(id, indexes)(bytes, row);
+                return GetReader(pointer, indexes)(payload, row);
             }
         }
         catch (ConnectDataException error)
@@ -46,10 +38,10 @@ internal sealed class SchemaRowReader(SqlRecordPart part, int[] slots, IConverte
         }
     }
 
-    private PayloadReader GetReader(int id, int[]? indexes)
+    private PayloadReader GetReader(SchemaPointer? pointer, int[]? indexes)
     {
-        var key = (id, indexes is null or [0] ? null : string.Join('.', indexes));
-        if (readers.TryGetValue(key, out var known) && Environment.TickCount64 < known.ExpiresMs)
+        var key = (pointer, indexes is null or [0] ? null : string.Join('.', indexes));
+        if (readers.TryGetValue(key, out var known) && (known.ExpiresMs is null || registry?.Time.NowMs() < known.ExpiresMs))
         {
             return known.Read;
         }
@@ -59,21 +51,21 @@ internal sealed class SchemaRowReader(SqlRecordPart part, int[] slots, IConverte
             readers.Clear();
         }
 
-        return (readers[key] = Load(id, indexes)).Read;
+        return (readers[key] = Load(pointer, indexes)).Read;
     }
 
-    private (PayloadReader Read, long ExpiresMs) Load(int id, int[]? indexes)
+    private (PayloadReader Read, long? ExpiresMs) Load(SchemaPointer? pointer, int[]? indexes)
     {
         try
         {
-            var schema = part.Format.UsesRegistry
-                ? SqlSchemas.Wait(registry, (source, timeout) => source.GetByIdAsync(id, part.Subject, timeout)).Parsed
+            var schema = pointer is { } named
+                ? SqlSchemas.Wait(registry, (codec, timeout) => codec.GetAsync(part.Field, named, timeout).AsTask()).Parsed
                 : SqlSchemaCodec.Derive(part);
-            return (Bind(SqlSchemaCodec.Create(schema, part.Format, indexes)), long.MaxValue);
+            return (Bind(SqlSchemaCodec.Create(schema, part.Format, indexes)), null);
         }
         catch (Exception error) when (error is ConnectDataException or FormatException)
         {
-            return ((_, _) => throw new FormatException(error.Message, error), Environment.TickCount64 + FailureTtlMs);
+            return ((_, _) => throw new FormatException(error.Message, error), registry?.Time.NowMs() + FailureTtlMs);
         }
     }
 
@@ -81,7 +73,8 @@ internal sealed class SchemaRowReader(SqlRecordPart part, int[] slots, IConverte
     {
         if (codec is SqlJsonSchemaCodec { IsPlain: true })
         {
-            return new JsonRowReader(part, Slots).Read;
+            var json = new JsonRowReader(part, Slots);
+            return (payload, row) => json.Read(payload.Span, row);
         }
 
         var isBare = part.IsBare;
@@ -95,7 +88,7 @@ internal sealed class SchemaRowReader(SqlRecordPart part, int[] slots, IConverte
         return (payload, row) =>
         {
             Clear(row);
-            var decoded = decode(payload.ToArray());
+            var decoded = decode(payload);
             for (var i = 0; i < Slots.Length && decoded is not null; i++)
             {
                 Set(row, i, isBare ? decoded : sources[i] < 0 ? null : ((ConnectStruct)decoded).Values[sources[i]]);

@@ -1,6 +1,6 @@
 using System.Buffers;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Serdes;
 using ActorBroker.Schemas;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
@@ -8,7 +8,7 @@ using ActorBroker.Sql.Language.Types;
 namespace ActorBroker.Sql.Engine.Formats;
 
 /// <summary>Writes rows with a given schema id, or with a schema that it derives and registers before the first row.</summary>
-internal sealed class SchemaRowWriter(SqlRecordPart part, int[] slots, IConverterRegistry? registry) : SqlRowWriter(part, slots)
+internal sealed class SchemaRowWriter(SqlRecordPart part, int[] slots, RecordCodec? registry) : SqlRowWriter(part, slots)
 {
     private readonly Lock gate = new();
     private Action<object?[], IBufferWriter<byte>>? write;

@@ -21,7 +21,7 @@ internal sealed class SqlAvroCodec(AvroSchema avro) : SqlSchemaCodec
             with { IsOptional = false },
         Options with { ConnectMetaData = false });
 
-    public override Func<byte[], object?> CreateDecoder(bool[]? wanted) =>
+    public override Func<ReadOnlyMemory<byte>, object?> CreateDecoder(bool[]? wanted) =>
         payload => ConnectAvroReader.Decode(avro.Root, Schema, avro.ToPayload(payload).AsSegment(), wanted);
 
     public override Func<object, ReadOnlySpan<byte>> CreateEncoder()

@@ -57,6 +57,10 @@ internal static class SqlConnectValues
             case (ConnectStruct fields, SqlTypeKind.Struct):
                 return new SqlStruct(type, [.. type.Fields.Select(member =>
                     SqlConnectTypes.IndexOf(fields.Schema, member.Name) is >= 0 and var i ? ToSql(fields.Values[i], member.Type) : null)]);
+            case (ConnectMap entries, SqlTypeKind.Struct):
+                return new SqlStruct(type, [.. type.Fields.Select(member => ToSql(
+                    entries.FirstOrDefault(entry => member.Name.Equals(entry.Key as string, StringComparison.OrdinalIgnoreCase)).Value,
+                    member.Type))]);
             case (ConnectMap entries, SqlTypeKind.Map):
                 var map = new SqlMap(entries.Count);
                 foreach (var (key, item) in entries.Entries)

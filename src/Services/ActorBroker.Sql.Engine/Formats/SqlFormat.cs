@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorBroker.Schemas;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
 
@@ -40,6 +41,10 @@ internal sealed record SqlFormat(SqlFormatKind Kind)
 
     [JsonIgnore]
     public bool UsesRegistry => Kind is SqlFormatKind.Avro or SqlFormatKind.Protobuf or SqlFormatKind.JsonSr;
+
+    [JsonIgnore]
+    public SchemaFormat SchemaFormat =>
+        IsProtobuf ? SchemaFormat.Protobuf : Kind == SqlFormatKind.Avro ? SchemaFormat.Avro : SchemaFormat.Json;
 
     private bool IsProtobuf => Kind is SqlFormatKind.Protobuf or SqlFormatKind.ProtobufNoSr;
 

@@ -30,7 +30,7 @@ internal sealed class SqlJsonSchemaCodec(JsonValueSchema json) : SqlSchemaCodec
         return JsonValueSchema.Parse(new(new ConnectToJsonSchema(closed, new(closed)).Convert(schema).ToJsonString()));
     }
 
-    public override Func<byte[], object?> CreateDecoder(bool[]? wanted) => payload =>
+    public override Func<ReadOnlyMemory<byte>, object?> CreateDecoder(bool[]? wanted) => payload =>
     {
         try
         {

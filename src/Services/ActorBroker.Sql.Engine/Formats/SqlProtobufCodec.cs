@@ -13,10 +13,8 @@ internal sealed class SqlProtobufCodec : SqlSchemaCodec
     public SqlProtobufCodec(ProtobufSchema file, SqlFormat format, int[]? messageIndexes)
     {
         options = OptionsOf(format);
-        MessageIndexes = messageIndexes ?? (format.SchemaFullName is { } name
-            ? Find(file.Messages, name) ?? throw new FormatException($"The schema has no message '{name}'.")
-            : [0]);
-        message = file.Find(MessageIndexes) ?? throw new FormatException("The message index does not exist in the schema.");
+        MessageIndexes = messageIndexes ?? file.FindMessage(format.SchemaFullName)!;
+        message = file.At(MessageIndexes);
     }
 
     public override ConnectSchema Schema => field ??= Map(null).Schema;
@@ -26,10 +24,10 @@ internal sealed class SqlProtobufCodec : SqlSchemaCodec
     public static ProtobufSchema DeriveSchema(SqlRecordPart part) => new ConnectToProtobufSchema(OptionsOf(part.Format))
         .Convert(SqlConnectTypes.ToSchema(TypeOf(part), part.Format.SchemaFullName, part.Format.Kind)).Schema;
 
-    public override Func<byte[], object?> CreateDecoder(bool[]? wanted)
+    public override Func<ReadOnlyMemory<byte>, object?> CreateDecoder(bool[]? wanted)
     {
         var mapping = Map(wanted);
-        return payload => WorkBudget.Run("Protobuf message", budget => mapping.Read(new(message, payload, budget)));
+        return payload => WorkBudget.Run("Protobuf message", budget => mapping.Read(new(message, payload.AsSegment(), budget)));
     }
 
     public override Func<object, ReadOnlySpan<byte>> CreateEncoder()
@@ -51,10 +49,6 @@ internal sealed class SqlProtobufCodec : SqlSchemaCodec
         IgnoreDefaultForNullables = true,
         UnwrapsRoot = false,
     };
-
-    private static int[]? Find(IReadOnlyList<ProtobufType> messages, string name) => messages
-        .Select(int[]? (type, i) => type.FullName == $".{name}" ? [i] : Find(type.Messages, name) is { } rest ? [i, .. rest] : null)
-        .FirstOrDefault(static path => path is not null);
 
     private ProtobufMapping Map(bool[]? wanted) => WorkBudget.Run(
         "Protobuf schema", budget => new ProtobufToConnectMapper(options, budget) { WantedFields = wanted }.MapRoot(message, null));

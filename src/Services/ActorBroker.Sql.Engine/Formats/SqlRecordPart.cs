@@ -1,4 +1,4 @@
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Formats;
@@ -12,7 +12,12 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
     /// <summary>Gets the JSON property name of each sampled column and nested field.</summary>
     public IReadOnlyDictionary<string, string>? Spellings { get; init; }
 
-    public string Subject => $"{Topic}-{(IsKey ? "key" : "value")}";
+    /// <summary>Gets whether the sampled JSON is in Connect's envelope. Its payload's fields are then columns too.</summary>
+    public bool IsEnveloped { get; init; }
+
+    public TopicField Field => new(Topic, IsKey);
+
+    public string Subject => Field.Subject;
 
     /// <summary>Gets the name of an inferred column that holds the whole key or value.</summary>
     public string BareName => IsKey ? "ROWKEY" : "ROWVAL";
@@ -23,7 +28,7 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
     public string Spell(string name) => Spellings?.GetValueOrDefault(name) ?? name;
 
     /// <param name="slots">Each column's index in the row, or -1 to leave it undecoded. The default is its position.</param>
-    public SqlRowReader CreateReader(IConverterRegistry? registry, int[]? slots = null)
+    public SqlRowReader CreateReader(RecordCodec? registry, int[]? slots = null)
     {
         slots ??= [.. Enumerable.Range(0, Columns.Count)];
         return (Columns.Count == 0 ? SqlFormatKind.None : Format.Kind) switch
@@ -36,7 +41,7 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
     }
 
     /// <param name="slots">Each column's index in the row. The default is its position.</param>
-    public SqlRowWriter CreateWriter(IConverterRegistry? registry, int[]? slots = null)
+    public SqlRowWriter CreateWriter(RecordCodec? registry, int[]? slots = null)
     {
         slots ??= [.. Enumerable.Range(0, Columns.Count)];
         return Format.Kind switch

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Formats;
@@ -14,6 +15,9 @@ internal abstract class SqlRowReader(int[] slots)
     /// <exception cref="Language.Diagnostics.SqlException">The registry denies access to the schema.</exception>
     /// <exception cref="Connect.RetriableConnectException">The schema registry is unavailable.</exception>
     public abstract bool Read(ReadOnlySpan<byte> bytes, object?[] row);
+
+    /// <inheritdoc cref="Read(ReadOnlySpan{byte}, object?[])"/>
+    public virtual bool Read(RecordFrame frame, object?[] row) => Read(frame.Data.Span, row);
 
     /// <summary>Sets every wanted column to NULL.</summary>
     public void Clear(object?[] row)

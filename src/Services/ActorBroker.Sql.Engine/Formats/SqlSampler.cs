@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Serdes;
 using ActorBroker.Schemas;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
@@ -14,22 +14,23 @@ internal static class SqlSampler
     private const int MaxColumns = 1000;
     private const int MaxSchemas = 16;
 
-    /// <param name="samples">The keys or values that are not null.</param>
+    /// <param name="frames">The keys or values that are not null.</param>
     public static async Task<SqlRecordPart> DetectAsync(
-        string topic, bool isKey, IReadOnlyList<ReadOnlyMemory<byte>> samples, IConverterRegistry? registry, CancellationToken cancellation)
+        string topic, bool isKey, IReadOnlyList<RecordFrame> frames, RecordCodec? registry, CancellationToken cancellation)
     {
         var part = new SqlRecordPart(topic, isKey, new(SqlFormatKind.Kafka), []);
-        samples = [.. samples.Where(static sample => !sample.Span.Trim(" \t\r\n"u8).IsEmpty)];
+        frames = [.. frames.Where(static frame => frame.Header is not null || !frame.Data.Span.Trim(" \t\r\n"u8).IsEmpty)];
+        List<ReadOnlyMemory<byte>> samples = [.. frames.Select(static frame => frame.Data)];
         try
         {
-            return (registry is null ? null : await FromRegistryAsync(part, samples, registry, cancellation))
+            return (registry is null ? null : await FromRegistryAsync(part, frames, registry, cancellation))
                 ?? FromJson(part, samples)
                 ?? part with { Columns = [new(part.BareName, PrimitiveOf(samples))] };
         }
-        catch (Exception error) when (error is ConnectDataException or FormatException or RetriableConnectException)
+        catch (Exception error) when (error is ConnectDataException or FormatException or SchemaRegistryException)
         {
             // Without a framed record, nothing suggests that the topic has a schema.
-            return samples.Count == 0 || PrimitiveOf(samples) == SqlType.BigInt
+            return samples.Count == 0 || AreLongs(frames)
                 ? part with { Columns = [new(part.BareName, PrimitiveOf(samples))] }
                 : throw new SqlException($"Failed to load the schema of {part.Subject}: {error.Message}", default, error);
         }
@@ -39,49 +40,61 @@ internal static class SqlSampler
     public static SqlRecordPart? Widen(SqlRecordPart part, ReadOnlyMemory<byte>? record)
     {
         var root = new SampledJsonType();
-        return part.IsSampled && record is { } bytes && TryAdd(root, JsonRowReader.Unframe(bytes.Span))
+        return part.IsSampled && record is { } bytes && TryAdd(root, JsonRowReader.Unframe(bytes.Span), root)
             && root.Widen(part.Columns) is var columns && !columns.SequenceEqual(part.Columns) ? part with { Columns = columns } : null;
     }
 
     private static async Task<SqlRecordPart?> FromRegistryAsync(
-        SqlRecordPart part, IReadOnlyList<ReadOnlyMemory<byte>> samples, IConverterRegistry registry, CancellationToken cancellation)
+        SqlRecordPart part, IReadOnlyList<RecordFrame> samples, RecordCodec registry, CancellationToken cancellation)
     {
-        var framed = samples.Select(static sample => (Id: ConfluentFraming.ReadId(sample.Span) ?? 0, Bytes: sample))
-            .Where(static sample => sample.Id > 0).ToList();
+        var framed = samples.Where(static sample => sample.LikelyPointer is not null).ToList();
         if (2 * framed.Count < samples.Count)
         {
             return null;
         }
 
         // A BIGINT also starts with a zero byte.
-        if (samples.All(static sample => sample.Length == sizeof(long)))
+        if (AreLongs(samples))
         {
-            var latest = await SqlSchemas.FindLatestAsync(part, registry, cancellation);
+            var latest = await SqlSchemas.FindAsync(part, registry, cancellation);
             if (latest is null || samples.Count == 0)
             {
                 return latest is null ? null : Describe(part, latest.Parsed, null);
             }
         }
 
-        var versions = new List<SqlRecordPart>();
-        foreach (var (id, bytes) in framed.DistinctBy(static one => one.Id).Take(MaxSchemas).OrderByDescending(static one => one.Id))
+        var found = new List<(int Id, SqlRecordPart Part)>();
+        foreach (var group in framed.GroupBy(static one => one.RequirePointer()).OrderByDescending(Enumerable.Count).Take(MaxSchemas))
         {
-            try
+            // A record may only look framed, or have damaged message indexes.
+            if (await registry.FindAsync(part.Field, group.Key, loadedOnly: false, cancellation) is { } schema
+                && group.Select(frame => IndexesOf(frame, schema)).FirstOrDefault(static indexes => indexes is not null) is { } message)
             {
-                var schema = (await registry.GetByIdAsync(id, part.Subject, cancellation)).Parsed;
-                var payload = bytes[ConfluentFraming.IdPrefixBytes..];
-                var indexes = schema is ProtobufSchema ? ConfluentFraming.ReadMessageIndexes(payload).Indexes : null;
-                versions.Add(Describe(part, schema, indexes));
-            }
-            catch (ConnectDataException error) when (SqlSchemas.IsNotFound(error))
-            {
-                // The record only looks framed.
+                found.Add((schema.Id, Describe(part, schema.Parsed, message)));
             }
         }
 
+        var versions = found.OrderByDescending(static one => one.Id).Select(static one => one.Part).ToList();
         var columns = versions.Where(version => version.Format == versions[0].Format)
             .SelectMany(static version => version.Columns).DistinctBy(static column => column.Name).ToList();
         return columns.Count == 0 ? null : versions[0] with { Columns = columns };
+    }
+
+    private static bool AreLongs(IEnumerable<RecordFrame> samples) =>
+        samples.All(static sample => sample is { Data.Length: sizeof(long), Header: null });
+
+    /// <summary>Returns the path to a record's Protobuf message, which is empty for other formats and null if it is damaged.</summary>
+    private static int[]? IndexesOf(RecordFrame frame, RegistrySchema schema)
+    {
+        var file = schema.Parsed as ProtobufSchema;
+        try
+        {
+            return frame.Open(schema.Format).Indexes is not { } indexes ? [] : file!.Find(indexes) is null ? null : indexes;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
     }
 
     private static SqlRecordPart Describe(SqlRecordPart part, ParsedSchema schema, int[]? messageIndexes)
@@ -89,21 +102,27 @@ internal static class SqlSampler
         var format = SqlSchemaCodec.FormatOf(schema);
         var mapped = SqlSchemaCodec.Create(schema, format, messageIndexes).Schema;
         part = part with { Format = format with { WrapSingleValue = mapped.Type == ConnectType.Struct ? null : false } };
-        return part with { Columns = SqlSchemas.ColumnsOf(part, mapped) };
+
+        // The columns of a JSON object without declared properties come from the records.
+        return mapped.Type == ConnectType.Map && schema is JsonValueSchema && mapped.KeySchema?.Type == ConnectType.String
+            ? part
+            : part with { Columns = SqlSchemas.ColumnsOf(part, mapped) };
     }
 
     private static SqlRecordPart? FromJson(SqlRecordPart part, IReadOnlyList<ReadOnlyMemory<byte>> samples)
     {
-        var root = new SampledJsonType();
-        var objects = samples.Count(sample => TryAdd(root, JsonRowReader.Unframe(sample.Span)));
+        var (root, payloads) = (new SampledJsonType(), new SampledJsonType());
+        var objects = samples.Count(sample => TryAdd(root, JsonRowReader.Unframe(sample.Span), payloads));
         var format = new SqlFormat(SqlFormatKind.Json) { WrapSingleValue = part.IsKey ? true : null };
-        var spellings = root.ListSpellings().DistinctBy(static one => one.Name);
-        return 2 * objects >= samples.Count && root.Fields is { Count: > 0 and <= MaxColumns } columns
-            ? part with { Format = format, Columns = columns, IsSampled = true, Spellings = spellings.ToDictionary() }
-            : null;
+        var spellings = payloads.ListSpellings().Concat(root.ListSpellings()).DistinctBy(static one => one.Name).ToDictionary();
+        var (outer, inner) = (root.Fields, payloads.Fields);
+        List<SqlField> columns = [.. inner.ExceptBy(outer.Select(static one => one.Name), static one => one.Name), .. outer];
+        part = part with { Format = format, Columns = columns, IsSampled = true, IsEnveloped = columns.Count > outer.Count };
+        return 2 * objects >= samples.Count && columns.Count is > 0 and <= MaxColumns ? part with { Spellings = spellings } : null;
     }
 
-    private static bool TryAdd(SampledJsonType root, ReadOnlySpan<byte> json)
+    /// <param name="payloads">Receives the payload of an envelope.</param>
+    private static bool TryAdd(SampledJsonType root, ReadOnlySpan<byte> json, SampledJsonType payloads)
     {
         if (json is not [(byte)'{', ..] || SqlJsonScanner.SkipValue(json, 0, depth: 0) != json.Length)
         {
@@ -113,6 +132,11 @@ internal static class SqlSampler
         try
         {
             root.Add(JsonElement.Parse(json));
+            if (SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
+            {
+                payloads.Add(JsonElement.Parse(payload));
+            }
+
             return true;
         }
         catch (InvalidOperationException)

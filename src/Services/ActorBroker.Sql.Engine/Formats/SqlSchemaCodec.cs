@@ -45,7 +45,7 @@ internal abstract class SqlSchemaCodec
 
     /// <summary>Creates a decoder, which is not thread-safe.</summary>
     /// <param name="wanted">The top-level fields to decode, or null for the whole value.</param>
-    public abstract Func<byte[], object?> CreateDecoder(bool[]? wanted);
+    public abstract Func<ReadOnlyMemory<byte>, object?> CreateDecoder(bool[]? wanted);
 
     /// <summary>Creates an encoder for values of <see cref="Schema"/>. Its result is valid until the next call.</summary>
     public abstract Func<object, ReadOnlySpan<byte>> CreateEncoder();

@@ -1,7 +1,5 @@
-using System.Net;
 using ActorBroker.Client.Serdes;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Serdes;
 using ActorBroker.Schemas;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
@@ -17,27 +15,22 @@ internal static class SqlSchemas
 
     /// <summary>Returns the columns of the schema id or of the subject's latest schema, or null if there is no subject.</summary>
     public static async Task<IReadOnlyList<SqlField>?> InferAsync(
-        string topic, bool isKey, SqlFormat format, IConverterRegistry? registry, SqlSpan span, CancellationToken cancellation)
+        string topic, bool isKey, SqlFormat format, RecordCodec? registry, SqlSpan span, CancellationToken cancellation)
     {
         var part = new SqlRecordPart(topic, isKey, format, []);
         try
         {
-            var found = format switch
-            {
-                { UsesRegistry: false } => null,
-                { SchemaId: { } id } => await Require(registry).GetByIdAsync(id, part.Subject, cancellation),
-                _ => await FindLatestAsync(part, Require(registry), cancellation),
-            };
+            var found = format.UsesRegistry ? await FindAsync(part, Require(registry), cancellation) : null;
             return found is null ? null : ColumnsOf(part, SqlSchemaCodec.Create(found.Parsed, format).Schema);
         }
-        catch (Exception error) when (error is ConnectDataException or FormatException or RetriableConnectException)
+        catch (Exception error) when (error is ConnectDataException or FormatException or SchemaRegistryException)
         {
             throw new SqlException($"Failed to infer columns from the schema of {part.Subject}: {error.Message}", span);
         }
     }
 
     /// <summary>Checks that the columns can be written, and registers their schema if the subject needs it.</summary>
-    public static async Task RegisterAsync(SqlRecordPart part, IConverterRegistry? registry, SqlSpan span, CancellationToken cancellation)
+    public static async Task RegisterAsync(SqlRecordPart part, RecordCodec? registry, SqlSpan span, CancellationToken cancellation)
     {
         try
         {
@@ -51,7 +44,7 @@ internal static class SqlSchemas
                 _ = SqlSchemaCodec.Derive(part);
             }
         }
-        catch (Exception error) when (error is ConnectDataException or FormatException or RetriableConnectException)
+        catch (Exception error) when (error is ConnectDataException or FormatException or SchemaRegistryException)
         {
             throw new SqlException($"Failed to register the {part.Format.Name} schema of {part.Subject}: {error.Message}", span);
         }
@@ -61,32 +54,28 @@ internal static class SqlSchemas
     /// Returns the schema to write with. The subject's latest schema is used if it has the same columns, so that an
     /// INSERT neither changes another application's subject nor gives a key different bytes.
     /// </summary>
-    public static async Task<ConverterSchema> GetWriterSchemaAsync(
-        SqlRecordPart part, IConverterRegistry registry, CancellationToken cancellation)
+    public static async Task<RegistrySchema> GetWriterSchemaAsync(SqlRecordPart part, RecordCodec registry, CancellationToken cancellation)
     {
-        var found = part.Format.SchemaId is { } id ? await registry.GetByIdAsync(id, part.Subject, cancellation)
-            : await FindLatestAsync(part, registry, cancellation) is { } latest && HasColumnsOf(part, latest) ? latest
-            : await registry.SubmitAsync(part.Subject, SqlSchemaCodec.Derive(part), register: true, normalize: false, cancellation);
-        return found.HasWriteRules
-            ? throw new FormatException($"Schema {found.Id} has data contract rules, which only Confluent's serializers can run.")
-            : found;
+        var found = await FindAsync(part, registry, cancellation);
+        return found is not null && (part.Format.SchemaId is not null || HasColumnsOf(part, found))
+            ? RecordCodec.RequireNoRules(found)
+            : await registry.ChooseForWritingAsync(
+                part.Field, new() { Schema = SchemaDefinition.Of(SqlSchemaCodec.Derive(part)) }, cancellation);
     }
 
-    public static async Task<ConverterSchema?> FindLatestAsync(
-        SqlRecordPart part, IConverterRegistry registry, CancellationToken cancellation)
+    /// <summary>Returns the schema with the format's id, or else the subject's latest, or null if there is no subject.</summary>
+    public static async Task<RegistrySchema?> FindAsync(SqlRecordPart part, RecordCodec registry, CancellationToken cancellation)
     {
         try
         {
-            return await registry.GetLatestAsync(part.Subject, cancellation);
+            return await registry.ChooseAsync(
+                part.Field, new() { Id = part.Format.SchemaId, RecordName = part.Format.SchemaFullName }, cancellation);
         }
-        catch (ConnectDataException error) when (IsNotFound(error))
+        catch (SchemaRegistryException error) when (error.IsNotFound && part.Format.SchemaId is null)
         {
             return null;
         }
     }
-
-    public static bool IsNotFound(ConnectDataException error) =>
-        error.InnerException is null or SchemaRegistryException { StatusCode: HttpStatusCode.NotFound };
 
     /// <summary>Returns the columns of a schema. Names are folded to upper case unless the format has a schema id.</summary>
     public static IReadOnlyList<SqlField> ColumnsOf(SqlRecordPart part, ConnectSchema schema) =>
@@ -98,19 +87,20 @@ internal static class SqlSchemas
         };
 
     /// <summary>Calls the registry from a serde, which is synchronous.</summary>
-    public static ConverterSchema Wait(
-        IConverterRegistry? registry, Func<IConverterRegistry, CancellationToken, Task<ConverterSchema>> call)
+    public static RegistrySchema Wait(RecordCodec? registry, Func<RecordCodec, CancellationToken, Task<RegistrySchema>> call)
     {
-        using var timeout = new CancellationTokenSource(RequestTimeout);
+        var codec = registry ?? throw new RetriableConnectException(NoRegistry);
+        using var timeout = new CancellationTokenSource(RequestTimeout, codec.Time);
         try
         {
-            var source = registry ?? throw new RetriableConnectException(NoRegistry);
-            return Task.Run(() => call(source, timeout.Token)).GetAwaiter().GetResult();
+            return Task.Run(() => call(codec, timeout.Token)).GetAwaiter().GetResult();
         }
-        catch (ConnectDataException error) when (!IsNotFound(error))
+        catch (SchemaRegistryException error)
         {
             // A missing permission affects every record, so skipping them would lose data.
-            throw new SqlException(error.Message, default, error);
+            throw error.IsRetriable ? new RetriableConnectException(error.Message, error)
+                : error.IsNotFound ? new FormatException(error.Message, error)
+                : (Exception)new SqlException(error.Message, default, error);
         }
         catch (OperationCanceledException error)
         {
@@ -118,9 +108,9 @@ internal static class SqlSchemas
         }
     }
 
-    private static IConverterRegistry Require(IConverterRegistry? registry) => registry ?? throw new FormatException(NoRegistry);
+    private static RecordCodec Require(RecordCodec? registry) => registry ?? throw new FormatException(NoRegistry);
 
-    private static bool HasColumnsOf(SqlRecordPart part, ConverterSchema schema)
+    private static bool HasColumnsOf(SqlRecordPart part, RegistrySchema schema)
     {
         try
         {

@@ -1,4 +1,4 @@
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Engine.Topologies;
@@ -16,7 +16,7 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
 
     private readonly SqlCatalogChanges changes = new(catalog, limits);
 
-    public IConverterRegistry? Registry { get; init; }
+    public RecordCodec? Registry { get; init; }
 
     public string DefaultKeyFormat { get; init; } = "KAFKA";
 

@@ -26,7 +26,7 @@ internal sealed class SqlBounds(SqlQueryContext context)
     /// <summary>Fixes the current time, and converts the constants that time columns are compared with to milliseconds.</summary>
     public SqlExpression? Normalize(SqlExpression? condition)
     {
-        var now = new SqlLiteral(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var now = new SqlLiteral(context.Time.GetUtcNow().ToUnixTimeMilliseconds());
         return condition?.Rewrite(node => node is SqlCall { Name: "UNIX_TIMESTAMP", Arguments: [] } ? now with { Span = node.Span } : null)
             .Rewrite(node => IsComparison(node) || node is SqlBetween or SqlIn ? CompareInMilliseconds(node) : null);
     }

@@ -47,7 +47,7 @@ internal sealed class SqlCopy(SqlCopyEncoder encoder, string source, NewTopic ta
         var encoder = new SqlCopyEncoder(
             scan, new(name, declared, Format("KEY_FORMAT"), Format("VALUE_FORMAT"), topic.Partitions == from.Partitions));
         var copy = new SqlCopy(encoder, from.Name, topic, existing is null, context);
-        return new(SqlQueryKind.Insert, Columns, scan.Progress, copy.RunAsync(CancellationToken.None));
+        return new(SqlQueryKind.Insert, Columns, scan.Progress, context.Time, copy.RunAsync(CancellationToken.None));
 
         WithProperty? Find(string key) => insert.Properties.FirstOrDefault(property => property.Name == key);
 

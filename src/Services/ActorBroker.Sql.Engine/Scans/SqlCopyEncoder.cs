@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Records;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
@@ -89,8 +90,13 @@ internal sealed class SqlCopyEncoder
             SqlRowInserter.ToMemory(writeValue is null ? (byte[]?)row[SourceValue] : writeValue(row)),
             writeKey is null && target.IsCopartitioned ? (int?)row[SourcePartition] : null,
             timeMs ?? (hasRecords && row[SourceTime] is long original and >= 0 ? original : null),
-            hasRecords ? Array.ConvertAll((object?[])row[SourceHeaders]!, static header => ToHeader((SqlStruct)header!)) : null);
+            hasRecords ? HeadersOf(row) : null);
     }
+
+    private RecordHeader[] HeadersOf(object?[] row) => RecordFrame.WithoutHeaders(
+        Array.ConvertAll((object?[])row[SourceHeaders]!, static header => ToHeader((SqlStruct)header!)),
+        key: writeKey is not null,
+        value: writeValue is not null);
 
     private static RecordHeader ToHeader(SqlStruct header) =>
         new((string)header.Values[0]!, SqlRowInserter.ToMemory((byte[]?)header.Values[1]));

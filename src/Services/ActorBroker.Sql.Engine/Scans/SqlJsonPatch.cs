@@ -13,6 +13,7 @@ namespace ActorBroker.Sql.Engine.Scans;
 internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] columns, bool keepsOthers, SqlRecordPart source)
 {
     private readonly JacksonOutput output = new();
+    private readonly bool readsPayload = source.Columns.Any(static column => !SqlEnvelope.IsMember(column.Name));
 
     /// <summary>Returns the new text, or the original if it is not an object, such as <c>null</c>.</summary>
     public byte[] Apply(byte[] original, object?[] row)
@@ -21,7 +22,14 @@ internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] colu
         string[] names;
         try
         {
-            properties = [.. JsonElement.Parse(JsonRowReader.Unframe(original)).EnumerateObject()];
+            var json = JsonRowReader.Unframe(original);
+            properties = [.. JsonElement.Parse(json).EnumerateObject()];
+            if (readsPayload && SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
+            {
+                // The envelope's schema would not describe the result.
+                properties = [.. JsonElement.Parse(payload).EnumerateObject(), .. keepsOthers ? [] : properties];
+            }
+
             names = Array.ConvertAll(properties, static property => property.Name);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)

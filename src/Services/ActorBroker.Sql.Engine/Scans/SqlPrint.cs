@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Schemas;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
@@ -28,7 +29,7 @@ internal sealed class SqlPrint(string topic, SqlQueryContext context)
     ];
 
     private readonly SqlQueryProgress progress = new(context.OnError);
-    private readonly Dictionary<(bool IsKey, int? SchemaId, int Width), (SqlRecordPart, SqlRowReader)> formats = [];
+    private readonly Dictionary<(bool IsKey, SchemaPointer? Pointer, int Width), (SqlRecordPart, SqlRowReader)> formats = [];
     private readonly SqlSource? declared = context.Catalog.Sources.Values.FirstOrDefault(source => source.Topic == topic);
 
     private Serde<SqlKey>? Keys => field ??= declared is null ? null : SqlKeySerdes.ForTopic(declared, context.Registry);
@@ -45,7 +46,7 @@ internal sealed class SqlPrint(string topic, SqlQueryContext context)
         var ranges = SqlTopicTail.StartAt(await scanner.GetRangesAsync(topic, cancellation), statement.FromBeginning);
         var print = new SqlPrint(topic.Name, context);
         var rows = print.RunAsync(ranges, statement.Interval ?? 1, CancellationToken.None);
-        return new(SqlQueryKind.Print, Columns, print.progress, rows) { Limit = statement.Limit };
+        return new(SqlQueryKind.Print, Columns, print.progress, context.Time, rows) { Limit = statement.Limit };
     }
 
     private static string Hex(ReadOnlyMemory<byte> bytes) => $"0x{Convert.ToHexString(bytes.Span)}";
@@ -75,28 +76,33 @@ internal sealed class SqlPrint(string topic, SqlQueryContext context)
         record.TimestampMs is >= 0 and var ms && ms <= SqlTimes.ToMillis(DateTime.MaxValue) ? SqlTimes.TimestampFromMillis(ms) : null,
         record.Partition.Partition,
         record.Offset,
-        record.Key is { } key ? await ToTextAsync(key, isKey: true, cancellation) : null,
-        record.Value is { } value ? await ToTextAsync(value, isKey: false, cancellation) : null,
+        await ToTextAsync(record, isKey: true, cancellation),
+        await ToTextAsync(record, isKey: false, cancellation),
     ];
 
-    private async ValueTask<string> ToTextAsync(ReadOnlyMemory<byte> bytes, bool isKey, CancellationToken cancellation)
+    private async ValueTask<string?> ToTextAsync(ConsumeResult record, bool isKey, CancellationToken cancellation)
     {
-        if (Utf8.IsValid(bytes.Span) && !bytes.Span.ContainsAnyInRange((byte)0, (byte)'\b'))
+        if (RecordFrame.Of(record, isKey) is not { Data: var bytes } frame)
+        {
+            return null;
+        }
+
+        if (frame.Header is null && Utf8.IsValid(bytes.Span) && !bytes.Span.ContainsAnyInRange((byte)0, (byte)'\b'))
         {
             return Encoding.UTF8.GetString(bytes.Span);
         }
 
         try
         {
-            if (isKey && Keys?.Deserialize(bytes.Span) is { } key)
+            if (isKey && Keys?.Deserialize(bytes.Span, record.Headers) is { } key)
             {
                 var text = string.Join('|', key.Values.Select(SqlValues.ToText));
                 return declared!.Window is null ? text : $"[{text}@{key.StartMs}/{key.EndMs}]";
             }
 
-            var (part, reader) = await DetectAsync(bytes, isKey, cancellation);
+            var (part, reader) = await DetectAsync(frame, isKey, cancellation);
             var (row, type) = (new object?[part.Columns.Count], SqlType.Struct(part.Columns));
-            reader.Read(bytes.Span, row);
+            reader.Read(frame, row);
             return !part.IsBare ? SqlJson.ToText(new SqlStruct(type, row), type) : row[0] is byte[] ? Hex(bytes) : SqlValues.ToText(row[0]);
         }
         catch (FormatException)
@@ -105,10 +111,9 @@ internal sealed class SqlPrint(string topic, SqlQueryContext context)
         }
     }
 
-    private async ValueTask<(SqlRecordPart, SqlRowReader)> DetectAsync(
-        ReadOnlyMemory<byte> bytes, bool isKey, CancellationToken cancellation)
+    private async ValueTask<(SqlRecordPart, SqlRowReader)> DetectAsync(RecordFrame frame, bool isKey, CancellationToken cancellation)
     {
-        var shape = (isKey, ConfluentFraming.ReadId(bytes.Span), bytes.Length is sizeof(int) or sizeof(long) ? bytes.Length : 0);
+        var shape = (isKey, frame.LikelyPointer, frame.Data.Length is sizeof(int) or sizeof(long) ? frame.Data.Length : 0);
         if (formats.TryGetValue(shape, out var known))
         {
             return known;
@@ -119,7 +124,11 @@ internal sealed class SqlPrint(string topic, SqlQueryContext context)
             formats.Clear();
         }
 
-        var part = await SqlSampler.DetectAsync(topic, isKey, [bytes], context.Registry, cancellation);
-        return formats[shape] = (part, part.CreateReader(context.Registry));
+        // A damaged record says nothing about the other records of its schema.
+        var part = await SqlSampler.DetectAsync(topic, isKey, [frame], context.Registry, cancellation);
+        var isDamaged = part.Format.Kind == SqlFormatKind.Kafka && frame.LikelyPointer is { } pointer && context.Registry is { } codec
+            && await codec.FindAsync(part.Field, pointer, loadedOnly: true, cancellation) is { Format: SchemaFormat.Protobuf };
+        var format = (part, part.CreateReader(context.Registry));
+        return isDamaged ? format : formats[shape] = format;
     }
 }

@@ -38,7 +38,7 @@ internal sealed class SqlPushQuery(SqlQueryPlan plan, List<SqlOffsetRange> range
 
         var push = new SqlPushQuery(plan, ranges, context);
         var rows = push.RunAsync(CancellationToken.None);
-        return new(SqlQueryKind.Push, plan.Columns, push.progress, rows) { Plan = plan, Limit = query.Limit };
+        return new(SqlQueryKind.Push, plan.Columns, push.progress, context.Time, rows) { Plan = plan, Limit = query.Limit };
     }
 
     /// <summary>A stream finds its columns by name, so it cannot have those that were renamed to avoid a conflict.</summary>

@@ -38,7 +38,7 @@ internal sealed class SqlPushTasks(SqlQueryContext context, SqlQueryProgress pro
             topology,
             options,
             this,
-            static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            () => context.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             static store => throw new InvalidOperationException($"The task has no store {store}."));
         var engine = new MemoryStoreEngine(memory.Resize);
         foreach (var part in topology.Subtopologies)

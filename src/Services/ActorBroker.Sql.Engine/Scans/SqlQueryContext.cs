@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Expressions;
@@ -14,7 +14,7 @@ internal delegate IAsyncEnumerable<object?[]> SqlTableReader(
 /// <summary>What a transient query needs. All access to the cluster uses the identity of <paramref name="Client"/>.</summary>
 internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog, SqlLimits Limits)
 {
-    public IConverterRegistry? Registry { get; init; }
+    public RecordCodec? Registry { get; init; }
 
     /// <summary>Gets whether push queries start at the earliest offsets.</summary>
     public bool FromBeginning { get; init; }
@@ -27,6 +27,8 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
 
     /// <summary>Gets the receiver of changes in the query's memory, in bytes. It may throw for a positive change.</summary>
     public Action<long>? OnResize { get; init; }
+
+    public TimeProvider Time => Limits.Time;
 
     public SqlTableReader? Tables { get; init; }
 

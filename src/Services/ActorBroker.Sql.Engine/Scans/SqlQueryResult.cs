@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorBroker.Model;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
@@ -21,6 +22,7 @@ internal sealed class SqlQueryResult(
     SqlQueryKind kind,
     IReadOnlyList<SqlSourceColumn> columns,
     SqlQueryProgress progress,
+    TimeProvider time,
     IAsyncEnumerable<IEnumerable<SqlResultRow>> chunks) : IAsyncDisposable
 {
     private const int BatchBytes = 256 << 10;
@@ -51,7 +53,7 @@ internal sealed class SqlQueryResult(
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, closed.Token);
         await using var reader = chunks.GetAsyncEnumerator(linked.Token);
-        for (var sliceStartMs = Environment.TickCount64; !LimitReached && await reader.MoveNextAsync();)
+        for (var sliceStartMs = time.NowMs(); !LimitReached && await reader.MoveNextAsync();)
         {
             using var rows = reader.Current.GetEnumerator();
             while (TakeBatch(rows, linked.Token) is [_, ..] batch)
@@ -60,10 +62,10 @@ internal sealed class SqlQueryResult(
             }
 
             // A scan whose input is always ready would otherwise keep a thread that the broker needs too.
-            if (Environment.TickCount64 - sliceStartMs >= TimeSliceMs)
+            if (time.NowMs() - sliceStartMs >= TimeSliceMs)
             {
                 await Task.Yield();
-                sliceStartMs = Environment.TickCount64;
+                sliceStartMs = time.NowMs();
             }
         }
     }

@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Engine.Topologies;
@@ -18,7 +18,7 @@ internal sealed class SqlRecordDecoder
     private readonly (int Slot, Func<ConsumeResult, object?[], object?> Read)[] metadata;
 
     /// <param name="validates">Whether a malformed record fails even if none of its columns is wanted.</param>
-    public SqlRecordDecoder(SqlScanSource scan, IEnumerable<int> slots, bool validates, IConverterRegistry? registry)
+    public SqlRecordDecoder(SqlScanSource scan, IEnumerable<int> slots, bool validates, RecordCodec? registry)
     {
         this.scan = scan;
         var source = scan.Source;
@@ -44,15 +44,15 @@ internal sealed class SqlRecordDecoder
     {
         try
         {
-            if (!Read(values, record.Value, row) && !scan.IsTopic)
+            if (!Read(values, RecordFrame.Of(record, isKey: false), row) && !scan.IsTopic)
             {
                 return false;
             }
 
-            Read(keys, record.Key, row);
+            Read(keys, RecordFrame.Of(record, isKey: true), row);
             if (windowedKeys is not null)
             {
-                SetWindowedKey(record.Key is { } bytes ? windowedKeys.Deserialize(bytes.Span) : null, row);
+                SetWindowedKey(record.Key is { } bytes ? windowedKeys.Deserialize(bytes.Span, record.Headers) : null, row);
             }
 
             foreach (var (slot, read) in metadata)
@@ -69,11 +69,11 @@ internal sealed class SqlRecordDecoder
         }
     }
 
-    private static bool Read(SqlRowReader? reader, ReadOnlyMemory<byte>? bytes, object?[] row)
+    private static bool Read(SqlRowReader? reader, RecordFrame? frame, object?[] row)
     {
-        if (bytes is { } present)
+        if (frame is { } present)
         {
-            return reader?.Read(present.Span, row) ?? true;
+            return reader?.Read(present, row) ?? true;
         }
 
         reader?.Clear(row);

@@ -74,7 +74,7 @@ internal sealed class SqlScan
     {
         var pipeline = new SqlScanPipeline(list, this, carried);
         var rows = Source.Source.IsTable ? pipeline.RunAsync(ReadTableAsync()) : RunAsync(pipeline, () => new(list, this, carried));
-        return new(IsPush ? SqlQueryKind.Push : SqlQueryKind.Pull, pipeline.Columns, Progress, rows)
+        return new(IsPush ? SqlQueryKind.Push : SqlQueryKind.Pull, pipeline.Columns, Progress, Context.Time, rows)
         {
             Limit = query.Limit,
             MaxRows = IsPush ? null : maxRows,

@@ -47,7 +47,8 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
     [
         .. Source.Columns.Where(static column => column.Role == SqlColumnRole.Key).Select(static column => column.Name),
         .. SqlSource.WindowBounds.Where(_ => Source.Window is not null).Select(static bound => bound.Name),
-        .. Source.Columns.Where(static column => column.Role != SqlColumnRole.Key).Select(static column => column.Name),
+        .. Source.Columns.Where(column => column.Role != SqlColumnRole.Key && !(Value.IsEnveloped && SqlEnvelope.IsMember(column.Name)))
+            .Select(static column => column.Name),
     ];
 
     private IEnumerable<string> Names => Fields.Take(IsTopic ? Fields.Count : RawSlot).Select(static column => column.Name);

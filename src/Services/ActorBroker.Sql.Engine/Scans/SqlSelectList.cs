@@ -1,3 +1,5 @@
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
@@ -96,8 +98,11 @@ internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSel
             _ => Unused(static number => $"KSQL_COL_{number}"),
         };
 
-        string Unused(Func<int, string> name) =>
-            Enumerable.Range(0, int.MaxValue).Select(name).First(next => !items.ContainsKey(next) && scan.IndexOf(next) < 0);
+        // In an envelope, payload->city is the column CITY itself.
+        string Unused(Func<int, string> name) => Enumerable.Range(0, int.MaxValue).Select(name)
+            .First(next => !items.ContainsKey(next) && (scan.IndexOf(next) < 0 || IsInPayload(next)));
+
+        bool IsInPayload(string name) => scan.Value.IsEnveloped && scan.RoleOf(name) == SqlColumnRole.Value && !SqlEnvelope.IsMember(name);
 
         IEnumerable<SqlFieldAccess> FieldsOf(SqlExpression target) =>
             new SqlScanScope(scan, context).TypeOf(target) is { Kind: SqlTypeKind.Struct } type

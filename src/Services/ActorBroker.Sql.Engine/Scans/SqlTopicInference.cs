@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.Schemas;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 
@@ -29,8 +29,8 @@ internal sealed class SqlTopicInference(SqlQueryContext context)
 
         records = [.. records.OrderBy(static record => (record.Partition.Partition, record.Offset))];
         var topic = all[0].Partition.Topic;
-        var keys = records.Select(static record => record.Key).OfType<ReadOnlyMemory<byte>>().ToList();
-        var values = records.Select(static record => record.Value).OfType<ReadOnlyMemory<byte>>().ToList();
+        var keys = records.Select(static record => RecordFrame.Of(record, isKey: true)).OfType<RecordFrame>().ToList();
+        var values = records.Select(static record => RecordFrame.Of(record, isKey: false)).OfType<RecordFrame>().ToList();
         var value = await SqlSampler.DetectAsync(topic, isKey: false, values, context.Registry, cancellation);
         var key = keys.Count == 0
             ? new(topic, true, new(SqlFormatKind.Kafka), [])
@@ -41,7 +41,7 @@ internal sealed class SqlTopicInference(SqlQueryContext context)
         return new(new(name, false, topic, [.. ColumnsOf(key, taken), .. valueColumns], key.Format, value.Format), key, value)
         {
             Samples = values.Count,
-            SchemaId = values.Max(static bytes => ConfluentFraming.ReadId(bytes.Span)),
+            SchemaId = values.Max(static frame => frame.LikelyPointer is { Guid: null } pointer ? pointer.Id : default(int?)),
         };
     }
 

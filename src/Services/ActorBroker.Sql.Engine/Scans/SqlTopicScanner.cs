@@ -118,9 +118,9 @@ internal sealed class SqlTopicScanner(SqlQueryContext context)
             }
             else if (idle > remaining.Count)
             {
-                var startMs = Environment.TickCount64;
+                var startMs = context.Time.NowMs();
                 await cursor.WaitAsync(cancellation);
-                (idle, waitedMs) = (0, waitedMs + Environment.TickCount64 - startMs);
+                (idle, waitedMs) = (0, waitedMs + context.Time.NowMs() - startMs);
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Sql.Language.Diagnostics;
 
 namespace ActorBroker.Sql.Engine.Scans;
@@ -24,9 +25,9 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
     {
         await using var cursor = context.Topics.OpenCursor(ranges);
         var heads = new PriorityQueue<TailInput, (long, int)>();
-        List<TailInput> empty = [.. ranges.Select(static (range, index) => new TailInput(range, index))];
+        List<TailInput> empty = [.. ranges.Select((range, index) => new TailInput(range, index, context.Time))];
         List<ConsumeResult> batch = [];
-        for (var checkedMs = Environment.TickCount64; ; batch.Clear())
+        for (var checkedMs = context.Time.NowMs(); ; batch.Clear())
         {
             cancellation.ThrowIfCancellationRequested();
             empty.RemoveAll(input => input.Fill(cursor) && TryEnqueue(input));
@@ -51,10 +52,10 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
                 await cursor.WaitAsync(cancellation);
             }
 
-            if (Environment.TickCount64 - checkedMs > PartitionCheckMs)
+            if (context.Time.NowMs() - checkedMs > PartitionCheckMs)
             {
                 await CheckPartitionsAsync(cancellation);
-                checkedMs = Environment.TickCount64;
+                checkedMs = context.Time.NowMs();
             }
         }
 
@@ -81,7 +82,7 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
         }
     }
 
-    private sealed class TailInput(SqlOffsetRange range, int index)
+    private sealed class TailInput(SqlOffsetRange range, int index, TimeProvider time)
     {
         private readonly List<ConsumeResult> records = [];
         private int next;
@@ -92,7 +93,7 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
 
         public ConsumeResult? Head => next < records.Count ? records[next] : null;
 
-        public bool IsAwaited => lags && !(Environment.TickCount64 - emptySinceMs > MaxWaitMs);
+        public bool IsAwaited => lags && !(time.NowMs() - emptySinceMs > MaxWaitMs);
 
         public ConsumeResult Take() => records[next++];
 
@@ -101,7 +102,7 @@ internal sealed class SqlTopicTail(SqlQueryContext context, IReadOnlyList<SqlOff
             records.Clear();
             var (position, end) = cursor.Read(range.Partition, records);
             (next, lags) = (0, position < (end ?? range.End));
-            emptySinceMs = records.Count > 0 || !lags ? null : emptySinceMs ?? Environment.TickCount64;
+            emptySinceMs = records.Count > 0 || !lags ? null : emptySinceMs ?? time.NowMs();
             return records.Count > 0;
         }
     }

@@ -1,5 +1,5 @@
 using System.Buffers;
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Streams;
@@ -22,7 +22,7 @@ internal static class SqlKeySerdes
     public static Serde<SqlKey> ForState(SqlSource source) =>
         source.KeyFormat.UsesRegistry ? Internal(source.Window) : ForTopic(source, null);
 
-    public static Serde<SqlKey> ForTopic(SqlSource source, IConverterRegistry? registry)
+    public static Serde<SqlKey> ForTopic(SqlSource source, RecordCodec? registry)
     {
         var part = source.KeyPart;
         var count = part.Columns.Count;
@@ -31,14 +31,12 @@ internal static class SqlKeySerdes
             return StreamSerdes.Create<SqlKey>(static (_, _) => { }, static _ => null!);
         }
 
-        var (reader, writer) = (part.CreateReader(registry), part.CreateWriter(registry));
-        return WithWindow(StreamSerdes.Create<SqlKey>((key, output) => writer.Write(key.Values, output), Read), source.Window);
-
-        SqlKey Read(ReadOnlySpan<byte> bytes)
-        {
-            var values = new object?[count];
-            return reader.Read(bytes, values) ? SqlKey.Of(values)! : null!;
-        }
+        var writer = part.CreateWriter(registry);
+        return new SqlTopicSerde<SqlKey>(part.CreateReader(registry), isKey: true, read => WithWindow(
+            StreamSerdes.Create<SqlKey>(
+                (key, output) => writer.Write(key.Values, output),
+                bytes => new object?[count] is var values && read(bytes, values) ? SqlKey.Of(values)! : null!),
+            source.Window));
     }
 
     private static Serde<SqlKey> WithWindow(Serde<SqlKey> keys, SqlKeyWindow? window) => window switch

@@ -1,4 +1,4 @@
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Streams;
 
@@ -14,13 +14,15 @@ internal sealed class SqlSourceProcessor(SqlPlanInput input) : StreamProcessor<S
         [.. input.Reads.Where(slot => slot >= input.Source.Columns.Count || input.Source.Columns[slot].Role == SqlColumnRole.Header)];
 
     /// <summary>Reads a source as rows of <paramref name="width"/> fields. Only the columns that the query reads are decoded.</summary>
-    public static KStream<SqlKey, object?[]> Read(StreamBuilder builder, SqlPlanInput input, int width, IConverterRegistry? registry)
+    public static KStream<SqlKey, object?[]> Read(StreamBuilder builder, SqlPlanInput input, int width, RecordCodec? registry)
     {
         var source = input.Source;
         var slots = source.SlotsOf(SqlColumnRole.Value)
             .Select(slot => input.Reads.Contains(slot) || slot == source.TimestampSlot ? input.Offset + slot : -1);
         var reader = source.ValuePart.CreateReader(registry, [.. slots]);
-        var values = StreamSerdes.Create<object?[]>(static (_, _) => throw new NotSupportedException("A source is only read."), Decode);
+        var values = new SqlTopicSerde<object?[]>(reader, isKey: false, read => StreamSerdes.Create<object?[]>(
+            static (_, _) => throw new NotSupportedException("A source is only read."),
+            bytes => new object?[width] is var row && read(bytes, row) ? row : null!));
         var consumed = new Consumed<SqlKey, object?[]>(SqlKeySerdes.ForTopic(source, registry), values)
         {
             TimestampExtractor = TimestampExtractorOf(input),
@@ -28,12 +30,6 @@ internal sealed class SqlSourceProcessor(SqlPlanInput input) : StreamProcessor<S
         return builder.Stream(source.Topic, consumed)
             .ProcessValues(() => new SqlSourceProcessor(input))
             .WithSerdes(SqlKeySerdes.ForState(source));
-
-        object?[] Decode(ReadOnlySpan<byte> bytes)
-        {
-            var row = new object?[width];
-            return reader.Read(bytes, row) ? row : null!;
-        }
     }
 
     public override void Process(in StreamRecord<SqlKey, object?[]> record)
@@ -56,7 +52,8 @@ internal sealed class SqlSourceProcessor(SqlPlanInput input) : StreamProcessor<S
             }
         }
 
-        Forward(record);
+        // Sinks keep the headers, but have their own schemas.
+        Forward(record with { Headers = RecordFrame.WithoutHeaders(record.Headers, key: true, value: true) });
     }
 
     private static Func<StreamRecord<SqlKey, object?[]>, long>? TimestampExtractorOf(SqlPlanInput input)

@@ -1,4 +1,4 @@
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Streams;
@@ -7,7 +7,7 @@ namespace ActorBroker.Sql.Engine.Topologies;
 
 internal sealed record SqlTopologyOptions(SqlLimits Limits)
 {
-    public IConverterRegistry? Registry { get; init; }
+    public RecordCodec? Registry { get; init; }
 
     /// <summary>Gets the receiver of failed expressions, for the processing log.</summary>
     public Action<Exception>? OnError { get; init; }

@@ -23,6 +23,9 @@ internal sealed record SqlLimits
 {
     public static SqlLimits Default { get; } = new();
 
+    /// <summary>Gets the clock for time limits and the current time. A node's service sets its own.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Gets the size of one statement in UTF-8, after variables are substituted.</summary>
     public SqlLimit StatementSize { get; init; } = new("sql.max-statement-size", 256 << 10, "bytes");
 

@@ -32,7 +32,7 @@ internal sealed class SqlBoundCall
             values[i] is { } value ? Convert(value, parameter.Pattern) : BindLambda((SqlLambda)call.Arguments[i], parameter.Pattern))];
         SqlType[] types = [.. arguments.Select(argument => argument.Type)];
         object?[] constants = [.. arguments.Select(argument => argument.Value)];
-        site = new(function.Name, types, constants, binder.Options.Limits, binder.Options.Clock, call.Span)
+        site = new(function.Name, types, constants, binder.Options.Limits, call.Span)
         {
             ReturnType = SqlTypePattern.Parse(match.Overload.ReturnTypeName).Resolve(types.FirstOrDefault(SqlType.Null), match.Variables),
         };

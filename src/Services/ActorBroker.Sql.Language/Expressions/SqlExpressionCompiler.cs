@@ -18,8 +18,6 @@ internal sealed class SqlExpressionCompiler(Func<SqlExpression, SqlSlot?> resolv
     /// <summary>Gets the names to suggest for an unknown column.</summary>
     public IEnumerable<string> ColumnNames { get; init; } = [];
 
-    public TimeProvider Clock { get; init; } = TimeProvider.System;
-
     /// <summary>Gets whether a STRUCT field is also found by a name in another case.</summary>
     public bool IgnoreFieldCase { get; init; }
 

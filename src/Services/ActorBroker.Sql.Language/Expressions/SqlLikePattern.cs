@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
@@ -48,7 +47,7 @@ internal sealed class SqlLikePattern
         {
             if (steps % StepsPerTimeCheck == 0)
             {
-                var elapsed = Stopwatch.GetElapsedTime(started ??= Stopwatch.GetTimestamp());
+                var elapsed = limits.Time.GetElapsedTime(started ??= limits.Time.GetTimestamp());
                 limits.RegexTime.Check((long)elapsed.TotalMilliseconds, "The LIKE pattern", span);
             }
 

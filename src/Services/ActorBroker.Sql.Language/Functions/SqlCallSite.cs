@@ -6,7 +6,7 @@ namespace ActorBroker.Sql.Language.Functions;
 /// <summary>What is known about a function call at compile time.</summary>
 /// <param name="Types">The types of the arguments after widening.</param>
 /// <param name="Constants">The value of each argument, or null if the argument is not constant.</param>
-internal sealed record SqlCallSite(string Name, SqlType[] Types, object?[] Constants, SqlLimits Limits, TimeProvider Clock, SqlSpan Span)
+internal sealed record SqlCallSite(string Name, SqlType[] Types, object?[] Constants, SqlLimits Limits, SqlSpan Span)
 {
     /// <summary>Gets or sets the result's type. A function sets it if its signature does not determine the type.</summary>
     public required SqlType ReturnType { get; set; }

@@ -123,7 +123,7 @@ internal static class SqlCollectionAggregates
                 return state;
             }
 
-            var now = call.Clock.GetUtcNow().UtcTicks;
+            var now = call.Limits.Time.GetUtcNow().UtcTicks;
             var sequence = Interlocked.Increment(ref lastSequence);
             if (sequence < now)
             {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Data;
@@ -28,7 +27,7 @@ internal static class SqlRegexFunctions
             .Bind("STRING text, STRING pattern", "ARRAY<STRING>", call =>
             {
                 var pattern = Pattern(call, 1);
-                return a => Collect(call, Split(pattern.From(a), (string)a[0]!));
+                return a => Collect(call, Split(pattern.From(a), (string)a[0]!, call.Limits.Time));
             });
     }
 
@@ -59,7 +58,7 @@ internal static class SqlRegexFunctions
     {
         var pattern = Pattern(call, 0);
         return a => GroupNumber(pattern.From(a), a) is { } group
-            ? Collect(call, Matches(pattern.From(a), (string)a[1]!).Select(match => GroupText(match, group)))
+            ? Collect(call, Matches(pattern.From(a), (string)a[1]!, call.Limits.Time).Select(match => GroupText(match, group)))
             : null;
     }
 
@@ -70,12 +69,12 @@ internal static class SqlRegexFunctions
     private static string? GroupText(Match match, int number) => match.Groups[number] is { Success: true } group ? group.Value : null;
 
     // The timeout of a Regex restarts with each match, but the limit applies to the whole value.
-    private static IEnumerable<Match> Matches(Regex regex, string text)
+    private static IEnumerable<Match> Matches(Regex regex, string text, TimeProvider time)
     {
-        var started = Stopwatch.GetTimestamp();
+        var started = time.GetTimestamp();
         for (var match = regex.Match(text); match.Success; match = match.NextMatch())
         {
-            yield return Stopwatch.GetElapsedTime(started) <= regex.MatchTimeout ? match : throw new RegexMatchTimeoutException();
+            yield return time.GetElapsedTime(started) <= regex.MatchTimeout ? match : throw new RegexMatchTimeoutException();
         }
     }
 
@@ -84,7 +83,7 @@ internal static class SqlRegexFunctions
         var result = new StringBuilder();
         var copied = 0;
         long references = replacement.AsSpan().Count('$');
-        foreach (var match in Matches(regex, text))
+        foreach (var match in Matches(regex, text, call.Limits.Time))
         {
             call.CheckSize(result.Length + (references == 0 ? 0 : references * match.Groups.Values.Max(group => group.Length)));
             result.Append(text, copied, match.Index - copied).Append(JavaRegex.Expand(replacement, match));
@@ -94,10 +93,10 @@ internal static class SqlRegexFunctions
         return result.Append(text.AsSpan(copied)).ToString();
     }
 
-    private static IEnumerable<string> Split(Regex regex, string text)
+    private static IEnumerable<string> Split(Regex regex, string text, TimeProvider time)
     {
         var start = 0;
-        foreach (var match in Matches(regex, text))
+        foreach (var match in Matches(regex, text, time))
         {
             if (match.Length > 0 || (match.Index > start && match.Index < text.Length))
             {

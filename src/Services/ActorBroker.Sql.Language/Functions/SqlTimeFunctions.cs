@@ -10,10 +10,10 @@ internal static class SqlTimeFunctions
     public static void Register(SqlFunctionRegistry registry)
     {
         registry.Scalar("UNIX_TIMESTAMP", Category, "Returns the milliseconds since 1970, now or at a timestamp.").Volatile()
-            .Bind("", "BIGINT", call => _ => call.Clock.GetUtcNow().ToUnixTimeMilliseconds())
+            .Bind("", "BIGINT", call => _ => call.Limits.Time.GetUtcNow().ToUnixTimeMilliseconds())
             .Add("TIMESTAMP value", "BIGINT", a => SqlTimes.ToMillis((DateTime)a[0]!));
         registry.Scalar("UNIX_DATE", Category, "Returns the days since 1970, today in UTC or at a date.").Volatile()
-            .Bind("", "INT", call => _ => SqlTimes.ToDays(DateOnly.FromDateTime(call.Clock.GetUtcNow().UtcDateTime)))
+            .Bind("", "INT", call => _ => SqlTimes.ToDays(DateOnly.FromDateTime(call.Limits.Time.GetUtcNow().UtcDateTime)))
             .Add("DATE value", "INT", a => SqlTimes.ToDays((DateOnly)a[0]!));
         registry.Scalar("FROM_UNIXTIME", Category, "Converts milliseconds since 1970 to a timestamp.")
             .Add("BIGINT milliseconds", "TIMESTAMP", a => SqlTimes.TimestampFromMillis((long)a[0]!));

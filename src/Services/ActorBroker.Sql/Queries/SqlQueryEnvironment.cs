@@ -1,5 +1,4 @@
-using ActorBroker.Connect.Hosting;
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
@@ -14,7 +13,7 @@ internal sealed class SqlQueryEnvironment : IDisposable
 {
     public SqlQueryEnvironment(ServiceContext context)
     {
-        (Context, Limits) = (context, LimitsOf(context.Options.Sql, SqlLimits.Default));
+        (Context, Limits) = (context, LimitsOf(context.Options.Sql, SqlLimits.Default with { Time = context.Time }));
         Logger = context.Loggers.CreateLogger(SqlServiceTrace.Category);
         Log = new(context, Logger);
         Groups = new(context, Logger);
@@ -42,8 +41,7 @@ internal sealed class SqlQueryEnvironment : IDisposable
 
     public string ApplicationIdOf(string queryId) => Inventory.QueryPrefixOf(Options) + queryId;
 
-    public IConverterRegistry? RegistryOf(Caller caller) =>
-        Context.Options.Registry.Enabled ? new NodeConverterRegistry(Context, caller) : null;
+    public RecordCodec? RegistryOf(Caller caller) => NodeSchemaStore.CreateCodec(Context, caller, NodeSchemaStore.TaskRetries);
 
     public void Dispose()
     {

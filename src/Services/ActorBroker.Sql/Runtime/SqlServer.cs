@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Connect.Data;
-using ActorBroker.Connect.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
@@ -82,7 +82,7 @@ internal sealed class SqlServer : IDisposable
         new SqlQueryCleaner(environment).RunAsync(stopping), environment.ProcessingLog.RunAsync(stopping),
     ];
 
-    public IConverterRegistry? RegistryOf(Caller caller) => environment.RegistryOf(caller);
+    public RecordCodec? RegistryOf(Caller caller) => environment.RegistryOf(caller);
 
     public QueryProperties EffectiveProperties(QueryProperties overrides) =>
         SqlProperties.Merge(defaults.SetItems(Log.State.SystemProperties), overrides);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using ActorBroker.Client.Serdes;
 using ActorBroker.WebConsole.Messages.Reading;
 using ActorBroker.WebConsole.Messages.Showing;
 using ExternalRegistry = ActorBroker.WebConsole.Messages.Showing.SchemaRegistry;
@@ -75,15 +76,15 @@ public sealed class SchemaRegistryTests : IDisposable
         listener.Close();
     }
 
-    private ValueTask<DisplaySchema?> FindAsync(int id) =>
-        ((ISchemaLookup)registry).FindAsync(new(id, null), "", cachedOnly: false, CancellationToken.None);
+    private ValueTask<DisplaySchema?> FindAsync(byte id) => new SchemaCache(registry.Codec, new("t", IsKey: false), isRequired: true)
+        .FindAsync(new RecordFrame(new byte[] { 0, 0, 0, 0, id }), CancellationToken.None);
 
     private async Task ServeAsync()
     {
         while (listener.IsListening)
         {
             var context = await listener.GetContextAsync();
-            var isKnown = answers.TryGetValue(context.Request.RawUrl!, out var answer);
+            var isKnown = answers.TryGetValue(context.Request.RawUrl!.Split('?')[0], out var answer);
             context.Response.StatusCode = isKnown ? 200 : 404;
             await context.Response.OutputStream.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(answer));
             context.Response.Close();

@@ -65,6 +65,15 @@ public sealed class SchemaRecordTests(SchemaRecordTests.MaskingNode node) : ICla
     }
 
     [Fact]
+    public async Task A_mask_applies_inside_a_union_that_is_displayed_with_its_wrapper()
+    {
+        var schema = await RegisterAsync("masked-union-value", "AVRO", $"[{Texts["AVRO"].Replace("Order", "Quote")},{Texts["AVRO"]}]");
+        await ProduceAsync(node.Kafka, "masked-union", [2, 10, .. "Porto"u8, 2, 8, .. "4111"u8], HeaderOf(schema, []));
+
+        Assert.Equal(Porto.Replace("4111", "***"), TextOf(Assert.Single(await ValuesAsync("masked-union", "value.city == \"Porto\""))));
+    }
+
+    [Fact]
     public async Task A_key_a_version_and_a_message_type_can_be_chosen()
     {
         var (topic, id, _) = await FillAsync("chosen", "PROTOBUF");
@@ -220,7 +229,7 @@ public sealed class SchemaRecordTests(SchemaRecordTests.MaskingNode node) : ICla
             options.User("admin", "a").User("bob", "b").Config("registry.listener", Registry.Authority)
                 .Config("console.masking", """["masked*:value.card_number", "camel:value.cardNumber"]""")
                 .Acl(new AclBinding(new AclResource(AclResourceType.Topic, "bobs"), "User:bob", AclOperation.All, "*"))
-                .Topic("bobs", 1).Topic("camel", 1).Topic("chosen", 1).Topic("secret", 1);
+                .Topic("bobs", 1).Topic("camel", 1).Topic("chosen", 1).Topic("secret", 1).Topic("masked-union", 1);
             foreach (var format in Texts.Keys)
             {
                 options.Topic($"plain-{format}", 1).Topic($"masked-{format}", 1);

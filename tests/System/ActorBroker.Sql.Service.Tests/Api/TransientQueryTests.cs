@@ -14,7 +14,7 @@ public sealed class TransientQueryTests
         foreach (var kind in Enum.GetValues<SqlTransientKind>())
         {
             await using var query = Admit(kind);
-            query.Attach(new(SqlQueryKind.Pull, [], new(null), ChunksAsync()));
+            query.Attach(new(SqlQueryKind.Pull, [], new(null), TimeProvider.System, ChunksAsync()));
 
             var batches = await Task.Run(async () => await query.ReadAsync(query.Closed).ToListAsync());
 

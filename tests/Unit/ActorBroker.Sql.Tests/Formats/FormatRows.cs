@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorBroker.Connect.Serdes;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Types;
 
@@ -31,10 +31,10 @@ internal static class FormatRows
     public static object?[] Row(SqlRecordPart part, string json) =>
         [.. JsonElement.Parse(json).EnumerateArray().Zip(part.Columns, (value, column) => SqlJson.Read(value, column.Type))];
 
-    public static byte[] Write(SqlRecordPart part, string json, IConverterRegistry? registry = null) =>
+    public static byte[] Write(SqlRecordPart part, string json, RecordCodec? registry = null) =>
         part.CreateWriter(registry).ToBytes(Row(part, json))!;
 
-    public static string? Read(SqlRecordPart part, ReadOnlySpan<byte> bytes, IConverterRegistry? registry = null, int[]? slots = null)
+    public static string? Read(SqlRecordPart part, ReadOnlySpan<byte> bytes, RecordCodec? registry = null, int[]? slots = null)
     {
         var row = Enumerable.Repeat<object?>("stale", slots?.Count(slot => slot >= 0) ?? part.Columns.Count).ToArray();
         return part.CreateReader(registry, slots).Read(bytes, row) ? SqlJson.ToText(row, SqlType.Null) : null;

@@ -1,39 +1,43 @@
-using ActorBroker.Connect;
-using ActorBroker.Connect.Serdes;
+using System.Net;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.Sql.Tests;
 
 /// <summary>A registry in memory with backward compatibility.</summary>
-internal sealed class FormatTestRegistry : IConverterRegistry
+internal sealed class FormatTestRegistry : ISchemaStore
 {
-    public List<(string Subject, ConverterSchema Schema)> Schemas { get; } = [];
+    public List<RegistrySchema> Schemas { get; } = [];
 
-    public Exception? Failure { get; set; }
+    public SchemaRegistryException? Failure { get; set; }
 
-    public ConverterSchema Add(string subject, ParsedSchema schema)
+    public static implicit operator RecordCodec(FormatTestRegistry registry) => new(registry, caches: false);
+
+    public RegistrySchema Add(string subject, ParsedSchema schema)
     {
         if (Latest(subject) is { } latest && schema.CheckCanRead(latest.Parsed, lenient: false) is [var violation, ..])
         {
-            throw new ConnectDataException($"The schema is incompatible. {violation.Description}");
+            throw new SchemaRegistryException($"The schema is incompatible. {violation.Description}")
+                { StatusCode = HttpStatusCode.Conflict };
         }
 
-        Schemas.Add((subject, new(Schemas.Count + 1, null, schema, false)));
-        return Schemas[^1].Schema;
+        Schemas.Add(new(Schemas.Count + 1, subject, 0, schema.Format, () => schema));
+        return Schemas[^1];
     }
 
-    public Task<ConverterSchema> SubmitAsync(
-        string subject, ParsedSchema schema, bool register, bool normalize, CancellationToken cancellation) =>
-        Respond(Latest(subject)?.Parsed.Canonicalize(false) == schema.Canonicalize(false) ? Latest(subject) : Add(subject, schema));
+    public Task<RegistrySchema> SubmitAsync(
+        string subject, SchemaDefinition schema, bool register, bool normalize, CancellationToken cancellation) =>
+        Respond(Latest(subject) is { } latest && latest.Parsed.Canonicalize(false) == schema.Text
+            ? latest
+            : Add(subject, ParsedSchema.Parse(schema.Format, new(schema.Text))));
 
-    public Task<ConverterSchema> GetLatestAsync(string subject, CancellationToken cancellation) => Respond(Latest(subject));
+    public async Task<RegistrySchema> GetVersionAsync(string subject, int version, CancellationToken cancellation) =>
+        await Respond(Latest(subject)) ?? throw new SchemaRegistryException("Not found.") { StatusCode = HttpStatusCode.NotFound };
 
-    public Task<ConverterSchema> GetByIdAsync(int id, string subject, CancellationToken cancellation) =>
-        Respond(Schemas.ElementAtOrDefault(id - 1).Schema);
+    public Task<RegistrySchema?> FindAsync(SchemaPointer pointer, string subject, bool loadedOnly, CancellationToken cancellation) =>
+        Respond(Schemas.ElementAtOrDefault(pointer.Id - 1));
 
-    private ConverterSchema? Latest(string subject) => Schemas.FindLast(one => one.Subject == subject).Schema;
+    private RegistrySchema? Latest(string subject) => Schemas.FindLast(one => one.Subject == subject);
 
-    private Task<ConverterSchema> Respond(ConverterSchema? schema) => Failure is not null
-        ? throw Failure
-        : Task.FromResult(schema ?? throw new ConnectDataException("Not found."));
+    private Task<T> Respond<T>(T schema) => Failure is not null ? throw Failure : Task.FromResult(schema);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
@@ -119,7 +120,7 @@ public sealed class PlainFormatTests
     public async Task Columns_are_sampled(string expected, params string[] records)
     {
         var part = await SqlSampler.DetectAsync(
-            "t", false, [.. records.Select(text => Encoding.UTF8.GetBytes(text))], new FormatTestRegistry(), default);
+            "t", false, [.. records.Select(text => new RecordFrame(Encoding.UTF8.GetBytes(text)))], new FormatTestRegistry(), default);
         Assert.Equal(expected, string.Join(", ", part.Columns.Select(column => $"{column.Name} {column.Type}")));
     }
 

@@ -52,7 +52,7 @@ public sealed class SchemaFormatTests
         Assert.Null(await SqlSchemas.InferAsync("t", false, part.Format, registry, default, default));
         await SqlSchemas.RegisterAsync(part, registry, default, default);
         Assert.Equal(part.Columns, (await InferAsync(part.Format)).Columns);
-        var detected = await SqlSampler.DetectAsync("t", false, [Write(part, Values, registry)], registry, default);
+        var detected = await SqlSampler.DetectAsync("t", false, [new(Write(part, Values, registry))], registry, default);
         Assert.Equal(part.Format, detected.Format);
         Assert.Equal(part.Columns, detected.Columns);
         Assert.Single(registry.Schemas);
@@ -126,9 +126,9 @@ public sealed class SchemaFormatTests
     {
         var part = Part("AVRO", SqlType.Int);
         var (bytes, reader, row) = (Write(part, "[1]", registry), part.CreateReader(registry), new object?[1]);
-        registry.Failure = new RetriableConnectException("The registry is down.");
+        registry.Failure = new("The registry is down.");
         Assert.Throws<RetriableConnectException>(() => reader.Read(bytes, row));
-        registry.Failure = new ConnectDataException("Access is denied.", new UnauthorizedAccessException());
+        registry.Failure = new("Access is denied.") { StatusCode = System.Net.HttpStatusCode.Forbidden };
         Assert.Throws<SqlException>(() => reader.Read(bytes, row));
         registry.Failure = null;
         reader.Read(bytes, row);

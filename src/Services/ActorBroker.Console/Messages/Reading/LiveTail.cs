@@ -10,7 +10,7 @@ internal readonly record struct TailEvent(Message? Record, DroppedRecords? Dropp
 internal sealed record DroppedRecords(long Records, long Bytes);
 
 /// <summary>Follows a topic as records come. What comes faster than people can read, or than the listener takes it, is counted instead.</summary>
-internal sealed class LiveTail(ClientOptions access, MessageReader reader, MessagePresenter presenter)
+internal sealed class LiveTail(ClientOptions access, MessageReader reader, MessagePresenter presenter, TimeProvider time)
 {
     /// <summary>How much text a listener gets in a second, in bytes of memory.</summary>
     public const long MaxBytesPerSecond = 1024 * 1024;
@@ -31,10 +31,10 @@ internal sealed class LiveTail(ClientOptions access, MessageReader reader, Messa
         consumer.Assign(ranges.Select(one => KeyValuePair.Create(one.Key, query.From.IsBackward ? one.Value.End : one.Value.Begin)));
         yield return default; // It is followed from now on.
         var looks = 0;
-        var (room, dropped, next) = (MaxBytesPerSecond, new DroppedRecords(0, 0), Environment.TickCount64 + LookMs);
+        var (room, dropped, next) = (MaxBytesPerSecond, new DroppedRecords(0, 0), time.NowMs() + LookMs);
         while (true)
         {
-            var now = Environment.TickCount64;
+            var now = time.NowMs();
             if (now >= next)
             {
                 if (++looks % LooksForTopic == 0)

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Model.Options;
 using ActorBroker.Records;
 using ActorBroker.WebConsole.Messages.Masking;
@@ -17,7 +18,7 @@ public sealed class MessagePresenter(
 
     private SchemaCache? keys, values, headers;
 
-    internal ISchemaLookup? Lookup { get; init; } = registry;
+    internal RecordCodec? Codec { get; init; } = registry?.Codec;
 
     /// <summary>Gets whether an unavailable registry fails the request, instead of leaving records undecoded.</summary>
     internal bool RequiresSchemas { get; init; }
@@ -32,7 +33,7 @@ public sealed class MessagePresenter(
     public async ValueTask<Message> PresentAsync(ConsumeResult record, CancellationToken cancellation)
     {
         // Unlike the internal methods, this one may be called concurrently, so it cannot share the caches.
-        var single = new MessagePresenter(new RecordMask([], ""), null, keyFormat, valueFormat) { Lookup = Lookup };
+        var single = new MessagePresenter(new RecordMask([], ""), null, keyFormat, valueFormat) { Codec = Codec };
         var visible = await single.OpenAsync(record, cancellation).ConfigureAwait(false);
         return await single.ShowAsync(visible, cancellation).ConfigureAwait(false) with { Masked = !mask.IsEmpty };
     }
@@ -40,12 +41,10 @@ public sealed class MessagePresenter(
     /// <summary>Finds a stored record's schemas, and masks it.</summary>
     internal async ValueTask<VisibleRecord> OpenAsync(ConsumeResult stored, CancellationToken cancellation)
     {
-        keys ??= new SchemaCache(Lookup, $"{stored.Partition.Topic}-key", RequiresSchemas);
-        values ??= new SchemaCache(Lookup, $"{stored.Partition.Topic}-value", RequiresSchemas);
-        var keyHeader = RecordPointers.LastHeader(stored.Headers, RecordPointers.KeyHeader);
-        var valueHeader = RecordPointers.LastHeader(stored.Headers, RecordPointers.ValueHeader);
-        var keySchema = await keys.FindAsync(stored.Key, keyHeader, cancellation).ConfigureAwait(false);
-        var valueSchema = await values.FindAsync(stored.Value, valueHeader, cancellation).ConfigureAwait(false);
+        keys ??= new SchemaCache(Codec, new(stored.Partition.Topic, IsKey: true), RequiresSchemas);
+        values ??= new SchemaCache(Codec, new(stored.Partition.Topic, IsKey: false), RequiresSchemas);
+        var keySchema = await keys.FindAsync(RecordFrame.Of(stored, isKey: true), cancellation).ConfigureAwait(false);
+        var valueSchema = await values.FindAsync(RecordFrame.Of(stored, isKey: false), cancellation).ConfigureAwait(false);
         var key = VisiblePayload.Create(stored.Key, keySchema, mask, MaskedPart.Key);
         var value = VisiblePayload.Create(stored.Value, valueSchema, mask, MaskedPart.Value);
         var masked = mask.IsEmpty ? stored : stored with { Key = key.Bytes, Value = value.Bytes, Headers = mask.HideHeaders(stored) };
@@ -55,11 +54,12 @@ public sealed class MessagePresenter(
     internal async ValueTask<Message> ShowAsync(VisibleRecord visible, CancellationToken cancellation)
     {
         var record = visible.Masked;
-        headers ??= new SchemaCache(Lookup, $"{record.Partition.Topic}-value", isRequired: false);
+        headers ??= new SchemaCache(Codec, new(record.Partition.Topic, IsKey: false), isRequired: false);
         var shown = new List<MessageHeader>(Math.Min(record.Headers.Count, MaxHeaders));
         foreach (var header in record.Headers.Take(MaxHeaders))
         {
-            var schema = await headers.FindAsync(header.Value, null, cancellation).ConfigureAwait(false);
+            var schema = await headers.FindAsync(header.Value is { } data ? new RecordFrame(data) : null, cancellation)
+                .ConfigureAwait(false);
             shown.Add(new MessageHeader(header.Key, new VisiblePayload(header.Value, schema).Show(ValueFormats.Auto)));
         }
 

@@ -6,7 +6,7 @@ namespace ActorBroker.WebConsole.Messages.Reading;
 
 /// <summary>Answers requests for records, within a budget of bytes and time. Of the records themselves it holds one at a time.</summary>
 /// <param name="access">How the cluster is reached, in the name of whoever asks.</param>
-internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, MessagePresenter presenter)
+internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, MessagePresenter presenter, TimeProvider time)
 {
     /// <summary>What one request reads at most, in bytes of keys and values.</summary>
     public const long MaxReadBytes = 128 * 1024 * 1024;
@@ -23,7 +23,7 @@ internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, Mess
     /// <exception cref="KafkaException">There is no such topic or partition, or the cluster refuses it.</exception>
     public async Task<MessagePage> ReadAsync(MessageQuery query, CancellationToken cancellation)
     {
-        var budget = new ReadBudget(MaxReadBytes, MaxReadMs) { ExtraMs = () => Math.Min(presenter.WaitedMs, MaxSchemaWaitMs) };
+        var budget = new ReadBudget(MaxReadBytes, MaxReadMs, time) { ExtraMs = () => Math.Min(presenter.WaitedMs, MaxSchemaWaitMs) };
         var ranges = await RangesAsync(query, cancellation).ConfigureAwait(false);
         return query.From.IsBackward ? await new BackwardReading(access, presenter, query, budget).ReadAsync(ranges, cancellation).ConfigureAwait(false)
             : await ReadOnwardAsync(query, ranges, budget, cancellation).ConfigureAwait(false);
@@ -74,7 +74,9 @@ internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, Mess
         }
 
         await using var reader = new RangeReader(access);
-        await foreach (var record in reader.ReadAsync(new Dictionary<TopicPartition, OffsetRange> { [place] = new(offset, offset + 1) }, new ReadBudget(long.MaxValue, MaxReadMs), cancellation).ConfigureAwait(false))
+        var budget = new ReadBudget(long.MaxValue, MaxReadMs, time);
+        Dictionary<TopicPartition, OffsetRange> ranges = new() { [place] = new(offset, offset + 1) };
+        await foreach (var record in reader.ReadAsync(ranges, budget, cancellation).ConfigureAwait(false))
         {
             return (await presenter.OpenAsync(record, cancellation).ConfigureAwait(false)).Masked;
         }

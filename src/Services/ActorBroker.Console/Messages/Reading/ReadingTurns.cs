@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Model;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Messages.Reading;
@@ -12,8 +13,20 @@ internal sealed class ReadingTurns(int atOnce, TimeSpan patience)
 
     /// <summary>Waits for a turn, which ends when the result is disposed.</summary>
     /// <exception cref="ProblemException">Too many others read.</exception>
-    public async Task<IDisposable> EnterAsync(CancellationToken cancellation) =>
-        await free.WaitAsync(patience, cancellation).ConfigureAwait(false) ? new Turn(free) : throw new ProblemException(429, "TOO_MANY_READERS", $"The limit of {atOnce} concurrent requests of this type has been reached. Try again later.");
+    public async Task<IDisposable> EnterAsync(TimeProvider time, CancellationToken cancellation)
+    {
+        using var timeout = time.Timeout(patience, cancellation);
+        try
+        {
+            await (free.Wait(0, cancellation) ? Task.CompletedTask : free.WaitAsync(timeout.Token)).ConfigureAwait(false);
+            return new Turn(free);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new ProblemException(
+                429, "TOO_MANY_READERS", $"The limit of {atOnce} concurrent requests of this type has been reached. Try again later.");
+        }
+    }
 
     private sealed class Turn(SemaphoreSlim free) : IDisposable
     {

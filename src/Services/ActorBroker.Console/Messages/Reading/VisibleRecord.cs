@@ -1,6 +1,6 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.WebConsole.Messages.Filters;
-using ActorBroker.WebConsole.Messages.Showing;
 
 namespace ActorBroker.WebConsole.Messages.Reading;
 
@@ -18,12 +18,7 @@ internal readonly record struct VisibleRecord(ConsumeResult Masked, VisiblePaylo
         {
             Key = key.Bytes,
             Value = value.Bytes,
-            Headers = [.. Masked.Headers.Where(header => header.Key switch
-            {
-                RecordPointers.KeyHeader => !key.IsDecoded,
-                RecordPointers.ValueHeader => !value.IsDecoded,
-                _ => true,
-            })],
+            Headers = RecordFrame.WithoutHeaders([.. Masked.Headers], key.IsDecoded, value.IsDecoded),
         };
     }
 }

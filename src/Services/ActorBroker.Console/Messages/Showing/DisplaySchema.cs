@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Showing;
@@ -11,46 +12,39 @@ internal sealed record DisplaySchema(string Format, string Name, AvroSchema? Avr
     /// <summary>Gets the Protobuf schema. Without it, fields are shown by number.</summary>
     public ProtobufSchema? Protobuf { get; init; }
 
-    /// <summary>Gets the bytes after the id or GUID in the schema header, or null if the payload starts with an id.</summary>
-    public ReadOnlyMemory<byte>? HeaderIndexes { get; init; }
+    /// <inheritdoc cref="RecordFrame.Header"/>
+    public ReadOnlyMemory<byte>? Header { get; init; }
 
     /// <returns>Null for an invalid Avro schema.</returns>
-    public static DisplaySchema? Create(SchemaFormat format, string name, Func<ParsedSchema> parse)
+    public static DisplaySchema? Create(RegistrySchema schema, string name)
     {
         try
         {
-            return format switch
+            return schema.Format switch
             {
-                SchemaFormat.Avro => new(ValueFormats.Avro, name, (AvroSchema)parse()),
-                SchemaFormat.Protobuf => new(ValueFormats.Protobuf, name, null) { Protobuf = (ProtobufSchema)parse() },
+                SchemaFormat.Avro => new(ValueFormats.Avro, name, (AvroSchema)schema.Parsed),
+                SchemaFormat.Protobuf => new(ValueFormats.Protobuf, name, null) { Protobuf = (ProtobufSchema)schema.Parsed },
                 _ => new(ValueFormats.Json, name, null),
             };
         }
         catch (FormatException)
         {
-            return format == SchemaFormat.Protobuf ? new(ValueFormats.Protobuf, name, null) : null;
+            return schema.Format == SchemaFormat.Protobuf ? new(ValueFormats.Protobuf, name, null) : null;
         }
     }
 
     /// <summary>Decodes a stored key or value, or returns null if it does not match the schema.</summary>
-    public JsonPreview? Preview(ReadOnlyMemory<byte> stored, int maxBytes)
+    /// <param name="roundTrips">Whether the text is for display. Masks and filters need paths that never have a union's wrapper.</param>
+    public JsonPreview? Preview(ReadOnlyMemory<byte> stored, int maxBytes, bool roundTrips = false)
     {
-        var payload = HeaderIndexes is null ? stored[ConfluentFraming.IdPrefixBytes..] : stored;
-        if (Format == ValueFormats.Json)
-        {
-            return payload.IsEmpty || !PayloadBytes.IsText(payload.Span) ? null
-                : new JsonPreview(Encoding.UTF8.GetString(payload.Span[..Math.Min(payload.Length, maxBytes)]), payload.Length > maxBytes);
-        }
-
         try
         {
-            if (Avro is not null)
-            {
-                return Avro.Preview(Avro.ToPayload(payload), maxBytes);
-            }
-
-            var (indexes, rest) = ConfluentFraming.ReadMessageIndexes(HeaderIndexes ?? payload);
-            return ProtobufSchema.Preview(Protobuf?.Find(indexes), HeaderIndexes is null ? rest : payload, maxBytes);
+            var (payload, indexes) =
+                new RecordFrame(stored, Header).Open(Format == ValueFormats.Protobuf ? SchemaFormat.Protobuf : SchemaFormat.Avro);
+            return Avro is not null ? Avro.Preview(Avro.ToPayload(payload), maxBytes, roundTrips)
+                : indexes is not null ? ProtobufSchema.Preview(Protobuf?.Find(indexes), payload, maxBytes)
+                : payload.IsEmpty || !PayloadBytes.IsText(payload.Span) ? null
+                : new JsonPreview(Encoding.UTF8.GetString(payload.Span[..Math.Min(payload.Length, maxBytes)]), payload.Length > maxBytes);
         }
         catch (FormatException)
         {

@@ -1,11 +1,12 @@
-using ActorBroker.Http;
+using ActorBroker.Client.Serdes;
+using ActorBroker.Model;
 using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Showing;
 
 /// <summary>The schemas of the keys, values or headers in one request. This class is not thread-safe.</summary>
 /// <param name="isRequired">Whether an unavailable registry fails the request, instead of leaving records undecoded.</param>
-internal sealed class SchemaCache(ISchemaLookup? lookup, string subject, bool isRequired)
+internal sealed class SchemaCache(RecordCodec? codec, TopicField field, bool isRequired)
 {
     /// <summary>Binary data such as a 64-bit key can resemble a different id in every record.</summary>
     private const int MaxMisses = 32;
@@ -25,15 +26,14 @@ internal sealed class SchemaCache(ISchemaLookup? lookup, string subject, bool is
     /// <summary>Gets the total time spent waiting for the registry.</summary>
     public long WaitedMs { get; private set; }
 
-    public async ValueTask<DisplaySchema?> FindAsync(
-        ReadOnlyMemory<byte>? payload, ReadOnlyMemory<byte>? header, CancellationToken cancellation)
+    public async ValueTask<DisplaySchema?> FindAsync(RecordFrame? frame, CancellationToken cancellation)
     {
-        if (lookup is null || RecordPointers.Read(payload, header) is not { } address)
+        if (codec is null || frame?.LikelyPointer is not { } address)
         {
             return null;
         }
 
-        var now = Environment.TickCount64;
+        var now = codec.Time.NowMs();
         if (now >= expiresMs)
         {
             entries.Clear();
@@ -43,7 +43,7 @@ internal sealed class SchemaCache(ISchemaLookup? lookup, string subject, bool is
         if (!entries.TryGetValue(address, out var schema) && !isUnavailable)
         {
             schema = await LoadAsync(address, cancellation).ConfigureAwait(false);
-            WaitedMs += Environment.TickCount64 - now;
+            WaitedMs += codec.Time.NowMs() - now;
             misses += schema is null ? 1 : 0;
             if (entries.Count < MaxEntries)
             {
@@ -51,22 +51,31 @@ internal sealed class SchemaCache(ISchemaLookup? lookup, string subject, bool is
             }
         }
 
-        return schema is not null && header is { } value ? schema with { HeaderIndexes = value[address.Length..] } : schema;
+        return schema is not null && frame.Value.Header is { } header ? schema with { Header = header } : schema;
     }
 
     private async ValueTask<DisplaySchema?> LoadAsync(SchemaPointer address, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(isRequired ? Timeout.Infinite : OptionalTimeoutMs);
+        using var timeout = codec!.Time.Timeout(isRequired ? Timeout.Infinite : OptionalTimeoutMs, cancellation);
         try
         {
-            return await lookup!.FindAsync(address, subject, cachedOnly: misses >= MaxMisses, timeout.Token).ConfigureAwait(false);
+            var found = await codec.FindAsync(field, address, loadedOnly: misses >= MaxMisses, timeout.Token).ConfigureAwait(false);
+            return found is null ? null : DisplaySchema.Create(found, found.Id > 0 ? $"id {found.Id}" : $"guid {address.Guid}");
+        }
+        catch (Exception error) when (error is FormatException
+            or SchemaRegistryException { IsNotFound: true } or SchemaRegistryException { InnerException: HttpProblem { Status: 403 } })
+        {
+            return null; // The user may still read the record's bytes.
         }
         catch (Exception error)
-            when (error is HttpProblem or OperationCanceledException && !isRequired && !cancellation.IsCancellationRequested)
+            when (error is SchemaRegistryException or OperationCanceledException && !isRequired && !cancellation.IsCancellationRequested)
         {
             isUnavailable = true;
             return null;
+        }
+        catch (SchemaRegistryException error)
+        {
+            throw SchemaRegistry.ProblemOf(error);
         }
     }
 }

@@ -101,7 +101,7 @@ internal static class ValueText
 
     private static Shown? Registered(ReadOnlySpan<byte> bytes, DisplaySchema? schema) =>
         schema?.Format == ValueFormats.Json && Json(bytes) is { } json ? json with { Schema = schema.Name }
-        : schema?.Preview(bytes.ToArray(), MaxBytes) is { } preview
+        : schema?.Preview(bytes.ToArray(), MaxBytes, roundTrips: true) is { } preview
             ? new Shown(schema.Format, preview.Text, bytes.Length, preview.Truncated, schema.Name)
         : null;
 

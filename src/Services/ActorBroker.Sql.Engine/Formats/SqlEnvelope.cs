@@ -1,0 +1,47 @@
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+using ActorBroker.Connect.Data.Converters;
+
+namespace ActorBroker.Sql.Engine.Formats;
+
+/// <summary>Opens <c>{"schema":…,"payload":…}</c>, which Connect's JsonConverter writes by default.</summary>
+internal static class SqlEnvelope
+{
+    private const int CachedSchemas = 16;
+
+    [ThreadStatic]
+    private static (ImpliedValueBudget Budget, JsonEnvelopeReader Reader, ConnectJsonWriter Writer)? converter;
+
+    public static bool IsMember(string column) => column.ToUpperInvariant() is "SCHEMA" or "PAYLOAD";
+
+    /// <summary>Returns the payload as plain JSON if it is an object, and otherwise nothing. It is valid until the next call.</summary>
+    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> json)
+    {
+        var start = json.TrimStart("{ \t\r\n"u8);
+        if (!start.StartsWith("\"schema\""u8) || start[8..].TrimStart(": \t\r\n"u8) is not [(byte)'{' or (byte)'n', ..]
+            || json.IndexOf("\"payload\""u8) < 0)
+        {
+            return [];
+        }
+
+        var (budget, reader, writer) = converter ??= Create();
+        try
+        {
+            budget.Reset();
+            return writer.Payload(reader.Read(json)) is [(byte)'{', ..] payload ? payload : [];
+        }
+        catch (ConnectDataException)
+        {
+            return [];
+        }
+    }
+
+    private static (ImpliedValueBudget, JsonEnvelopeReader, ConnectJsonWriter) Create()
+    {
+        var budget = new ImpliedValueBudget();
+        return (
+            budget,
+            new(new() { ReplaceNullWithDefault = false, Budget = budget }, CachedSchemas),
+            new(CachedSchemas) { NumericDecimals = true, ReplaceNullWithDefault = false });
+    }
+}
