@@ -13,6 +13,6 @@ internal interface IBrowserService : IHttpService
     Task ServePageAsync(HttpContext http);
 
     /// <summary>Returns the credential of the request's session cookie, or null if there is no valid session.</summary>
-    /// <exception cref="HttpProblem">The request is not a GET, and its CSRF token is missing or invalid.</exception>
+    /// <exception cref="ServiceException">The request is not a GET, and its CSRF token is missing or invalid.</exception>
     VerifiedCredential? FindSession(HttpRequest request);
 }

@@ -9,5 +9,5 @@ internal interface IHttpService : INodeService
     IEnumerable<ServiceRoute> Routes { get; }
 
     /// <summary>Writes the body of an error response. It is also called before the start and after a failure.</summary>
-    Task WriteErrorAsync(HttpContext http, HttpProblem problem);
+    Task WriteErrorAsync(HttpContext http, ServiceException problem);
 }

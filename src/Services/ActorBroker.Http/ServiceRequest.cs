@@ -31,7 +31,7 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
     public abstract string? CertificatePrincipal { get; }
 
     /// <summary>Sets <see cref="Caller"/>. The host calls this for every service except an <see cref="IBrowserService"/>.</summary>
-    /// <exception cref="HttpProblem">The credentials are missing or invalid.</exception>
+    /// <exception cref="ServiceException">The credentials are missing or invalid.</exception>
     public abstract ValueTask<VerifiedCredential> AuthenticateAsync();
 
     /// <summary>Creates a source that is canceled when the client disconnects, the service stops or the credential expires.</summary>
@@ -39,19 +39,19 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
 
     /// <summary>Runs the request on another node as the same caller, and relays the response.</summary>
     /// <param name="body">The body, if the handler has already read it.</param>
-    /// <exception cref="HttpProblem">The node is unreachable, or the request was already forwarded (503).</exception>
+    /// <exception cref="ServiceException">The node is unreachable, or the request was already forwarded (503).</exception>
     public abstract Task ForwardAsync(int nodeId, byte[]? body = null);
 
     /// <summary>Applies the console's read-only mode and masks, for a route whose effect depends on its body.</summary>
     /// <param name="action">The subject of the error message, such as "This statement".</param>
-    /// <exception cref="HttpProblem">The request came through the console's port, which does not allow the action (403).</exception>
+    /// <exception cref="ServiceException">The request came through the console's port, which does not allow the action (403).</exception>
     public abstract void ApplyConsoleRestrictions(string action, bool changes, bool returnsRecords);
 
     /// <summary>Returns a decoded route value.</summary>
     public string Route(string name) => Uri.UnescapeDataString((string)http.Request.RouteValues[name]!);
 
     /// <summary>Reads the whole body.</summary>
-    /// <exception cref="HttpProblem">The body exceeds a limit.</exception>
+    /// <exception cref="ServiceException">The body exceeds a limit.</exception>
     public async ValueTask<byte[]> ReadBodyAsync()
     {
         if (http.Request.ContentLength is { } length)
@@ -86,7 +86,7 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
         return JsonSerializer.Deserialize(json, type) ?? throw new JsonException("The body must not be null.");
     }
 
-    /// <exception cref="HttpProblem">The JSON is nested too deeply (413).</exception>
+    /// <exception cref="ServiceException">The JSON is nested too deeply (413).</exception>
     /// <exception cref="JsonException">The JSON is malformed.</exception>
     public void CheckJsonDepth(ReadOnlySpan<byte> json)
     {
@@ -95,14 +95,14 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
         {
             if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray && reader.CurrentDepth >= limits.MaxJsonDepth)
             {
-                throw new HttpProblem(
+                throw new ServiceException(
                     413, "JSON_TOO_DEEP", $"The JSON is nested more than {limits.MaxJsonDepth} levels deep (http.max-json-depth).");
             }
         }
     }
 
     /// <summary>Rejects a body that is not declared as JSON. A page on another site cannot declare that without a preflight.</summary>
-    /// <exception cref="HttpProblem">The content type is missing or different (415).</exception>
+    /// <exception cref="ServiceException">The content type is missing or different (415).</exception>
     public void RequireJsonContentType()
     {
         var type = http.Request.ContentType.AsSpan();
@@ -111,7 +111,8 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
             || type.EndsWith("+json", StringComparison.OrdinalIgnoreCase);
         if (!isJson && http.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody)
         {
-            throw new HttpProblem(415, "UNSUPPORTED_MEDIA_TYPE", "The body must be JSON. Send the header Content-Type: application/json.");
+            throw new ServiceException(
+                415, "UNSUPPORTED_MEDIA_TYPE", "The body must be JSON. Send the header Content-Type: application/json.");
         }
     }
 
@@ -124,6 +125,6 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
     }
 
     /// <summary>Counts the body's size so far against the limits, until the request ends.</summary>
-    /// <exception cref="HttpProblem">A limit is exceeded.</exception>
+    /// <exception cref="ServiceException">A limit is exceeded.</exception>
     public abstract void ReserveBody(long totalBytes);
 }

@@ -46,7 +46,7 @@ internal sealed class RestService : IHttpService
         }
     }
 
-    public async Task WriteErrorAsync(HttpContext http, HttpProblem problem)
+    public async Task WriteErrorAsync(HttpContext http, ServiceException problem)
     {
         var isV3 = http.Request.Path.StartsWithSegments("/v3");
         var message = problem.Hint is null ? problem.Message : $"{problem.Message} {problem.Hint}";

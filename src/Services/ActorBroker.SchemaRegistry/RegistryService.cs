@@ -38,7 +38,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
 
     public Task RunAsync(CancellationToken stopping) => store.Reader.RunAsync();
 
-    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) => RegistryResponses.WriteErrorAsync(http, problem);
+    public Task WriteErrorAsync(HttpContext http, ServiceException problem) => RegistryResponses.WriteErrorAsync(http, problem);
 
     public RegistrySchema? FindLoaded(string subject, int id)
     {
@@ -112,7 +112,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
             var error = JsonSerializer.Deserialize(body, RegistryApiJson.Compact.RegistryErrorBody)!;
             throw Enum.IsDefined((RegistryCode)error.ErrorCode)
                 ? RegistryResponses.ProblemOf(new((RegistryCode)error.ErrorCode, error.Message))
-                : new HttpProblem(status, status == 403 ? "TOPIC_AUTHORIZATION_FAILED" : "REGISTRATION_FAILED", error.Message);
+                : new ServiceException(status, status == 403 ? "TOPIC_AUTHORIZATION_FAILED" : "REGISTRATION_FAILED", error.Message);
         }
 
         var entry = JsonSerializer.Deserialize(body, RegistryApiJson.Compact.RegistryEntry)!;

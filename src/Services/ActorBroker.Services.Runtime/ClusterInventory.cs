@@ -45,7 +45,8 @@ internal static class ClusterInventory
             catch (Exception error) when (
                 error is ServiceException or KafkaException or OperationCanceledException && !cancellation.IsCancellationRequested)
             {
-                omissions.Add($"Failed to list the {what}: {(error is OperationCanceledException ? "The request timed out." : error.Message)}");
+                var reason = error is OperationCanceledException ? "The request timed out." : error.Message;
+                omissions.Add($"Failed to list the {what}: {reason}");
             }
         }
     }
@@ -54,7 +55,8 @@ internal static class ClusterInventory
         resource is not { Type: InventoryResourceType.Topic, Match: InventoryMatch.Literal }
         || caller.Allows(AclOperation.Describe, AclResourceType.Topic, resource.Name));
 
-    private static async Task<IEnumerable<InventoryObject>> ListAsync(ServiceContext context, string name, CancellationToken cancellation) =>
+    private static async Task<IEnumerable<InventoryObject>> ListAsync(
+        ServiceContext context, string name, CancellationToken cancellation) =>
         await context.Services.GetAsync<INodeService>(name, cancellation).ConfigureAwait(false) switch
         {
             null => throw new ServiceException(503, "SERVICE_UNAVAILABLE", "The service is disabled on this node."),
@@ -64,8 +66,8 @@ internal static class ClusterInventory
 
     private static async Task<IEnumerable<InventoryObject>> ListLinksAsync(KafkaAdmin admin, CancellationToken cancellation) =>
         from link in await admin.Links.DescribeAsync(null, cancellation).ConfigureAwait(false)
-        let mirrors = link.Topics.Where(static topic => topic.State != MirrorStateNames.Writable)
-        select new InventoryObject(InventoryObject.Link, link.Name, [.. InventoryResource.Topics(Writes, mirrors.Select(static topic => topic.Name))]);
+        let mirrors = link.Topics.Where(static topic => topic.State != MirrorStateNames.Writable).Select(static topic => topic.Name)
+        select new InventoryObject(InventoryObject.Link, link.Name, [.. InventoryResource.Topics(Writes, mirrors)]);
 
     /// <summary>A group that is already listed belongs to a query. The broker does not know an application's output topics.</summary>
     private static async Task<IEnumerable<InventoryObject>> ListApplicationsAsync(
@@ -81,7 +83,8 @@ internal static class ClusterInventory
         [
             new(Owns, InventoryResourceType.Group, group.GroupId),
             .. InventoryResource.Topics(Reads, group.Subtopologies.SelectMany(static part => part.SourceTopics)),
-            .. InventoryResource.Topics(Owns, group.Subtopologies.SelectMany(static part => part.RepartitionTopics.Concat(part.ChangelogTopics))),
+            .. InventoryResource.Topics(
+                Owns, group.Subtopologies.SelectMany(static part => part.RepartitionTopics.Concat(part.ChangelogTopics))),
         ]));
     }
 }

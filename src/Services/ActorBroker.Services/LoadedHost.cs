@@ -126,7 +126,8 @@ internal sealed class LoadedHost : IAsyncDisposable
 
         public async Task ServeAsync(Stream channel) => (await starting.ConfigureAwait(false)).Serve(channel);
 
-        public async Task<(int Status, byte[] Body)> CallAsync(string service, int node, ServiceCall call, CancellationToken cancellation) =>
+        public async Task<(int Status, byte[] Body)> CallAsync(
+            string service, int node, ServiceCall call, CancellationToken cancellation) =>
             await (await starting.ConfigureAwait(false)).CallAsync(service, node, call, cancellation).ConfigureAwait(false);
 
         public async Task StopAsync()

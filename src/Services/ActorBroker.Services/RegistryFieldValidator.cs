@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client.Serdes;
-using ActorBroker.Http;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Services;
 using ActorBroker.Schemas;

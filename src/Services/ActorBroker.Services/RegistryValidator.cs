@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorBroker.Http;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Services;
 
@@ -26,7 +25,7 @@ internal sealed class RegistryValidator(IServiceDirectory services) : ISchemaVal
             await registry!.CatchUpAsync(cancellation).ConfigureAwait(false);
             loaded = registry;
         }
-        catch (Exception error) when (error is HttpProblem or ObjectDisposedException)
+        catch (Exception error) when (error is ServiceException or ObjectDisposedException)
         {
             throw new IOException($"The schema registry is unavailable: {error.Message}", error);
         }

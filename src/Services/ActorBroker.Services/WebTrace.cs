@@ -15,7 +15,8 @@ internal static partial class WebTrace
     [LoggerMessage(905, LogLevel.Warning, "The HTTP port listens only on loopback, at {Url}, because this node's listeners do not require authentication")]
     public static partial void ConsoleIsLocal(ILogger logger, string url);
 
-    [LoggerMessage(906, LogLevel.Warning, "Failed to reload the certificate of a service's port; keeping the previous certificate: {Reason}")]
+    [LoggerMessage(906, LogLevel.Warning,
+        "Failed to reload the certificate of a service's port; keeping the previous certificate: {Reason}")]
     public static partial void ConsoleCertificate(ILogger logger, string reason);
 
     [LoggerMessage(908, LogLevel.Warning, "The services' host failed")]

@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Harness;
-using ActorBroker.Http;
 using ActorBroker.Http.Access;
 using ActorBroker.Http.Hosting;
 using ActorBroker.Node.Gateway;
@@ -91,7 +90,7 @@ internal static partial class HttpParserFuzz
         }
         catch (Exception error)
         {
-            if (error is not (JsonException or HttpProblem { Status: >= 400 and < 500 }))
+            if (error is not (JsonException or ServiceException { Status: >= 400 and < 500 }))
             {
                 return $"{error}\ninput: {Convert.ToBase64String(input)}";
             }
@@ -151,7 +150,7 @@ internal static partial class HttpParserFuzz
 
     private static void CheckTunnelHeader(byte[] bytes)
     {
-        var caller = TunnelHeader.Decode(bytes) ?? throw new HttpProblem(400, "BAD_INPUT", "The header is malformed.");
+        var caller = TunnelHeader.Decode(bytes) ?? throw new ServiceException(400, "BAD_INPUT", "The header is malformed.");
         Require(caller.IsNode == (bytes[0] == 'N') && caller == TunnelHeader.Decode(TunnelHeader.Encode(caller)));
     }
 
@@ -172,7 +171,7 @@ internal static partial class HttpParserFuzz
                 }
             }
         }
-        catch (Exception error) when (error is JsonException or HttpProblem)
+        catch (Exception error) when (error is JsonException or ServiceException)
         {
             // The objects so far must still match.
         }

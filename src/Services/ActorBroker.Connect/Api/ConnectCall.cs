@@ -16,7 +16,7 @@ internal sealed record ConnectCall(ServiceRequest Request, ConnectWorker Worker,
 
     public ConnectorEditor Editor => new(Worker, new(Request.Caller.Principal, Request.Caller.Address.ToString()), Cancellation);
 
-    public static HttpProblem NotFound(string message) => new(404, "NOT_FOUND", message);
+    public static ServiceException NotFound(string message) => new(404, "NOT_FOUND", message);
 
     public string? Query(string name) => Request.Http.Request.Query[name].FirstOrDefault();
 
@@ -43,7 +43,7 @@ internal sealed record ConnectCall(ServiceRequest Request, ConnectWorker Worker,
         var body = await Request.ReadBodyAsync().ConfigureAwait(false);
         return body.Length <= TextInput.MaxSettingsBytes
             ? ConnectorInput.ParseJson(TextInput.Decode(TextInput.ToByteEncoding(body).Span).TrimStart('\uFEFF'))
-            : throw new HttpProblem(413, "MESSAGE_TOO_LARGE", $"The body exceeds the limit of {TextInput.MaxSettingsBytes} bytes.");
+            : throw new ServiceException(413, "MESSAGE_TOO_LARGE", $"The body exceeds the limit of {TextInput.MaxSettingsBytes} bytes.");
     }
 
     /// <summary>Sets a status other than 200, and returns the body.</summary>

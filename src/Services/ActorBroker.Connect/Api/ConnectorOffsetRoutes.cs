@@ -6,7 +6,6 @@ using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.Offsets;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.State;
-using ActorBroker.Http;
 
 namespace ActorBroker.Connect.Api;
 
@@ -111,10 +110,10 @@ internal static class ConnectorOffsetRoutes
             var status = error switch
             {
                 ArgumentException or PluginSettingsException => 400,
-                KafkaException failure => HttpProblem.StatusOf(failure.Error),
+                KafkaException failure => ServiceException.StatusOf(failure.Error),
                 _ => 500,
             };
-            throw new HttpProblem(status, "OFFSETS_FAILED", prepared?.Setup.Redact(error.Message) ?? error.Message);
+            throw new ServiceException(status, "OFFSETS_FAILED", prepared?.Setup.Redact(error.Message) ?? error.Message);
         }
     }
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.State;
-using ActorBroker.Http;
 
 namespace ActorBroker.Connect.Api;
 
@@ -73,7 +72,7 @@ internal static class LifecycleRoutes
     {
         var replies = await call.Worker.BroadcastAsync(WorkerCommand.Restart, target.Unit, call.Cancellation).ConfigureAwait(false);
         return replies.Contains((target.Status.WorkerId, null))
-            ? throw new HttpProblem(409, "NODE_UNAVAILABLE", $"The worker {target.Status.WorkerId} is unreachable. Retry the request.")
+            ? throw new ServiceException(409, "NODE_UNAVAILABLE", $"The worker {target.Status.WorkerId} is unreachable. Retry the request.")
             : call.Respond(204);
     }
 
@@ -98,7 +97,7 @@ internal static class LifecycleRoutes
     {
         if (!isEnabled)
         {
-            throw new HttpProblem(403, "DISABLED", message);
+            throw new ServiceException(403, "DISABLED", message);
         }
     }
 }

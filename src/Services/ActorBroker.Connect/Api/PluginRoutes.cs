@@ -5,7 +5,6 @@ using ActorBroker.Connect.Plugins;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
-using ActorBroker.Http;
 
 namespace ActorBroker.Connect.Api;
 
@@ -49,7 +48,7 @@ internal static class PluginRoutes
         }
         catch (PluginSettingsException error)
         {
-            throw new HttpProblem(statusIfUnknown, "UNKNOWN_PLUGIN", $"Unknown plugin {name}. {error.Errors[0].Message}");
+            throw new ServiceException(statusIfUnknown, "UNKNOWN_PLUGIN", $"Unknown plugin {name}. {error.Errors[0].Message}");
         }
     }
 

@@ -2,7 +2,6 @@ using System.Reflection;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
-using ActorBroker.Http;
 
 namespace ActorBroker.Connect.Herding;
 
@@ -15,10 +14,10 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
     private const int MaxNameLength = 200;
     private const string ClassSetting = "connector.class";
 
-    public static HttpProblem BadRequest(string message) => new(400, "BAD_INPUT", message);
+    public static ServiceException BadRequest(string message) => new(400, "BAD_INPUT", message);
 
     /// <summary>Restores the masked secrets in the settings, and checks them. The errors contain no secrets.</summary>
-    /// <exception cref="HttpProblem">The connector's class is missing or unknown (400).</exception>
+    /// <exception cref="ServiceException">The connector's class is missing or unknown (400).</exception>
     public Task<ConnectorCheck> ValidateAsync(Dictionary<string, string> settings, StoredConnector? existing) =>
         new TaskThreads("validation").RunAsync(() => CheckAsync(settings, existing)).WaitAsync(cancellation);
 
@@ -26,7 +25,7 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
         string name, Dictionary<string, string> settings, TargetState? target) =>
         SaveAsync(
             name,
-            existing => existing is null ? settings : throw new HttpProblem(409, "ALREADY_EXISTS", $"Connector {name} already exists"),
+            existing => existing is null ? settings : throw new ServiceException(409, "ALREADY_EXISTS", $"Connector {name} already exists"),
             target);
 
     /// <param name="edit">Returns the new settings from the stored connector. It is called again after a concurrent change.</param>

@@ -44,7 +44,7 @@ internal abstract class ConnectApiService : IHttpService
 
     public virtual Task RunAsync(CancellationToken stopping) => Task.CompletedTask;
 
-    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) =>
+    public Task WriteErrorAsync(HttpContext http, ServiceException problem) =>
         WriteAsync(http, new JsonObject { ["error_code"] = problem.Status, ["message"] = Describe(problem) });
 
     public virtual ValueTask DisposeAsync() => default;
@@ -59,7 +59,7 @@ internal abstract class ConnectApiService : IHttpService
 
     protected abstract ConnectWorker OpenWorker();
 
-    protected virtual string Describe(HttpProblem problem) =>
+    protected virtual string Describe(ServiceException problem) =>
         problem.Hint is null ? problem.Message : $"{problem.Message.TrimEnd('.')}. {problem.Hint}";
 
     private static string ResourceOf(ConnectRoute route, ServiceRequest request, JsonNode? response) => route.Pattern.Split('/') switch
@@ -96,7 +96,7 @@ internal abstract class ConnectApiService : IHttpService
         catch (OperationCanceledException) when (!lifetime.IsCancellationRequested)
         {
             var reason = Problem ?? "the cluster, a worker or the connector's external system is unresponsive";
-            throw new HttpProblem(
+            throw new ServiceException(
                 500, "REQUEST_TIMED_OUT", $"Request timed out after {timeoutMs} ms (connect.request-timeout): {reason}.",
                 isRead ? null : "A change may still take effect; check before you retry.");
         }

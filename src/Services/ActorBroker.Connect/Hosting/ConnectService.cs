@@ -78,7 +78,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource
         {
             if (!request.IsForwarded || request.Caller.Principal != CallerIdentity.Node.Principal)
             {
-                throw new HttpProblem(403, "CLUSTER_AUTHORIZATION_FAILED", "Only other nodes of the cluster may call this route.");
+                throw new ServiceException(403, "CLUSTER_AUTHORIZATION_FAILED", "Only other nodes of the cluster may call this route.");
             }
 
             var body = JsonNode.Parse(await request.ReadBodyAsync().ConfigureAwait(false))!;

@@ -45,7 +45,7 @@ internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILogger
             {
                 await editor.CreateAsync(input.Name, input.Settings, input.Target).ConfigureAwait(false);
             }
-            catch (HttpProblem problem)
+            catch (ServiceException problem)
             {
                 throw new FormatException($"{file}: {problem.Message.Replace(ConnectorEditor.ValidationHint, "")}", problem);
             }
@@ -88,7 +88,8 @@ internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILogger
         async Task AcceptAsync(Socket connection)
         {
             server ??= await HttpHost.StartAsync(
-                new ServiceHost(this, [(Name, () => new StandaloneService(worker))], loggers), [new(Name, "/connect")]).ConfigureAwait(false);
+                new ServiceHost(this, [(Name, () => new StandaloneService(worker))], loggers),
+                [new(Name, "/connect")]).ConfigureAwait(false);
             server.Listener.Accept(connection, port);
         }
     }
@@ -97,7 +98,7 @@ internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILogger
     {
         protected override ConnectWorker OpenWorker() => worker;
 
-        protected override string Describe(HttpProblem problem) => problem.Status == (int)HttpStatusCode.MisdirectedRequest
+        protected override string Describe(ServiceException problem) => problem.Status == (int)HttpStatusCode.MisdirectedRequest
             ? "This host name is not allowed. Use the worker's IP address, or add the name to rest.advertised.host.name."
             : base.Describe(problem);
     }

@@ -121,7 +121,7 @@ internal sealed class TopicWorkerStore : WorkerStore, IAsyncDisposable
 
         var (writeId, nowMs) = (Guid.NewGuid(), context.Time.GetUtcNow().ToUnixTimeMilliseconds());
         return blocker is { } reason
-            ? throw new HttpProblem(409, "WORKER_BLOCKED", $"Connectors cannot be changed: {reason}.")
+            ? throw new ServiceException(409, "WORKER_BLOCKED", $"Connectors cannot be changed: {reason}.")
             : await Configs.TryAppendAsync(basis, [.. records.Select(record => record.Encode(writeId, nowMs))], cancellation)
                 .ConfigureAwait(false);
     }

@@ -25,7 +25,7 @@ internal static class WorkerPeers
             var (status, reply) = await context.Services.CallAsync(ServiceName, node, call, timeout.Token).ConfigureAwait(false);
             return status == 200 ? JsonNode.Parse(reply) : null;
         }
-        catch (Exception error) when (error is HttpProblem or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception error) when (error is ServiceException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             return null;
         }

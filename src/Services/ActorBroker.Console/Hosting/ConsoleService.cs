@@ -58,7 +58,7 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
 
     public VerifiedCredential? FindSession(HttpRequest request) => services?.Sessions.Authenticate(request)?.Credential;
 
-    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) =>
+    public Task WriteErrorAsync(HttpContext http, ServiceException problem) =>
         ConsoleRequest.AnswerAsync(http, new Problem(problem.Error, problem.Message, problem.Hint), FrameJson.Default.Problem);
 
     public ValueTask DisposeAsync() => services?.Sessions.DisposeAsync() ?? ValueTask.CompletedTask;

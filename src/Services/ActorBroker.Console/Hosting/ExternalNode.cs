@@ -1,4 +1,3 @@
-using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Model.Services;
 
 namespace ActorBroker.WebConsole.Http;

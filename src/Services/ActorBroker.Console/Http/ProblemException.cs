@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.WebConsole.Http;
@@ -12,7 +11,7 @@ public sealed record Problem(string Error, string Message, [property: JsonIgnore
 
 /// <summary>Ends a request with an answer that says why.</summary>
 internal sealed class ProblemException(int status, string error, string message, string? hint = null)
-    : HttpProblem(status, error, message, hint)
+    : ServiceException(status, error, message, hint)
 {
     public Problem Problem => new(Error, Message, Hint);
 

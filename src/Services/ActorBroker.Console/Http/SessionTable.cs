@@ -37,7 +37,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
     private bool UsesTransport => host.Gateway is { ReachesAllNodes: true };
 
     /// <summary>Authenticates a request by its cookie, its Authorization header or its certificate.</summary>
-    /// <exception cref="HttpProblem">The request is not authenticated, or another site may have sent it.</exception>
+    /// <exception cref="ServiceException">The request is not authenticated, or another site may have sent it.</exception>
     public async ValueTask<ConsoleUser> FindUserAsync(ServiceRequest request, bool hasJsonBody)
     {
         var access = Access();
@@ -210,7 +210,7 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
 
     private static bool IsSame(string given, string expected) => CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(given), Encoding.UTF8.GetBytes(expected));
 
-    private ConsoleAccess Access() => node.Access ?? throw HttpProblem.NotServing(node.Health.Text);
+    private ConsoleAccess Access() => node.Access ?? throw ServiceException.NotServing(node.Health.Text);
 
     private ConsoleUser Anybody(ConsoleAccess access)
     {

@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Serdes;
-using ActorBroker.Http;
 using ActorBroker.Schemas;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages.Reading;

@@ -17,7 +17,7 @@ internal sealed class HostCheck(IReadOnlyList<string> names)
             || (!IPAddress.IsLoopback(listening) && host.Equals(machineName, StringComparison.OrdinalIgnoreCase));
         if (!isKnown)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 421, "UNKNOWN_HOST", "This host name is not allowed. Use the node's IP address, or add the name to console.hosts.");
         }
     }
@@ -29,7 +29,7 @@ internal sealed class HostCheck(IReadOnlyList<string> names)
         if (IsForeign(headers.Origin, request)
             || (!allowsLinks && ((string?)headers["Sec-Fetch-Site"] is "cross-site" or "same-site" || IsForeign(headers.Referer, request))))
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 421, "CROSS_ORIGIN", "Requests from other sites are not allowed. A proxy must preserve the Host header.",
                 allowsLinks ? null : "To allow a site, see http.cors.allowed-origins.");
         }

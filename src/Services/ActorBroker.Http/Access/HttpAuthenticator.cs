@@ -23,12 +23,12 @@ internal sealed class HttpAuthenticator(ServiceAuthenticator rules, TimeProvider
     /// <inheritdoc cref="ServiceAuthenticator.SufficientPrincipal"/>
     public string? CertificatePrincipalOf(HttpPeer peer) => rules.SufficientPrincipal(peer.CertificatePrincipal);
 
-    /// <exception cref="HttpProblem">The credentials are missing or invalid.</exception>
+    /// <exception cref="ServiceException">The credentials are missing or invalid.</exception>
     public async ValueTask<VerifiedCredential> AuthenticateAsync(HttpRequest request, HttpPeer peer)
     {
         if (peer.CertificatePrincipal is null && rules.RequiresCertificate)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 401, "LOGIN_REQUIRED", $"The listener {rules.Listener.Name} requires a client certificate.",
                 "Present one, with console.tls and tls.client-auth set, or select another listener in console.client-listener.");
         }
@@ -42,11 +42,12 @@ internal sealed class HttpAuthenticator(ServiceAuthenticator rules, TimeProvider
         if (UsesSasl && (string?)request.Headers.Authorization is { } header)
         {
             return await VerifyAsync(header, peer).ConfigureAwait(false)
-                ?? throw new HttpProblem(401, "SASL_AUTHENTICATION_FAILED", "The credentials in the Authorization header are invalid.");
+                ?? throw new ServiceException(
+                    401, "SASL_AUTHENTICATION_FAILED", "The credentials in the Authorization header are invalid.");
         }
 
         return rules.WithoutLogin(peer.CertificatePrincipal)
-            ?? throw new HttpProblem(401, "LOGIN_REQUIRED", "Log in to continue.", "Scripts send Basic or Bearer credentials.");
+            ?? throw new ServiceException(401, "LOGIN_REQUIRED", "Log in to continue.", "Scripts send Basic or Bearer credentials.");
     }
 
     private async ValueTask<VerifiedCredential?> VerifyAsync(string header, HttpPeer peer)

@@ -27,30 +27,30 @@ internal sealed class RequestLimits(HttpOptions options, TimeProvider time)
         }
     }
 
-    /// <exception cref="HttpProblem">There are too many connections or requests (429).</exception>
+    /// <exception cref="ServiceException">There are too many connections or requests (429).</exception>
     public void Admit(HttpPeer peer, string protocol)
     {
         if (peer.IsOverLimit)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 429, "TOO_MANY_CONNECTIONS", $"The node already has {options.MaxConnections} HTTP connections (http.max-connections).");
         }
 
         if (Volatile.Read(ref streams) > options.MaxConnections && HttpProtocol.IsHttp2(protocol))
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 429, "TOO_MANY_REQUESTS", $"The node already has {options.MaxConnections} open HTTP/2 requests (http.max-connections).");
         }
 
         if (options.MaxRequestRate > 0 && Count(peer.Address) > options.MaxRequestRate)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 429, "TOO_MANY_REQUESTS", $"{peer.Address} exceeded {options.MaxRequestRate} requests per second (http.max-request-rate).");
         }
     }
 
     /// <summary>Grows a body's reservation. The only body in progress always fits.</summary>
-    /// <exception cref="HttpProblem">The body is too large (413), or all bodies together are (429).</exception>
+    /// <exception cref="ServiceException">The body is too large (413), or all bodies together are (429).</exception>
     public void Reserve(long reservedBytes, long totalBytes)
     {
         if (totalBytes > options.MaxBodyBytes)
@@ -61,7 +61,7 @@ internal sealed class RequestLimits(HttpOptions options, TimeProvider time)
         if (Interlocked.Add(ref bufferedBytes, totalBytes - reservedBytes) > Math.Max(options.MaxBufferedBytes, totalBytes))
         {
             Release(totalBytes - reservedBytes);
-            throw new HttpProblem(
+            throw new ServiceException(
                 429, "TOO_MANY_REQUESTS",
                 $"The request bodies in progress exceed {options.MaxBufferedBytes} bytes (http.max-buffered-size).");
         }
@@ -69,10 +69,10 @@ internal sealed class RequestLimits(HttpOptions options, TimeProvider time)
 
     public void Release(long bytes) => Interlocked.Add(ref bufferedBytes, -bytes);
 
-    public HttpProblem BodyTooLarge() =>
+    public ServiceException BodyTooLarge() =>
         new(413, "BAD_INPUT", $"The request body is too large: the limit is {options.MaxBodyBytes} bytes (http.max-body-size).");
 
-    public HttpProblem BodyTooSlow() =>
+    public ServiceException BodyTooSlow() =>
         new(408, "BAD_INPUT", $"The request body arrived at less than {options.MinDataRate} bytes per second (http.min-data-rate).");
 
     private int Count(IPAddress address)

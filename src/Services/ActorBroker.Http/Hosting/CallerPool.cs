@@ -12,7 +12,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
     private ITimer? sweep;
     private bool isDisposed;
 
-    /// <exception cref="HttpProblem">The pool is full, and every caller has a request in progress (429).</exception>
+    /// <exception cref="ServiceException">The pool is full, and every caller has a request in progress (429).</exception>
     public PooledCaller Rent(string principal, IPAddress address)
     {
         lock (gate)
@@ -22,7 +22,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
             {
                 if (callers.Count >= context.Options.Http.MaxCallers)
                 {
-                    Evict(Idle().MinBy(static idle => idle.LastUsedMs) ?? throw new HttpProblem(
+                    Evict(Idle().MinBy(static idle => idle.LastUsedMs) ?? throw new ServiceException(
                         429, "TOO_MANY_CALLERS", $"{callers.Count} other callers have requests in progress (http.max-callers)."));
                 }
 

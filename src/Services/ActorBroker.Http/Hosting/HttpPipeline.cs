@@ -75,7 +75,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         }
         catch (Exception error)
         {
-            var problem = error is not HttpProblem && instance is { Stopping.IsCancellationRequested: true }
+            var problem = error is not ServiceException && instance is { Stopping.IsCancellationRequested: true }
                 ? service!.Unavailable()
                 : ProblemOf(error, context);
             if (context.RequestAborted.IsCancellationRequested)
@@ -111,7 +111,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         };
         if (error is not null && peer.Port is { Service: null })
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 403, error, $"{action} is disabled on the console's port because {setting} is set.",
                 $"Set {service}.listener to give the service its own port.");
         }
@@ -196,7 +196,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
 
         if (console is null || peer.Port is not { Service: null })
         {
-            throw new HttpProblem(404, "NOT_FOUND", $"No service is enabled for this path on node {node.Options.Node.Id}.");
+            throw new ServiceException(404, "NOT_FOUND", $"No service is enabled for this path on node {node.Options.Node.Id}.");
         }
 
         Admit(http.Request, peer, isConsole: true, isAllowedOrigin: false);
@@ -240,7 +240,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         {
             if (node.Health is (false, var state))
             {
-                throw HttpProblem.NotServing(state);
+                throw ServiceException.NotServing(state);
             }
 
             if (!route.IsOpen)
@@ -282,7 +282,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         }
     }
 
-    private void PrepareError(HttpContext http, HttpProblem problem, MountedService? service)
+    private void PrepareError(HttpContext http, ServiceException problem, MountedService? service)
     {
         var response = http.Response;
         response.StatusCode = problem.Status;
@@ -299,23 +299,23 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
     }
 
     /// <returns>Null if the client has disconnected.</returns>
-    private HttpProblem? ProblemOf(Exception error, HttpContext http) => error switch
+    private ServiceException? ProblemOf(Exception error, HttpContext http) => error switch
     {
-        HttpProblem problem => problem,
-        KafkaException failure => HttpProblem.From(failure),
-        JsonException => new HttpProblem(400, "BAD_INPUT", $"Invalid JSON request body: {error.Message}", cause: error),
+        ServiceException problem => problem,
+        KafkaException failure => ServiceException.From(failure),
+        JsonException => new ServiceException(400, "BAD_INPUT", $"Invalid JSON request body: {error.Message}", cause: error),
         BadHttpRequestException { StatusCode: 413 } => Limits.BodyTooLarge(),
         BadHttpRequestException { StatusCode: 408 } => Limits.BodyTooSlow(),
-        BadHttpRequestException bad => new HttpProblem(bad.StatusCode, "BAD_INPUT", bad.Message),
+        BadHttpRequestException bad => new ServiceException(bad.StatusCode, "BAD_INPUT", bad.Message),
         ConnectionResetException => null,
         OperationCanceledException or IOException when http.RequestAborted.IsCancellationRequested => null,
-        OperationCanceledException => new HttpProblem(502, "REQUEST_TIMED_OUT", "The request to the cluster timed out."),
+        OperationCanceledException => new ServiceException(502, "REQUEST_TIMED_OUT", "The request to the cluster timed out."),
         _ => ReportUnexpected(error, http.Request),
     };
 
-    private HttpProblem ReportUnexpected(Exception error, HttpRequest request)
+    private ServiceException ReportUnexpected(Exception error, HttpRequest request)
     {
         HttpTrace.Failed(logger, request.Method, request.PathBase + request.Path, error);
-        return new HttpProblem(500, "UNKNOWN_SERVER_ERROR", "Internal error. See the node's log for details.");
+        return new ServiceException(500, "UNKNOWN_SERVER_ERROR", "Internal error. See the node's log for details.");
     }
 }

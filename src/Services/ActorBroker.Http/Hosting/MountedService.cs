@@ -38,7 +38,7 @@ internal sealed class MountedService(ServiceMount mount, ServiceSupervisor super
     /// <inheritdoc cref="ServiceSupervisor.Activate"/>
     public void Activate() => supervisor.Activate();
 
-    public HttpProblem Unavailable() => supervisor.Unavailable();
+    public ServiceException Unavailable() => supervisor.Unavailable();
 }
 
 /// <summary>An instance of a service, with its routes and the callers of its requests.</summary>

@@ -37,7 +37,7 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
 
     public static string BaseUrlOf(HttpRequest forwarded) => forwarded.Headers[BaseUrlHeader].ToString();
 
-    public static HttpProblem Unreachable(int nodeId, string reason) =>
+    public static ServiceException Unreachable(int nodeId, string reason) =>
         new(503, "NODE_UNAVAILABLE", $"Failed to forward the request to node {nodeId}: {reason.TrimEnd('.')}.", "Retry the request.");
 
     public async Task ForwardAsync(ServiceRequest request, string prefix, int nodeId, byte[] body)

@@ -51,13 +51,14 @@ internal sealed class ServiceRouter : IAsyncDisposable
     }
 
     /// <summary>Returns the request's route, and sets its route values.</summary>
-    /// <exception cref="HttpProblem">No route matches the path (404) or the method (405).</exception>
+    /// <exception cref="ServiceException">No route matches the path (404) or the method (405).</exception>
     public async ValueTask<ServiceRoute> MatchAsync(HttpContext http)
     {
         await match(http).ConfigureAwait(false);
         return http.GetEndpoint()?.Metadata.GetMetadata<ServiceRoute>() ?? throw (http.Response.StatusCode == 405
-            ? new HttpProblem(405, "METHOD_NOT_ALLOWED", $"Method not allowed. This path supports {http.Response.Headers.Allow}.")
-            : new HttpProblem(404, "NOT_FOUND", $"Unknown API path. See {http.Request.PathBase}{DocumentPath} for the available routes."));
+            ? new ServiceException(405, "METHOD_NOT_ALLOWED", $"Method not allowed. This path supports {http.Response.Headers.Allow}.")
+            : new ServiceException(
+                404, "NOT_FOUND", $"Unknown API path. See {http.Request.PathBase}{DocumentPath} for the available routes."));
     }
 
     public ValueTask DisposeAsync() => provider.DisposeAsync();
@@ -76,7 +77,7 @@ internal sealed class ServiceRouter : IAsyncDisposable
         }
         catch (Exception error) when (error is FileNotFoundException or FileLoadException or TypeLoadException)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 501, "NOT_IMPLEMENTED", "To serve this document, add the latest Microsoft.AspNetCore.OpenApi package to your project.");
         }
     }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Protocol;

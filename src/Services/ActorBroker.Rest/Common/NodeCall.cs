@@ -16,7 +16,7 @@ internal static class NodeCall
             await request.ForwardAsync(nodeId, body).ConfigureAwait(false);
             return (response.StatusCode, captured.ToArray());
         }
-        catch (HttpProblem problem)
+        catch (ServiceException problem)
         {
             return (problem.Status, []);
         }

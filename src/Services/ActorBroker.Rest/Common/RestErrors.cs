@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Rest.Common;
@@ -18,22 +17,23 @@ internal static class RestErrors
     public const int InvalidPayload = 42206;
     public const int InvalidBatch = 42208;
 
-    public static HttpProblem Create(int code, string message) =>
+    public static ServiceException Create(int code, string message) =>
         new(code < 1000 ? code : code / 100, "REST_ERROR", message) { Code = code };
 
-    public static HttpProblem TooManyRecords(int limit) => Create(413, $"The request has more than {limit} records (rest.max-records).");
+    public static ServiceException TooManyRecords(int limit) =>
+        Create(413, $"The request has more than {limit} records (rest.max-records).");
 
-    public static HttpProblem From(Exception error) => error switch
+    public static ServiceException From(Exception error) => error switch
     {
-        HttpProblem problem => problem,
+        ServiceException problem => problem,
         KafkaException { Error: ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge } =>
             Create(413, $"{error.Message.TrimEnd('.')}. Send less data, or raise the topic's max.message.bytes."),
-        KafkaException failure => HttpProblem.From(failure),
+        KafkaException failure => ServiceException.From(failure),
         JsonException => Create(400, $"Invalid JSON: {error.Message}"),
         _ => Create(500, error.Message),
     };
 
-    public static int CodeOf(HttpProblem problem) => problem.Code ?? problem switch
+    public static int CodeOf(ServiceException problem) => problem.Code ?? problem switch
     {
         { Status: 401 } => 40101,
         { Status: 403 } => 40301,

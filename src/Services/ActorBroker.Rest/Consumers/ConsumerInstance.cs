@@ -57,7 +57,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
 
     private TimeProvider Time => node.Context.Time;
 
-    public static HttpProblem NotFound() => RestErrors.Create(
+    public static ServiceException NotFound() => RestErrors.Create(
         RestErrors.InstanceNotFound, "Consumer instance not found. If it has expired or its node has stopped, create it again.");
 
     /// <summary>Runs one request at a time.</summary>
@@ -185,7 +185,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
                 hasUncommitted = false;
             }
         }
-        catch (Exception error) when (error is HttpProblem or KafkaException { IsRetriable: true })
+        catch (Exception error) when (error is ServiceException or KafkaException { IsRetriable: true })
         {
             // As in a Kafka consumer, the next automatic commit covers these records.
         }

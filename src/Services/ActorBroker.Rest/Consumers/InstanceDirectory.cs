@@ -22,11 +22,11 @@ internal sealed class InstanceDirectory(RestNode node)
 
     /// <summary>Relays the response of the node that has the instance.</summary>
     /// <returns>Whether a node had it, and otherwise the error of a node that was unreachable.</returns>
-    public async Task<(bool IsFound, HttpProblem? Unreachable)> ForwardAsync(ServiceRequest request, InstanceKey key, byte[] body)
+    public async Task<(bool IsFound, ServiceException? Unreachable)> ForwardAsync(ServiceRequest request, InstanceKey key, byte[] body)
     {
         var response = request.Http.Response;
         var slot = (uint)key.GetHashCode() % hints.Length;
-        HttpProblem? unreachable = null;
+        ServiceException? unreachable = null;
         foreach (var id in node.Context.LiveBrokers.Where(id => id != node.Context.NodeId).OrderBy(id => id != hints[slot]))
         {
             try
@@ -38,7 +38,7 @@ internal sealed class InstanceDirectory(RestNode node)
                     return (true, null);
                 }
             }
-            catch (HttpProblem problem) when (!response.HasStarted)
+            catch (ServiceException problem) when (!response.HasStarted)
             {
                 unreachable = problem;
             }

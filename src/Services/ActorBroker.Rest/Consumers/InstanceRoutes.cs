@@ -137,7 +137,7 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
         return false;
     }
 
-    private static HttpProblem NameInUse(InstanceKey key) => RestErrors.Create(
+    private static ServiceException NameInUse(InstanceKey key) => RestErrors.Create(
         RestErrors.NameInUse, $"Consumer instance {key.Name} already exists in group {key.Group}. Use it, or delete it first.");
 
     private static async Task SubscribeAsync(ServiceRequest request, ConsumerInstance instance)

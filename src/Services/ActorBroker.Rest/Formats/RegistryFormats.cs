@@ -23,5 +23,5 @@ internal static class RegistryFormats
         ?? throw RestErrors.Create(400, "The schema registry is disabled (registry.enabled). Use the binary, json or string format.");
 
     /// <summary>Replaces the registry's code, because its 50002 is a timeout, while the REST API's is a permanent error.</summary>
-    public static HttpProblem Unavailable(Exception error) => RestErrors.Create(503, error.Message);
+    public static ServiceException Unavailable(Exception error) => RestErrors.Create(503, error.Message);
 }

@@ -48,7 +48,7 @@ internal sealed class V3Scope(ServiceRequest request, string clusterId)
                 ?? throw scope.NotFound()),
     ];
 
-    public HttpProblem NotFound() => RestErrors.Create(404, $"{request.Http.Request.Path} cannot be found.");
+    public ServiceException NotFound() => RestErrors.Create(404, $"{request.Http.Request.Path} cannot be found.");
 
     /// <param name="path">The escaped path below the cluster.</param>
     /// <param name="name">The resource name below the cluster.</param>

@@ -124,11 +124,11 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
                 await codec.SubjectAsync(field, choice with { RecordName = parsed.RecordName() }).ConfigureAwait(false), schema.Id)
                 .ConfigureAwait(false);
         }
-        catch (Exception error) when (error is SchemaRegistryException { IsRetriable: true } or HttpProblem { Status: >= 500 })
+        catch (Exception error) when (error is SchemaRegistryException { IsRetriable: true } or ServiceException { Status: >= 500 })
         {
             throw RegistryFormats.Unavailable(error);
         }
-        catch (SchemaRegistryException error) when (error.InnerException is HttpProblem { Status: not (404 or 409 or 422) } rejection)
+        catch (SchemaRegistryException error) when (error.InnerException is ServiceException { Status: not (404 or 409 or 422) } rejection)
         {
             throw rejection;
         }

@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Formats;
 
@@ -171,6 +170,6 @@ internal ref struct V2ProduceParser
 
     private readonly bool IsProperty(ReadOnlySpan<byte> name) => reader.ValueSpan.SequenceEqual(name);
 
-    private readonly HttpProblem UnknownField(string expected) => RestErrors.Create(
+    private readonly ServiceException UnknownField(string expected) => RestErrors.Create(
         422, $"Unrecognized field: {Encoding.UTF8.GetString(reader.ValueSpan[..Math.Min(reader.ValueSpan.Length, 80)])}. Use {expected}.");
 }

@@ -66,7 +66,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
             {
                 valid.Add((entry.Id, await encoder.ParseAsync(entry, topic).ConfigureAwait(false)));
             }
-            catch (HttpProblem problem)
+            catch (ServiceException problem)
             {
                 reports.Add(Failure(problem) with { Id = entry.Id });
             }
@@ -151,7 +151,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
                 throw new JsonException(splitter.PendingBytes > 0 ? "The body ends inside a record." : "The body is empty.");
             }
         }
-        catch (Exception error) when (error is JsonException or HttpProblem && count > 0)
+        catch (Exception error) when (error is JsonException or ServiceException && count > 0)
         {
             inFlight.Add(Task.FromResult(Failure(error)));
         }
@@ -187,7 +187,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
             var source = JsonSerializer.Deserialize(json.Span, RestJson.Default.V3Record)!;
             return (await encoder.ParseAsync(source, topic).ConfigureAwait(false), null);
         }
-        catch (Exception error) when (error is JsonException or HttpProblem)
+        catch (Exception error) when (error is JsonException or ServiceException)
         {
             return (null, Task.FromResult(Failure(error)));
         }
@@ -203,7 +203,7 @@ internal sealed class V3ProduceRoutes(RestNode node)
                 ? await RecordSender.SendOneAsync(clients.Producer, parsed.Record).ConfigureAwait(false)
                 : (await new IdempotentWrite(request, clients, topic, key, [parsed.Record]).SendAsync().ConfigureAwait(false))[0]);
         }
-        catch (HttpProblem error)
+        catch (ServiceException error)
         {
             return Failure(error);
         }

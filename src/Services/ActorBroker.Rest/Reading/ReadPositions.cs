@@ -52,7 +52,7 @@ internal static class ReadPositions
         return next;
     }
 
-    public static async Task<HttpProblem> OutOfRangeAsync(ServiceRequest request, TopicPartition partition, long offset)
+    public static async Task<ServiceException> OutOfRangeAsync(ServiceRequest request, TopicPartition partition, long offset)
     {
         var start = await request.OffsetAsync(partition, OffsetSpec.Earliest).ConfigureAwait(false);
         var end = await request.OffsetAsync(partition, OffsetSpec.Latest).ConfigureAwait(false);

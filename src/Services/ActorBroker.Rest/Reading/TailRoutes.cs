@@ -48,7 +48,7 @@ internal sealed class TailRoutes(RestNode node)
         {
             await StreamAsync(request, consumer, next, writer, count, ended.Token).ConfigureAwait(false);
         }
-        catch (Exception error) when (error is KafkaException or HttpProblem)
+        catch (Exception error) when (error is KafkaException or ServiceException)
         {
             var problem = RestErrors.From(error);
             var json = JsonSerializer.Serialize(new RestError(RestErrors.CodeOf(problem), problem.Message), RestJson.Default.RestError);

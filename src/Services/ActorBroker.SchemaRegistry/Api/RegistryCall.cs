@@ -184,5 +184,5 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
 
     private int Number(string name) => Text(name) is not { Length: > 0 } text ? 0
         : int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number
-        : throw new HttpProblem(400, "BAD_INPUT", $"The parameter {name} must be an integer.");
+        : throw new ServiceException(400, "BAD_INPUT", $"The parameter {name} must be an integer.");
 }

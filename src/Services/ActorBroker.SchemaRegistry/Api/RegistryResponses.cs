@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ActorBroker.Http;
 using ActorBroker.SchemaRegistry.Decisions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
@@ -19,13 +18,13 @@ internal static class RegistryResponses
         return http.Response.Body.WriteAsync(body).AsTask();
     }
 
-    public static HttpProblem ProblemOf(RegistryRejection rejection) => new(
+    public static ServiceException ProblemOf(RegistryRejection rejection) => new(
         (int)rejection.Code / 100, JsonNamingPolicy.SnakeCaseUpper.ConvertName(rejection.Code.ToString()), rejection.Message)
     {
         Code = (int)rejection.Code,
     };
 
-    public static Task WriteErrorAsync(HttpContext http, HttpProblem problem)
+    public static Task WriteErrorAsync(HttpContext http, ServiceException problem)
     {
         var code = problem.Code ?? problem.Status switch
         {

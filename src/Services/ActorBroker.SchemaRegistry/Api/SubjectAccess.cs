@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.SchemaRegistry.State;
 using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
 
@@ -77,10 +76,11 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
             {
                 Demand(AclOperation.Describe, hidden.Name);
             }
-            catch (HttpProblem denied)
+            catch (ServiceException denied)
             {
                 // The audit log names the topic; the response must not.
-                throw new HttpProblem(403, denied.Error, $"{caller!.Principal} is not authorized to describe any topic of this schema.");
+                throw new ServiceException(
+                    403, denied.Error, $"{caller!.Principal} is not authorized to describe any topic of this schema.");
             }
         }
 

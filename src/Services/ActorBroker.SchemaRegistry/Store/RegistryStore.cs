@@ -1,4 +1,3 @@
-using ActorBroker.Http;
 using ActorBroker.SchemaRegistry.Decisions;
 
 namespace ActorBroker.SchemaRegistry.Store;

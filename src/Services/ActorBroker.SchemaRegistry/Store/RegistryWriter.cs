@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.SchemaRegistry.Decisions;
@@ -98,7 +97,7 @@ internal sealed class RegistryWriter(ServiceContext context, RegistryReader read
                 _ => new(null, body, status),
             };
         }
-        catch (HttpProblem problem)
+        catch (ServiceException problem)
         {
             return write.IsIdempotent
                 ? new(problem.Message)

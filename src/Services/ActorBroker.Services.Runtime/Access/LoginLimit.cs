@@ -25,7 +25,8 @@ internal sealed class LoginLimit(TimeProvider time, int maxPerAddress = 10)
 
             if (attempts.GetValueOrDefault(address) >= maxPerAddress || total >= maxPerAddress * AddressesAtLimit)
             {
-                throw new ServiceException(429, "TOO_MANY_LOGINS", "Too many failed logins (http.max-failed-logins). Try again in a minute.");
+                throw new ServiceException(
+                    429, "TOO_MANY_LOGINS", "Too many failed logins (http.max-failed-logins). Try again in a minute.");
             }
         }
     }

@@ -31,7 +31,8 @@ internal sealed class ServiceAuthenticator(IServiceNode node)
         SufficientPrincipal(certificatePrincipal) is { } principal ? Permanent(principal) : IsRequiredBy(Listener) ? null : Anonymous;
 
     /// <inheritdoc cref="CredentialCache.VerifyAsync"/>
-    public ValueTask<(VerifiedCredential? Credential, long UntilMs)> VerifyAsync(ServiceLogin login, IPAddress from, bool isRepeat = false) =>
+    public ValueTask<(VerifiedCredential? Credential, long UntilMs)> VerifyAsync(
+        ServiceLogin login, IPAddress from, bool isRepeat = false) =>
         cache.VerifyAsync(login, from, isRepeat);
 
     private static bool NeedsCertificate(ListenerOptions listener) => listener.Tls?.ClientAuthentication == ClientAuthentication.Required;

@@ -65,7 +65,8 @@ internal sealed class ServiceHost : IServiceDirectory, IAsyncDisposable
     }
 
     public async ValueTask<T?> GetAsync<T>(string service, CancellationToken cancellation)
-        where T : class => services.TryGetValue(service, out var found) ? (T)await found.GetAsync(cancellation).ConfigureAwait(false) : null;
+        where T : class =>
+            services.TryGetValue(service, out var found) ? (T)await found.GetAsync(cancellation).ConfigureAwait(false) : null;
 
     public Task<(int Status, byte[] Body)> CallAsync(string service, int nodeId, ServiceCall call, CancellationToken cancellation) =>
         (Transport ?? throw new NotSupportedException("These services do not run in a cluster."))(service, nodeId, call, cancellation);

@@ -7,6 +7,6 @@ internal interface IConnectionService : INodeService
     /// <remarks>The service may not have started until <see cref="ServiceConnection.AuthenticateAsync"/> returns.</remarks>
     Task ServeAsync(ServiceConnection connection);
 
-    /// <summary>Reports why a connection is closed: the connection limit, the node's state, or an error of <see cref="ServeAsync"/>.</summary>
+    /// <summary>Reports why a connection is closed: the limit, the node's state, or an error of <see cref="ServeAsync"/>.</summary>
     Task WriteErrorAsync(ServiceConnection connection, ServiceException error) => Task.CompletedTask;
 }

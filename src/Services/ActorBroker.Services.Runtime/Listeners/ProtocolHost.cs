@@ -59,7 +59,8 @@ internal sealed class ProtocolHost : IDisposable
         }
     }
 
-    private async Task RunAsync(ServiceInstance instance, ServiceConnection connection, AcceptedConnection accepted, CancellationToken closing)
+    private async Task RunAsync(
+        ServiceInstance instance, ServiceConnection connection, AcceptedConnection accepted, CancellationToken closing)
     {
         try
         {

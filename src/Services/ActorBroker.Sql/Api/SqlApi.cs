@@ -44,7 +44,8 @@ internal sealed class SqlApi(Func<SqlServer> server)
         Route("GET", "/completions", "Lists keywords, functions, topics and columns for editors.", Json(SqlServerRoutes.CompletionsAsync)),
     ];
 
-    public static Task WriteErrorAsync(HttpContext http, HttpProblem problem) => SqlApiJson.WriteAsync(http, SqlApiErrors.ToJson(problem));
+    public static Task WriteErrorAsync(HttpContext http, ServiceException problem) =>
+        SqlApiJson.WriteAsync(http, SqlApiErrors.ToJson(problem));
 
     private static Func<SqlApiSession, Task> Json(Func<SqlApiSession, Task<object>> handle) =>
         async session => await SqlApiJson.WriteAsync(session.Request.Http, await handle(session));
@@ -79,7 +80,7 @@ internal sealed class SqlApi(Func<SqlServer> server)
         {
             await handle(new SqlApiSession(server(), request, ended.Token));
         }
-        catch (Exception error) when (error is not HttpProblem && SqlApiErrors.Translate(error) is { } problem)
+        catch (Exception error) when (error is not ServiceException && SqlApiErrors.Translate(error) is { } problem)
         {
             throw problem;
         }

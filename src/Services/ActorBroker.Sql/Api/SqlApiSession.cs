@@ -104,7 +104,7 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
             request.ApplyConsoleRestrictions("The error's text", changes: false, returnsRecords: true);
             return statuses;
         }
-        catch (HttpProblem masked)
+        catch (ServiceException masked)
         {
             return
             [
@@ -156,7 +156,7 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
         var max = Math.Max(MaxScriptLength, server.Limits.StatementSize.Value);
         if (length > max)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 413, "BAD_INPUT", $"The request has more than {max:N0} characters of SQL.",
                 $"Split it into several requests, and keep each statement within {server.Limits.StatementSize.Setting}.");
         }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 
@@ -70,7 +69,7 @@ internal sealed class SqlAssertions(SqlApiSession session)
             var versions = await registry.ListVersionsAsync(session.Caller, assertion.Subject, session.Cancellation);
             return versions.Any(version => !version.Deleted && (assertion.Id is null || version.Id == assertion.Id));
         }
-        catch (HttpProblem problem) when (problem.Status == 404)
+        catch (ServiceException problem) when (problem.Status == 404)
         {
             return false;
         }
@@ -84,7 +83,7 @@ internal sealed class SqlAssertions(SqlApiSession session)
         {
             if (session.Server.Context.Time.GetElapsedTime(started) >= (timeout ?? DefaultTimeout))
             {
-                throw new HttpProblem(417, "ASSERTION_FAILED", $"Assertion failed: {failure}.");
+                throw new ServiceException(417, "ASSERTION_FAILED", $"Assertion failed: {failure}.");
             }
 
             await Task.Delay(PollInterval, session.Server.Context.Time, session.Cancellation);

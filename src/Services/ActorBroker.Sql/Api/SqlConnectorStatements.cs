@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Http;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 
@@ -113,8 +112,9 @@ internal sealed class SqlConnectorStatements(SqlApiSession session)
         {
             < 300 => json,
             400 => throw new SqlException($"{json["message"]}"),
-            403 => throw new HttpProblem(status, "CLUSTER_AUTHORIZATION_FAILED", $"{json["message"]}"),
-            _ => throw new HttpProblem(status, "CONNECT_FAILED", (string?)json["message"] ?? $"Connect responded with status {status}."),
+            403 => throw new ServiceException(status, "CLUSTER_AUTHORIZATION_FAILED", $"{json["message"]}"),
+            _ => throw new ServiceException(
+                status, "CONNECT_FAILED", (string?)json["message"] ?? $"Connect responded with status {status}."),
         };
     }
 }

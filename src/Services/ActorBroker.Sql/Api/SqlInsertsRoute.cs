@@ -46,7 +46,7 @@ internal sealed class SqlInsertsRoute(SqlApiSession session) : IAsyncDisposable
         }
     }
 
-    private static HttpProblem MissingTarget() =>
+    private static ServiceException MissingTarget() =>
         SqlApiErrors.BadRequest("""The first line must name a stream or table, such as {"target": "orders"}.""");
 
     private async Task ReadAsync()

@@ -1,5 +1,4 @@
 using System.Net.WebSockets;
-using ActorBroker.Http;
 using ActorBroker.Sql.Engine.Catalog;
 
 namespace ActorBroker.Sql.Api;
@@ -26,7 +25,8 @@ internal sealed class SqlObjectRowsWriter(Stream body, bool isArray) : SqlResult
 
     public override void WriteEnd(string message) => AppendJson(new { finalMessage = message }, Terminator);
 
-    public override void WriteError(HttpProblem problem) => AppendJson(new { errorMessage = SqlApiErrors.ToJson(problem) }, Terminator);
+    public override void WriteError(ServiceException problem) =>
+        AppendJson(new { errorMessage = SqlApiErrors.ToJson(problem) }, Terminator);
 
     public override void WriteHeartbeat(object progress)
     {
@@ -64,7 +64,7 @@ internal sealed class SqlArrayRowsWriter(Stream body, bool isArray) : SqlResultW
 
     public override void WriteEnd(string message) => Append(isArray ? "]\n"u8 : []);
 
-    public override void WriteError(HttpProblem problem)
+    public override void WriteError(ServiceException problem)
     {
         Append(isArray ? ","u8 : []);
         AppendJson(SqlApiErrors.ToJson(problem), isArray ? "]\n"u8 : "\n"u8);
@@ -86,7 +86,7 @@ internal sealed class SqlWebSocketWriter(WebSocket socket) : SqlResultWriter
 
     public override void WriteEnd(string message) => Outcome = (WebSocketCloseStatus.NormalClosure, "done");
 
-    public override void WriteError(HttpProblem problem)
+    public override void WriteError(ServiceException problem)
     {
         // A close frame has room for only 123 bytes.
         AppendJson(new { errorMessage = SqlApiErrors.ToJson(problem) }, "\n"u8);

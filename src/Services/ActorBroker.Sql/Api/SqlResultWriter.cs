@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using ActorBroker.Http;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 
@@ -33,7 +32,7 @@ internal abstract class SqlResultWriter : IDisposable
 
     public abstract void WriteEnd(string message);
 
-    public abstract void WriteError(HttpProblem problem);
+    public abstract void WriteError(ServiceException problem);
 
     /// <summary>Writes progress, or whatever keeps a proxy from closing an idle response, if the format allows either.</summary>
     public virtual void WriteHeartbeat(object progress)

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using ActorBroker.Http;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Syntax;
@@ -55,7 +54,8 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
         session.Admit(statement);
         if (statement is SelectStatement or PrintStatement)
         {
-            throw new HttpProblem(400, "BAD_STATEMENT", "/ksql does not run SELECT or PRINT. Send the query to /query or /query-stream.")
+            throw new ServiceException(
+                400, "BAD_STATEMENT", "/ksql does not run SELECT or PRINT. Send the query to /query or /query-stream.")
             {
                 Code = SqlApiErrors.QuerySentToKsql,
             };
@@ -67,7 +67,7 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
         var maxBytes = server.Context.Options.Http.MaxBodyBytes;
         if (responseBytes > maxBytes)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 413, "RESPONSE_TOO_LARGE", $"The results of the earlier statements exceed {maxBytes} bytes (http.max-body-size).",
                 "Send the remaining statements in another request.");
         }

@@ -1,6 +1,5 @@
 using System.Reflection;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Sql.Commands;
 
 namespace ActorBroker.Sql.Api;
@@ -83,7 +82,7 @@ internal static class SqlServerRoutes
         var id = $"{type}/{request.Route("name").Trim('`')}/{action}";
         await session.Server.CatchUpAsync(null, session.Cancellation);
         return SqlEntity.StatusOf(session.Server.ListCommands(session.Caller).LastOrDefault(command => command.CommandId == id)
-            ?? throw new HttpProblem(404, "NOT_FOUND", $"The command {id} does not exist. GET /status lists the commands."));
+            ?? throw new ServiceException(404, "NOT_FOUND", $"The command {id} does not exist. GET /status lists the commands."));
     }
 
     public static async Task<object> CompletionsAsync(SqlApiSession session)

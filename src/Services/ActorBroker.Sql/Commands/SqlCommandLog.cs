@@ -56,7 +56,7 @@ internal sealed class SqlCommandLog : IDisposable
         }
         else if (await Topic.VerifyAsync(cancellation) is { } missing)
         {
-            throw new HttpProblem(500, "STORE_FAILED", $"{Topic.Name} can lose statements. Set {missing} on it.");
+            throw new ServiceException(500, "STORE_FAILED", $"{Topic.Name} can lose statements. Set {missing} on it.");
         }
 
         var record = new StateRecord(null, bytes, context.Time.GetUtcNow().ToUnixTimeMilliseconds());

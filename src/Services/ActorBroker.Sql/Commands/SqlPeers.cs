@@ -18,7 +18,7 @@ internal static class SqlPeers
         new("POST", path, "Only for other nodes of the cluster.", request =>
             request.IsForwarded && request.Caller.Principal == CallerIdentity.Node.Principal
                 ? handle(request)
-                : throw new HttpProblem(403, "CLUSTER_AUTHORIZATION_FAILED", "Only other nodes of the cluster may call this route."));
+                : throw new ServiceException(403, "CLUSTER_AUTHORIZATION_FAILED", "Only other nodes of the cluster may call this route."));
 
     /// <summary>Creates the route that serves <see cref="TryCallAsync"/>.</summary>
     public static ServiceRoute JsonRoute<TRequest, TResponse>(string path, Func<TRequest, Task<TResponse>> handle) =>
@@ -39,7 +39,7 @@ internal static class SqlPeers
             var (status, response) = await context.Services.CallAsync(ServiceName, node, call, timeout.Token);
             return status == StatusCodes.Status200OK ? JsonSerializer.Deserialize<TResponse>(response, JsonSerializerOptions.Web) : default;
         }
-        catch (Exception error) when (error is HttpProblem or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception error) when (error is ServiceException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             return default;
         }

@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Sql.Engine.Catalog;
 
 namespace ActorBroker.Sql.Commands;
@@ -25,9 +24,9 @@ internal static class SqlPermissions
                 DemandAdministrator(caller);
             }
         }
-        catch (HttpProblem denied)
+        catch (ServiceException denied)
         {
-            throw new HttpProblem(
+            throw new ServiceException(
                 denied.Status, denied.Error, $"{caller.Principal} is not the author of {name}, and lacks AlterConfigs on the cluster.");
         }
     }

@@ -33,7 +33,7 @@ internal sealed class SqlService : IHttpService, IInventorySource
         return SqlQueryInventory.Of(server.State, Inventory.QueryPrefixOf(server.Options));
     }
 
-    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) => SqlApi.WriteErrorAsync(http, problem);
+    public Task WriteErrorAsync(HttpContext http, ServiceException problem) => SqlApi.WriteErrorAsync(http, problem);
 
     public async ValueTask DisposeAsync()
     {

@@ -96,7 +96,7 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
 
             if (environment.Time.NowMs() >= deadlineMs || !environment.Log.State.Catalog.Queries.ContainsKey(request.QueryId))
             {
-                throw new HttpProblem(
+                throw new ServiceException(
                     503, "TABLE_UNAVAILABLE", $"The table is unavailable. {page.Problem} See EXPLAIN {request.QueryId}.");
             }
 

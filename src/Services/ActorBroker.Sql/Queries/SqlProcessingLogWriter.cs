@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Threading.Channels;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Streams;

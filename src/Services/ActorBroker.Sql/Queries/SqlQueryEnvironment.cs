@@ -1,5 +1,4 @@
 using ActorBroker.Client.Serdes;
-using ActorBroker.Http;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Sql.Commands;

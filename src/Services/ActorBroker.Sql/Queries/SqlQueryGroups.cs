@@ -1,6 +1,5 @@
 using System.Net;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;

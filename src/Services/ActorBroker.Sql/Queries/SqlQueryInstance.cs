@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
@@ -89,7 +88,8 @@ internal sealed class SqlQueryInstance(
     private SqlQueryError Describe(Exception failure)
     {
         var cause = failure;
-        while (cause is not (null or SqlException) && !(cause is KafkaException known && HttpProblem.StatusOf(known.Error) is 403 or 404))
+        while (cause is not (null or SqlException)
+            && !(cause is KafkaException known && ServiceException.StatusOf(known.Error) is 403 or 404))
         {
             cause = cause.InnerException;
         }

@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Protocol;
 using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;

@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;

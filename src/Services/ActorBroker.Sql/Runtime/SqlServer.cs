@@ -256,7 +256,7 @@ internal sealed class SqlServer : IDisposable
         {
             var reason = Problem ?? $"this node has read {Log.State.Position} commands, and is still waiting for the cluster";
             var message = $"Timed out after {Options.RequestTimeoutMs} ms (sql.request-timeout): {reason}.";
-            throw new HttpProblem(503, "REQUEST_TIMED_OUT", message, hint) { Code = CommandTopicTimeout };
+            throw new ServiceException(503, "REQUEST_TIMED_OUT", message, hint) { Code = CommandTopicTimeout };
         }
     }
 }

@@ -1,5 +1,4 @@
 using ActorBroker.Connect.Runtime;
-using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Queries;
@@ -37,7 +36,7 @@ internal sealed class SqlTransientQueries(SqlOptions options)
 
     public int Count(SqlTransientKind kind) => Find(query => query.Kind == kind).Count;
 
-    /// <exception cref="HttpProblem">The node is at its limit.</exception>
+    /// <exception cref="ServiceException">The node is at its limit.</exception>
     public SqlOpenQuery Admit(SqlTransientKind kind, SqlQueryStatus status, params ReadOnlySpan<CancellationToken> cancellations)
     {
         var (limit, setting) = kind switch
@@ -52,8 +51,8 @@ internal sealed class SqlTransientQueries(SqlOptions options)
             {
                 var message = $"This node is at its limit of {limit} for such queries. Retry later, or raise {setting}.";
                 throw kind == SqlTransientKind.Push
-                    ? new HttpProblem(400, "TOO_MANY_QUERIES", message) { Code = TooManyPushQueries }
-                    : new HttpProblem(429, "TOO_MANY_QUERIES", message);
+                    ? new ServiceException(400, "TOO_MANY_QUERIES", message) { Code = TooManyPushQueries }
+                    : new ServiceException(429, "TOO_MANY_QUERIES", message);
             }
 
             var query = new SqlOpenQuery(kind, status, CancellationTokenSource.CreateLinkedTokenSource(cancellations), Release)

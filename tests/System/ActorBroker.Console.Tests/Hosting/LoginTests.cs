@@ -123,7 +123,7 @@ public sealed class LoginLimitTests
             limit.Enter("10.0.0.1");
         }
 
-        Assert.Equal(429, Assert.Throws<HttpProblem>(() => limit.Enter("10.0.0.1")).Status);
+        Assert.Equal(429, Assert.Throws<ServiceException>(() => limit.Enter("10.0.0.1")).Status);
         limit.Enter("10.0.0.2");
     }
 

@@ -45,7 +45,8 @@ internal sealed class SampleService(Action? onStart = null) : IHttpService
 
     public Task RunAsync(CancellationToken stopping) => background.Task.WaitAsync(stopping);
 
-    public Task WriteErrorAsync(HttpContext http, HttpProblem problem) => http.Response.WriteAsync($"{problem.Error}: {problem.Message}");
+    public Task WriteErrorAsync(HttpContext http, ServiceException problem) =>
+        http.Response.WriteAsync($"{problem.Error}: {problem.Message}");
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

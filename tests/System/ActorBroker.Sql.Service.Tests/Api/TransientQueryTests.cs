@@ -1,4 +1,3 @@
-using ActorBroker.Http;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Runtime;
 
@@ -39,7 +38,7 @@ public sealed class TransientQueryTests
         await using var other = Admit(SqlTransientKind.Push);
         await using (Admit(kind))
         {
-            Assert.Contains(setting, Assert.Throws<HttpProblem>(() => Admit(kind)).Message);
+            Assert.Contains(setting, Assert.Throws<ServiceException>(() => Admit(kind)).Message);
         }
 
         Assert.Equal(0, queries.Count(kind));

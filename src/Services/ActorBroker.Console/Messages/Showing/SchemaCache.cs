@@ -63,7 +63,7 @@ internal sealed class SchemaCache(RecordCodec? codec, TopicField field, bool isR
             return found is null ? null : DisplaySchema.Create(found, found.Id > 0 ? $"id {found.Id}" : $"guid {address.Guid}");
         }
         catch (Exception error) when (error is FormatException
-            or SchemaRegistryException { IsNotFound: true } or SchemaRegistryException { InnerException: HttpProblem { Status: 403 } })
+            or SchemaRegistryException { IsNotFound: true } or SchemaRegistryException { InnerException: ServiceException { Status: 403 } })
         {
             return null; // The user may still read the record's bytes.
         }

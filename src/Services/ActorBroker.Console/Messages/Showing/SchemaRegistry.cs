@@ -25,6 +25,6 @@ public sealed class SchemaRegistry : IDisposable
     public void Dispose() => client.Dispose();
 
     /// <summary>Returns the response for a failed request to a registry. Only the built-in one gives its own.</summary>
-    internal static HttpProblem ProblemOf(SchemaRegistryException error) => error.InnerException as HttpProblem ?? new(
+    internal static ServiceException ProblemOf(SchemaRegistryException error) => error.InnerException as ServiceException ?? new(
         502, "REGISTRY_UNAVAILABLE", $"The external schema registry is unavailable: {error.Message}", "Check console.schema-registry.");
 }
