@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Protocol;
 using static ActorBroker.Model.Inventories.InventoryUse;
 
 namespace ActorBroker.Services.Runtime;
@@ -79,6 +80,11 @@ internal static class ClusterInventory
         var ids = listed.Where(static group => group.Type.Equals("streams", StringComparison.OrdinalIgnoreCase))
             .Select(static group => group.GroupId).Where(id => !owned.Exists(resource => resource.Covers(id))).ToList();
         var groups = ids is [] ? [] : await admin.DescribeGroupsAsync(ids, cancellation).ConfigureAwait(false);
+        if (groups.FirstOrDefault(static group => group.Error is not (ErrorCode.None or ErrorCode.GroupIdNotFound)) is { } failed)
+        {
+            throw new KafkaException(failed.Error, failed.GroupId);
+        }
+
         return groups.Select(static group => new InventoryObject(InventoryObject.Application, group.GroupId,
         [
             new(Owns, InventoryResourceType.Group, group.GroupId),
