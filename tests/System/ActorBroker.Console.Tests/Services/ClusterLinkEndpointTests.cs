@@ -31,6 +31,7 @@ public sealed class ClusterLinkEndpointTests(SecuredCluster cluster)
         var described = await client.GetStringAsync(Link);
         Assert.Contains("\"sasl.jaas.config\":null", described);
         Assert.DoesNotContain("hunter2", created + described + await client.GetStringAsync("/api/v1/links"));
+        Assert.Matches("\"link\",\"name\":\"east\".*\"Writes\".*\"a-b\"", await client.GetStringAsync("/api/v1/inventory"));
 
         // A topic is a name, not a pattern.
         Assert.Contains("\"topics\":[\"a.b\"]", await client.CallAsync("POST", $"{Link}/failover?dryRun", """{"topic":"a.b"}"""));

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Testing;
@@ -35,8 +37,19 @@ public sealed class InventoryTests
         var changelog = Assert.Single(query, static line => line.EndsWith("-changelog", StringComparison.Ordinal)).Split(' ')[2];
         Assert.DoesNotContain(inventory.Objects, static found => found.Kind == InventoryObject.Application);
         await Eventually.Holds(async () => await client.GetStringAsync("/api/v1/topics") is var topics && topics.Contains(changelog)
-            && System.Text.Json.Nodes.JsonNode.Parse(topics)!.AsArray().Where(static topic => !(bool)topic!["internal"]!)
+            && JsonNode.Parse(topics)!.AsArray().Where(static topic => !(bool)topic!["internal"]!)
                 .Select(static topic => (string?)topic!["name"]).ToHashSet().SetEquals(["orders", "_mine", "COUNTS"]));
+    }
+
+    [Fact]
+    public async Task A_streams_group_is_an_application()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders").Http = true);
+        using var client = new ScriptClient(kafka.Nodes[0].HttpAddress);
+
+        await StreamsCalls.StoreDescriptionAsync(new(IPAddress.Loopback, kafka.Nodes[0].Port), "billing", "orders");
+
+        Assert.Equal(["Owns Group billing", "Reads Topic orders"], ResourcesOf(await ReadAsync(client), InventoryObject.Application));
     }
 
     [Fact]

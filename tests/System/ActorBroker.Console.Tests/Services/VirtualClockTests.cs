@@ -34,5 +34,20 @@ public sealed class VirtualClockTests
         Assert.StartsWith("200 ", await client.CallAsync("GET", "/health/services"));
     }
 
+    [Fact]
+    public async Task An_idle_rest_consumer_is_deleted()
+    {
+        await using var kafka = await SampleService.StartClusterAsync(static options => options.Config("rest.consumer-idle-timeout", "1h"));
+        using var client = new ScriptClient(kafka.Nodes[0].HttpAddress);
+        Assert.StartsWith("200 ", await client.CallAsync("POST", "/rest/consumers/readers", """{"name":"one"}"""));
+
+        await Eventually.Holds(async () =>
+        {
+            kafka.Advance(TimeSpan.FromHours(2));
+            await kafka.SettleAsync();
+            return (await client.CallAsync("GET", "/rest/consumers/readers/instances/one/subscription")).StartsWith("404 ");
+        });
+    }
+
     private sealed record SessionToken(string Csrf);
 }

@@ -192,6 +192,18 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
             [new(new(AclResourceType.Topic, "ANN_IN"), "User:ann", AclOperation.Read, "*", AclPermission.Deny)]);
 
         await ExpectErrorAsync("ANN_OUT", "AUTHORIZATION");
+        var address = node.Kafka.Nodes[0].HttpAddress;
+        await Eventually.Holds(async () =>
+        {
+            using var probe = await StatementClient.Http.GetAsync($"{address}health/services");
+            return (await probe.Content.ReadAsStringAsync()).Contains("the sql service is unhealthy");
+        });
+
+        // A failing query must not take the node out of a load balancer.
+        using var check = new HttpRequestMessage(HttpMethod.Get, $"{address}sql/healthcheck");
+        check.Headers.Authorization = new("Basic", Convert.ToBase64String("ann:pw"u8));
+        using var response = await StatementClient.Http.SendAsync(check);
+        Assert.True(response.IsSuccessStatusCode);
     }
 
     [Fact]
