@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Configuration;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using Akka.Actor;
 using Akka.Dispatch;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorBroker.Links;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using Akka.Dispatch;
 
 namespace ActorBroker.Engine;

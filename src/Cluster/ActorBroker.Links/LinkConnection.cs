@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using ActorBroker.Model;
 using ActorBroker.Network;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Links;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Links;
 

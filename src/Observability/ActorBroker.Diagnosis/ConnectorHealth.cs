@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Model;
-using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Diagnosis;
 

@@ -1,6 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
-using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Diagnosis;

@@ -5,6 +5,7 @@ using System.Text;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Monitoring;
 

@@ -1,3 +1,5 @@
+using ActorBroker.Platform;
+
 namespace ActorBroker.Model.Tests;
 
 public sealed class IoBatchTests

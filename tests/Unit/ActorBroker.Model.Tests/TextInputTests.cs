@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Model.Tests;
 

@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 using ActorBroker.Records;
 
 namespace ActorBroker.Cli.Records;

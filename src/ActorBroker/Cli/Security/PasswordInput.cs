@@ -1,4 +1,5 @@
 using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Cli.Security;
 

@@ -2,6 +2,7 @@ using ActorBroker.Links;
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
+using ActorBroker.Platform;
 using ActorBroker.Server;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Network;

@@ -1,6 +1,6 @@
 using System.Text;
 using ActorBroker.Metadata;
-using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Server.Access;
 

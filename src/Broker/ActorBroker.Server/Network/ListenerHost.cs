@@ -6,6 +6,7 @@ using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
+using ActorBroker.Platform;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Auditing;
 using ActorBroker.Server.Logins;

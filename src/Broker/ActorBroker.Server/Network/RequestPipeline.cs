@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using System.Threading.Tasks.Sources;
 using ActorBroker.Model;
 using ActorBroker.Network;
-using System.Threading.Tasks.Sources;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Server.Network;
 

@@ -4,6 +4,7 @@ using ActorBroker.Links;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Platform;
 using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Hosting;
 using ActorBroker.Replication;

@@ -1,6 +1,7 @@
 using ActorBroker.Engine;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Platform;
 using ActorBroker.Storage;
 using Akka.Actor;
 

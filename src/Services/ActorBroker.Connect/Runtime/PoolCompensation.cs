@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Connect.Runtime;
 

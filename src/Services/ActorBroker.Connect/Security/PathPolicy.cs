@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Connect.Security;
 

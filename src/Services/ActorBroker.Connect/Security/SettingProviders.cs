@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Connect.Security;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
-using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
 

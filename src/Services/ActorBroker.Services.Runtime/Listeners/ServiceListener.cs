@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Services.Runtime.Listeners;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Storage.Commits;

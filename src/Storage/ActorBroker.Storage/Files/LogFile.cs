@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Storage.Files;

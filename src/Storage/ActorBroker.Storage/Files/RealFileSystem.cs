@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Storage.Files;

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Text;
+using ActorBroker.Model.Text;
 
-namespace ActorBroker.Model.Text;
+namespace ActorBroker.Platform;
 
 /// <summary>
 /// Reads the lines of a stream as they arrive. A byte order mark is dropped, UTF-16 and UTF-32 become UTF-8, and all

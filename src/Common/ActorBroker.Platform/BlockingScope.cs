@@ -1,4 +1,4 @@
-namespace ActorBroker.Model;
+namespace ActorBroker.Platform;
 
 /// <summary>
 /// A scope in which a shared thread may block on a disk. If it stays in the scope for 50 to 100 ms, another thread takes its place:

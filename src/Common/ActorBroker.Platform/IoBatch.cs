@@ -1,4 +1,4 @@
-namespace ActorBroker.Model;
+namespace ActorBroker.Platform;
 
 /// <summary>
 /// A scope in which the current thread defers socket writes and thread wake-ups, so that messages that arrived together cost one

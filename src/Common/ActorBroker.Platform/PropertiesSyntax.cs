@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace ActorBroker.Model.Text;
+namespace ActorBroker.Platform;
 
 /// <param name="Written">The value before its escapes are resolved.</param>
 internal sealed record PropertyLine(string Name, string Value, int Line, string Written);

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using ActorBroker.Model;
 
-namespace ActorBroker.Model;
+namespace ActorBroker.Platform;
 
 /// <summary>
 /// Divides the file descriptors of the process (<c>ulimit -n</c>) among their users. POSIX always assigns the lowest free

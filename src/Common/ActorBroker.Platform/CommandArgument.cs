@@ -1,4 +1,4 @@
-namespace ActorBroker.Model.Text;
+namespace ActorBroker.Platform;
 
 /// <summary>Writes a name that a client chose into a command that an operator may paste into a shell.</summary>
 internal static class CommandArgument

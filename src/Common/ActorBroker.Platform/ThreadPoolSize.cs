@@ -1,4 +1,4 @@
-namespace ActorBroker.Model;
+namespace ActorBroker.Platform;
 
 /// <summary>Changes the thread pool's minimum size, because the pool replaces blocked threads only twice a second by itself.</summary>
 internal static class ThreadPoolSize

@@ -1,4 +1,4 @@
-namespace ActorBroker.Model.Text;
+namespace ActorBroker.Platform;
 
 /// <summary>Resolves paths for checks against a list of allowed directories.</summary>
 internal static class RealPath

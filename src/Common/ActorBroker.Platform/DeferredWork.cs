@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace ActorBroker.Model;
+namespace ActorBroker.Platform;
 
 /// <summary>
 /// A queue of work that one thread intends to run shortly, instead of waking another thread. If that thread blocks, for example on
