@@ -218,7 +218,11 @@ internal sealed class ConnectWorker : IAsyncDisposable
         }
         finally
         {
-            await (unit is TaskUnit task ? task.DisposeAsync() : default).ConfigureAwait(false);
+            if (unit is TaskUnit task)
+            {
+                await task.DisposeAsync().ConfigureAwait(false);
+            }
+
             if (units.TryRemove(KeyValuePair.Create(id, unit)))
             {
                 Store.Statuses.Release(id, stillExists: Find(id) is not null);

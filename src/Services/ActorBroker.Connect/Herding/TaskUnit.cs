@@ -91,7 +91,11 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
                 // If the task has moved, this worker learns that during the wait. Otherwise it takes the task back.
                 HerderTrace.LeaseLost(Worker.Logger, Id.ToString(), error.Message);
                 Report(UnitStatus.Unassigned);
-                await (Interlocked.Exchange(ref lease, null)?.DisposeAsync() ?? default).ConfigureAwait(false);
+                if (Interlocked.Exchange(ref lease, null) is { } lost)
+                {
+                    await lost.DisposeAsync().ConfigureAwait(false);
+                }
+
                 await Worker.Store.Leases!.WaitForReleaseAsync(Id, cancellation).ConfigureAwait(false);
             }
         }

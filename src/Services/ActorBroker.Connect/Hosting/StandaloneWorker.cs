@@ -82,7 +82,10 @@ internal sealed class StandaloneWorker(WorkerHost host, Socket listener, ILogger
         }
         finally
         {
-            await (server?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+            if (server is not null)
+            {
+                await server.DisposeAsync().ConfigureAwait(false);
+            }
         }
 
         async Task AcceptAsync(Socket connection)
