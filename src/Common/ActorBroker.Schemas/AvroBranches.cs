@@ -10,14 +10,15 @@ internal static class AvroBranches
     /// <returns>The index or -1, and the value inside the wrapper if there is one.</returns>
     public static (int Index, JsonDatum? Wrapped) Select(AvroType union, JsonDatum value, WorkBudget budget, bool isDefault = false)
     {
-        if (!isDefault && value.Kind == JsonValueKind.Object && value.Value.GetPropertyCount() == 1
+        // A default has no wrapper, but registries hold some that do.
+        var fitting = budget.Each(union.Children).Index().Where(one => Fits(one.Item, value)).ToList();
+        if (!(isDefault && fitting.Count > 0) && value.Kind == JsonValueKind.Object && value.Value.GetPropertyCount() == 1
             && value.Properties().First() is var only
             && Array.FindIndex(union.Children, branch => branch.FullName == only.Name) is >= 0 and var named)
         {
             return (named, only);
         }
 
-        var fitting = budget.Each(union.Children).Index().Where(one => Fits(one.Item, value)).ToList();
         var best = fitting.Where(one => isDefault || Keeps(one.Item, value))
             .Concat(fitting.OrderBy(one => one.Item.Kind == AvroKind.Float));
         return (best.Select(static one => one.Index).FirstOrDefault(-1), null);

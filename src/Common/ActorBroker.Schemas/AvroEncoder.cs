@@ -9,10 +9,10 @@ internal sealed class AvroEncoder(MemoryStream stream, WorkBudget budget)
 {
     private readonly BinaryEncoder output = new(stream);
 
-    public static byte[] Encode(AvroType schema, JsonDatum value, WorkBudget budget)
+    public static byte[] Encode(AvroType schema, JsonDatum value, WorkBudget budget, bool isDefault = false)
     {
         using var stream = new MemoryStream();
-        new AvroEncoder(stream, budget).Write(schema, value, isDefault: false);
+        new AvroEncoder(stream, budget).Write(schema, value, isDefault);
         budget.Check(outputBytes: stream.Length);
         return stream.ToArray();
     }

@@ -54,7 +54,7 @@ internal sealed class AvroResolver(AvroSchema writer, AvroSchema reader)
             }
 
             var value = field.Default ?? throw new FormatException($"the field {pair.To.Name}.{field.Name} is missing and has no default");
-            defaults[position] = AvroEncoder.Encode(field.Type, new JsonDatum(value), budget);
+            defaults[position] = AvroEncoder.Encode(field.Type, new JsonDatum(value), budget, isDefault: true);
         }
 
         return new RecordPlan(targets, defaults, from.Count == to.Count && targets.Index().All(static one => one.Item == one.Index));

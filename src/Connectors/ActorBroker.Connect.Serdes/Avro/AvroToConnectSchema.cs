@@ -66,7 +66,7 @@ internal sealed class AvroToConnectSchema(AvroMappingOptions options)
 
         try
         {
-            var encoded = WorkBudget.Run("Avro default", budget => AvroEncoder.Encode(type, new JsonDatum(json), budget));
+            var encoded = WorkBudget.Run("Avro default", budget => AvroEncoder.Encode(type, new(json), budget, isDefault: true));
             var marked = declared is null ? schema.WithParameter(FieldDefault, "true") : schema;
             return marked with { Default = ConnectAvroReader.Decode(type, marked, encoded) };
         }

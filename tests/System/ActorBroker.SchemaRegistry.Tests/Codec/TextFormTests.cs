@@ -108,6 +108,19 @@ public sealed class TextFormTests(CodecNode node) : CodecTest(node)
     }
 
     [Fact]
+    public async Task A_default_is_used_as_it_is_declared()
+    {
+        var id = await CreateAsync("""{"type":"record","name":"R","fields":[]}""");
+        var reader = Record("""{"type":"bytes","logicalType":"decimal","precision":4,"scale":2},"default":"0.00" """);
+        using var client = new SchemaRegistryClient(Kafka.SchemaRegistryUrl);
+
+        var record = await new AvroSerde<GenericRecord>(client) { ReaderSchema = Schema.Parse(reader) }
+            .DeserializeAsync(Topic, Frame(id, []));
+
+        Assert.Equal(new AvroDecimal(0x302E3030, 2), record!["a"]);
+    }
+
+    [Fact]
     public async Task The_Avro_serde_writes_a_fixed_decimal()
     {
         using var client = new SchemaRegistryClient(Kafka.SchemaRegistryUrl);
