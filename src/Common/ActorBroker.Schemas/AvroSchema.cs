@@ -45,8 +45,8 @@ internal sealed class AvroSchema : ParsedSchema
     public override ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null) =>
         JsonSink.Complete(Subject, output => AvroDecoder.Decode(Root, payload.AsSegment(), output));
 
-    public override byte[] Encode(JsonElement value, int[]? messageIndexes = null) =>
-        WorkBudget.Run(Subject, budget => AvroEncoder.Encode(Root, new JsonDatum(value), budget));
+    public override byte[] Encode(JsonElement value, int[]? messageIndexes = null, bool isPreview = false) =>
+        WorkBudget.Run(Subject, budget => AvroEncoder.Encode(Root, new(value) { IsPreview = isPreview }, budget));
 
     /// <summary>Shows unions without their wrappers, bytes in hexadecimal, and dates and decimals as text.</summary>
     /// <param name="roundTrips">Whether a union keeps its wrapper if the value alone would select another branch.</param>

@@ -67,7 +67,7 @@ internal sealed class JsonValueSchema : ParsedSchema
         });
     }
 
-    public override byte[] Encode(JsonElement value, int[]? messageIndexes = null) =>
+    public override byte[] Encode(JsonElement value, int[]? messageIndexes = null, bool isPreview = false) =>
         Decode(JsonSink.Complete(Subject, output => value.WriteTo(output.Json))).ToArray();
 
     private JsonSchema Compile(WorkBudget budget)

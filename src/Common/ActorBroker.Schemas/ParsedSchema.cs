@@ -39,7 +39,8 @@ internal abstract class ParsedSchema(SchemaSource source)
     public abstract ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null);
 
     /// <summary>Converts the format's standard JSON encoding to a payload.</summary>
-    public abstract byte[] Encode(JsonElement value, int[]? messageIndexes = null);
+    /// <param name="isPreview">Whether the value may also use the forms of a <see cref="JsonPreview"/>.</param>
+    public abstract byte[] Encode(JsonElement value, int[]? messageIndexes = null, bool isPreview = false);
 
     /// <returns>What is wrong with the payload, or null if it conforms to the schema.</returns>
     public string? Validate(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null)

@@ -75,11 +75,11 @@ internal sealed class ProtobufSchema : ParsedSchema
         : FormatChanged(writer);
 
     public override ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload, int[]? messageIndexes = null) =>
-        JsonSink.Complete(Subject, output => new ProtobufDecoder(output).WriteMessage(Require(messageIndexes), payload.AsSegment()));
+        JsonSink.Complete(Subject, output => new ProtobufDecoder(output).WriteMessage(At(messageIndexes), payload.AsSegment()));
 
-    public override byte[] Encode(JsonElement value, int[]? messageIndexes = null) =>
-        WorkBudget.Run(Subject, budget => new ProtobufEncoder(budget).Encode(Require(messageIndexes), new JsonDatum(value)));
+    public override byte[] Encode(JsonElement value, int[]? messageIndexes = null, bool isPreview = false) =>
+        WorkBudget.Run(Subject, budget => new ProtobufEncoder(budget).Encode(At(messageIndexes), new(value) { IsPreview = isPreview }));
 
-    private ProtobufType Require(int[]? indexes) =>
+    public ProtobufType At(int[]? indexes) =>
         Find(indexes) ?? throw new FormatException($"the schema has no message at [{string.Join(", ", indexes ?? [0])}]");
 }

@@ -1,7 +1,7 @@
 namespace ActorBroker.Schemas;
 
 /// <summary>The id or the GUID by which a key or value names its schema.</summary>
-internal readonly record struct SchemaPointer(int Id, Guid? Guid)
+internal readonly record struct SchemaPointer(int Id, Guid? Guid = null)
 {
     /// <summary>Gets the encoded size in bytes, without message indexes.</summary>
     public int Length => Guid is null ? ConfluentFraming.IdPrefixBytes : ConfluentFraming.GuidPrefixBytes;

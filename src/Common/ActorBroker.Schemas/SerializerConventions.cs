@@ -36,15 +36,8 @@ internal static class SerializerConventions
     public static byte[] Serialize(
         this ParsedSchema schema, int id, JsonElement value, int[]? messageIndexes = null, bool isPreview = false)
     {
-        var (indexes, datum) = (messageIndexes ?? schema.FindMessage(null), new JsonDatum(value) { IsPreview = isPreview });
-        var payload = schema switch
-        {
-            AvroSchema avro => WorkBudget.Run("Avro value", budget => AvroEncoder.Encode(avro.Root, datum, budget)),
-            ProtobufSchema file =>
-                WorkBudget.Run("Protobuf message", budget => new ProtobufEncoder(budget).Encode(file.At(indexes), datum)),
-            _ => schema.Encode(value),
-        };
-        return schema.Frame(id, payload, indexes);
+        var indexes = messageIndexes ?? schema.FindMessage(null);
+        return schema.Frame(id, schema.Encode(value, indexes, isPreview), indexes);
     }
 
     /// <summary>Converts what a serializer wrote after the framing to JSON. Like a deserializer, it does not validate JSON.</summary>
@@ -56,9 +49,6 @@ internal static class SerializerConventions
             AvroSchema => schema.Decode(schema.ToPayload(serialized)),
             _ => serialized,
         };
-
-    public static ProtobufType At(this ProtobufSchema schema, int[]? messageIndexes) => schema.Find(messageIndexes)
-        ?? throw new FormatException($"the schema has no message at [{string.Join(", ", messageIndexes ?? [0])}]");
 
     /// <summary>Converts the output of <see cref="ParsedSchema.Encode"/> to the bytes that a serializer writes.</summary>
     public static byte[] Frame(this ParsedSchema schema, int id, ReadOnlySpan<byte> payload, int[]? messageIndexes = null)

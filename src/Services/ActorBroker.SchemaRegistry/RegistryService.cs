@@ -40,29 +40,13 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
 
     public Task WriteErrorAsync(HttpContext http, ServiceException problem) => RegistryResponses.WriteErrorAsync(http, problem);
 
-    public RegistrySchema? FindLoaded(string subject, int id)
+    public RegistrySchema? FindLoaded(string subject, SchemaPointer pointer, bool inContext = false)
     {
         var state = store.Reader.State;
-        var name = state.Unalias(SubjectName.Parse(subject));
-        return Expose((state, state.WithId(id, name.Context, name.Full).FirstOrDefault()));
-    }
-
-    public RegistrySchema? FindLoaded(string subject, Guid guid)
-    {
-        var state = store.Reader.State;
-        return Expose((state, state.WithGuid(guid, state.Unalias(SubjectName.Parse(subject)).Full).FirstOrDefault()));
-    }
-
-    public RegistrySchema? FindLoadedInContext(string prefix, int id)
-    {
-        var state = store.Reader.State;
-        return Expose((state, state.WithId(id, SubjectName.Parse(prefix).Context).FirstOrDefault()));
-    }
-
-    public RegistrySchema? FindLoadedInContext(string prefix, Guid guid)
-    {
-        var (state, context) = (store.Reader.State, SubjectName.Parse(prefix).Context);
-        return Expose((state, state.WithGuid(guid).FirstOrDefault(version => version.Name.Context == context)));
+        var name = inContext ? SubjectName.Parse(subject) : state.Unalias(SubjectName.Parse(subject));
+        var only = inContext ? null : name.Full;
+        var versions = pointer.Guid is { } guid ? state.WithGuid(guid, only) : state.WithId(pointer.Id, name.Context, only);
+        return Expose((state, versions.FirstOrDefault(version => version.Name.Context == name.Context)));
     }
 
     public bool HasLoaded(int id) => store.Reader.State.WithId(id).Any();
@@ -116,12 +100,12 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
         }
 
         var entry = JsonSerializer.Deserialize(body, RegistryApiJson.Compact.RegistryEntry)!;
-        if (FindLoaded(subject, entry.Id!.Value) is null)
+        if (FindLoaded(subject, new(entry.Id!.Value)) is null)
         {
             await CatchUpAsync(cancellation).ConfigureAwait(false);
         }
 
-        return (FindLoaded(subject, entry.Id.Value) ?? throw RegistryResponses.ProblemOf(RegistryRejection.NoVersion(entry.Version)))
+        return (FindLoaded(subject, new(entry.Id.Value)) ?? throw RegistryResponses.ProblemOf(RegistryRejection.NoVersion(entry.Version)))
             with { Version = entry.Version };
     }
 

@@ -11,18 +11,9 @@ internal interface ISchemaRegistry
 {
     const string ServiceName = "registry";
 
-    /// <summary>Returns the schema if this node already knows the id under the subject, even soft-deleted. It takes no lock.</summary>
-    RegistrySchema? FindLoaded(string subject, int id);
-
-    /// <inheritdoc cref="FindLoaded(string, int)"/>
-    RegistrySchema? FindLoaded(string subject, Guid guid);
-
-    /// <summary>Returns the schema if this node already knows it under any subject of a context. It takes no lock.</summary>
-    /// <param name="prefix">A context's prefix, such as <c>:.a:</c>; empty for the default context.</param>
-    RegistrySchema? FindLoadedInContext(string prefix, int id);
-
-    /// <inheritdoc cref="FindLoadedInContext(string, int)"/>
-    RegistrySchema? FindLoadedInContext(string prefix, Guid guid);
+    /// <summary>Returns the schema if this node already knows it under the subject, even soft-deleted. It takes no lock.</summary>
+    /// <param name="inContext">Whether any subject of the same context will do.</param>
+    RegistrySchema? FindLoaded(string subject, SchemaPointer pointer, bool inContext = false);
 
     /// <summary>Returns whether this node already knows the id, in any context.</summary>
     bool HasLoaded(int id);

@@ -64,7 +64,7 @@ internal sealed class RegistryFieldValidator(
     {
         var (field, strategy) = (new TopicField(topic, isKey), (SubjectNameStrategy)(isKey ? rules.Key : rules.Value)!);
         var subject = strategy == SubjectNameStrategy.Topic ? rules.SubjectPrefix + field.Subject : null;
-        if (Find(subject, pointer) is not { } schema)
+        if (registry.FindLoaded(subject ?? rules.SubjectPrefix, pointer, inContext: subject is null) is not { } schema)
         {
             return NotRegistered(pointer, subject);
         }
@@ -81,7 +81,7 @@ internal sealed class RegistryFieldValidator(
         {
             var name = RecordNameOf(schema, framed[..length], indexes);
             subject = name is null ? null : rules.SubjectPrefix + field.SubjectOf(strategy, name);
-            if (subject is null || Find(subject, pointer) is null)
+            if (subject is null || registry.FindLoaded(subject, pointer) is null)
             {
                 return NotRegistered(pointer, subject);
             }
@@ -95,15 +95,6 @@ internal sealed class RegistryFieldValidator(
         accepted.Add(new(framed[..length].ToArray(), indexes, rules.DecodesPayload ? schema.Parse() : null));
         return null;
     }
-
-    /// <param name="subject">Null for any subject of the topic's context.</param>
-    private RegistrySchema? Find(string? subject, SchemaPointer pointer) => (subject, pointer.Guid) switch
-    {
-        (null, null) => registry.FindLoadedInContext(rules.SubjectPrefix, pointer.Id),
-        (null, { } guid) => registry.FindLoadedInContext(rules.SubjectPrefix, guid),
-        (_, null) => registry.FindLoaded(subject, pointer.Id),
-        (_, { } guid) => registry.FindLoaded(subject, guid),
-    };
 
     private string? RecordNameOf(RegistrySchema schema, ReadOnlySpan<byte> frame, int[]? indexes)
     {

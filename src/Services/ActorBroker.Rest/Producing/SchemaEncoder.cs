@@ -144,14 +144,14 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
     private async Task<RegistrySchema> RequireInSubjectAsync(string subject, int id)
     {
         var registry = (await node.Context.GetRegistryAsync(request.Cancellation).ConfigureAwait(false))!;
-        if (registry.FindLoaded(subject, id) is null)
+        if (registry.FindLoaded(subject, new(id)) is null)
         {
             await registry.CatchUpAsync(request.Cancellation).ConfigureAwait(false);
         }
 
         // The subject may be in another context, where the id has another meaning.
         return RecordCodec.RequireNoRules(
-            registry.FindLoaded(subject, id) ?? throw new FormatException($"Subject {subject} has no schema with id {id}."));
+            registry.FindLoaded(subject, new(id)) ?? throw new FormatException($"Subject {subject} has no schema with id {id}."));
     }
 
     private ReadOnlyMemory<byte>? Encode(RegistrySchema? schema, ReadOnlyMemory<byte>? json, string path)
