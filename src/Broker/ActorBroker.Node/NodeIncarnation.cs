@@ -376,7 +376,7 @@ internal sealed class NodeIncarnation : IDisposable
     {
         var source = new FiguresSource(
             node.Start.System, node.Start.Node, node.Broker, node.Groups, node.Shares, () => host.ConnectionCount, () => quotas.Used(environment.Clocks.Policy), () => status.Report);
-        var figures = new NodeFigures(source, clients, environment.Loggers.CreateLogger("ActorBroker.Console"), environment.Clocks.Waits);
+        var figures = new NodeFigures(source, clients, environment.Loggers.CreateLogger("ActorBroker.Console"), environment.Clocks);
         await node.Start.StartPart(figures.Peers.Service, NodePeers.ServiceName).ConfigureAwait(false);
         return figures;
     }

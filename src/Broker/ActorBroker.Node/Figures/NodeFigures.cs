@@ -36,6 +36,7 @@ internal sealed class NodeFigures : IAsyncDisposable
     private readonly ClientMetricsTable? clients;
     private readonly ILogger logger;
     private readonly TimeProvider time;
+    private readonly TimeProvider historyClock;
     private readonly TrafficMeter traffic;
     private readonly LiveTraffic live;
     private readonly LagReader lags;
@@ -52,9 +53,10 @@ internal sealed class NodeFigures : IAsyncDisposable
     private volatile Found last = new([], [], 0);
 
     /// <param name="clients">What clients push; null where nobody keeps it.</param>
-    public NodeFigures(FiguresSource source, ClientMetricsTable? clients, ILogger logger, TimeProvider time)
+    public NodeFigures(FiguresSource source, ClientMetricsTable? clients, ILogger logger, Clocks clocks)
     {
-        (this.source, this.clients, this.logger, this.time) = (source, clients, logger, time);
+        // The console queries the history by the services' clock, which a test can move.
+        (this.source, this.clients, this.logger, time, historyClock) = (source, clients, logger, clocks.Waits, clocks.Policy);
         var (cluster, partitions) = (source.Broker.Cluster, source.Broker.Partitions);
         options = source.Broker.Live.Started;
         Peers = new NodePeers(source.System, options.Node.Id, new ImagePeers(cluster), AnswerAsync);
@@ -169,7 +171,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         try
         {
             history ??= OpenHistory(options.Console.HistoryMaxSeries, options.Storage.DataDirs[0]);
-            history?.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), [
+            history?.Add(historyClock.GetUtcNow().ToUnixTimeMilliseconds(), [
                 .. SamplesOf("node", node, withSize: false),
                 .. last.Groups.Select(static group => new SeriesSample($"group/{group.Group}", "lag", group.Lag)),
                 .. last.Topics.SelectMany(static topic => SamplesOf($"topic/{topic.Topic}", topic, withSize: true)),

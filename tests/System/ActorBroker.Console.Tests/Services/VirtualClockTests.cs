@@ -49,5 +49,24 @@ public sealed class VirtualClockTests
         });
     }
 
+    [Fact]
+    public async Task The_history_continues_after_a_jump()
+    {
+        var directory = Scratch.Create("history");
+        await using (var kafka = await SampleService.StartClusterAsync(options => options.DataDirectory = directory.FullName))
+        {
+            using var client = new ScriptClient(kafka.Nodes[0].HttpAddress);
+            kafka.Advance(TimeSpan.FromDays(2));
+
+            await Eventually.Holds(async () =>
+                (await client.GetFromJsonAsync<HistoryOf[]>("/api/v1/history?subject=cluster&minutes=15"))![0].Metrics.Values
+                .Any(static values => values.Any(static value => value is not null)));
+        }
+
+        directory.Delete(recursive: true);
+    }
+
+    private sealed record HistoryOf(Dictionary<string, double?[]> Metrics);
+
     private sealed record SessionToken(string Csrf);
 }
