@@ -37,7 +37,7 @@ public sealed class CrossOriginTests(RestClusters clusters)
     }
 
     [Fact]
-    public async Task The_wildcard_admits_no_form_that_has_the_browsers_password()
+    public async Task The_wildcard_admits_no_request_without_a_preflight_that_has_the_browsers_password()
     {
         await using var kafka = await TestKafka.StartAsync(
             static options => options.User("admin", "a").Topic("t").Config("http.cors.allowed-origins", "*").Http = true);
@@ -45,6 +45,9 @@ public sealed class CrossOriginTests(RestClusters clusters)
 
         Assert.Equal((200, "*"), await CallAsync(admin, "POST", "topics/t/records", FromApp));
         Assert.Equal((421, null), await CallAsync(admin, "POST", "topics/t/records", FromApp, "Content-Type: text/plain"));
+        Assert.Equal((421, null), await CallAsync(admin, "GET", "/sql/ws/query", FromApp, "Connection: Upgrade", "Upgrade: websocket"));
+        Assert.Equal(421, (await CallAsync(admin, "GET", "consumers/g/instances/c/records", FromApp)).Status);
+        Assert.Equal((421, null), await CallAsync(admin, "GET", "topics", FromApp, "Cookie: session=1"));
     }
 
     [Theory]

@@ -25,17 +25,15 @@ internal sealed class CrossOriginAccess(HttpOptions options)
     public bool Admit(HttpContext http, bool hasCertificate)
     {
         var request = http.Request;
-        if ((string?)request.Headers.Origin is not { Length: > 0 } origin)
+        if (request.Headers.Origin.Count == 0 || request.Headers.Cookie.Count > 0)
         {
             return false;
         }
 
-        // A browser adds a certificate or a remembered password by itself, so any site could act as its user without a preflight.
-        var isAmbient = hasCertificate || request.Headers.Authorization.ToString().StartsWith("Basic", StringComparison.OrdinalIgnoreCase);
         var method = IsPreflight(request) ? request.Headers.AccessControlRequestMethod.ToString() : request.Method;
         var result = service.EvaluatePolicy(http, policy);
         if (!result.IsOriginAllowed || !(policy.AllowAnyMethod || policy.Methods.Contains(method))
-            || (isAmbient && !policy.Origins.Contains(origin) && IsFormPost(request)))
+            || (MayBeForged(request, hasCertificate) && (IsFormPost(request) || IsWebSocket(request))))
         {
             return false;
         }
@@ -43,6 +41,16 @@ internal sealed class CrossOriginAccess(HttpOptions options)
         service.ApplyResult(result, http.Response);
         return true;
     }
+
+    /// <summary>
+    /// Returns whether a site that is not listed may be acting as the browser's user. A browser adds a certificate or a remembered
+    /// password by itself to a request that needs no preflight.
+    /// </summary>
+    public bool MayBeForged(HttpRequest request, bool hasCertificate) => !policy.Origins.Contains(request.Headers.Origin.ToString())
+        && (hasCertificate || request.Headers.Authorization.ToString().StartsWith("Basic", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>A browser applies no CORS check to a WebSocket, so the page could also read the response.</summary>
+    private static bool IsWebSocket(HttpRequest request) => request.Headers.Upgrade.Count > 0 || HttpMethods.IsConnect(request.Method);
 
     /// <summary>Returns whether a browser sends the POST without a preflight.</summary>
     private static bool IsFormPost(HttpRequest request) => HttpMethods.IsPost(request.Method)

@@ -222,6 +222,12 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         }
 
         var route = await instance.Router.MatchAsync(http).ConfigureAwait(false);
+        if (isAllowedOrigin && route is { Method: "GET", Changes: true }
+            && crossOrigin!.MayBeForged(http.Request, hasCertificate: peer.CertificatePrincipal is not null))
+        {
+            HostCheck.CheckOrigin(http.Request, allowsLinks: false);
+        }
+
         await (HttpMethods.IsHead(http.Request.Method)
             ? HeadResponseBody.RunAsGetAsync(http, () => HandleAsync(http, peer, service, instance, route))
             : HandleAsync(http, peer, service, instance, route)).ConfigureAwait(false);
