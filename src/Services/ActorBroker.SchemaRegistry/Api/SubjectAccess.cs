@@ -107,10 +107,20 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
             return dash > 0 ? name[..dash] : name;
         }
 
-        if (FindOwner(name) is { } owner)
+        var candidates = TopicsBefore(name).ToList();
+        if (candidates is [var owner, ..] && NamesSubjectsByRecord(owner))
         {
             // An ACL on the subject's own name keeps its effect, but never overrides a denial on the topic.
             return AclOn(owner, operation) != false && AclOn(name, operation) is not null ? name : owner;
+        }
+
+        // A record's name can contain a dash, so the subject may also belong to a shorter topic.
+        foreach (var topic in candidates)
+        {
+            if (NamesSubjectsByRecord(topic) && AclOn(topic, operation) == false)
+            {
+                return topic;
+            }
         }
 
         // Serializers can use TopicRecordNameStrategy without the topic's setting. A qualified record name suggests that they do.
@@ -119,23 +129,19 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
 
     private bool? AclOn(string topic, AclOperation operation) => caller!.FindAcl(operation, AclResourceType.Topic, topic);
 
-    /// <summary>Returns the longest topic that precedes a dash in the subject, provided that it uses TopicRecordNameStrategy.</summary>
-    private string? FindOwner(string subject)
+    /// <summary>Returns the topics that precede a dash in the subject, longest first.</summary>
+    private IEnumerable<string> TopicsBefore(string subject)
     {
         for (var end = Math.Min(subject.Length, MaxTopicLength + 1); (end = subject.AsSpan(0, end).LastIndexOf('-')) > 0;)
         {
-            var topic = subject[..end];
-            if (node.Gateway?.FindStatePartition(topic) is not null)
+            if (node.Gateway?.FindStatePartition(subject[..end]) is not null)
             {
-                var settings = node.TopicOverridesOf(topic);
-                return IsByTopicAndRecord(settings, SchemaValidation.KeyStrategySetting)
-                    || IsByTopicAndRecord(settings, SchemaValidation.ValueStrategySetting) ? topic : null;
+                yield return subject[..end];
             }
         }
-
-        return null;
-
-        static bool IsByTopicAndRecord(IReadOnlyDictionary<string, string> settings, string name) =>
-            settings.GetValueOrDefault(name)?.Trim() == SchemaValidation.TopicRecordNameStrategy;
     }
+
+    private bool NamesSubjectsByRecord(string topic) => node.TopicOverridesOf(topic).Any(static setting =>
+        setting.Key is SchemaValidation.KeyStrategySetting or SchemaValidation.ValueStrategySetting
+        && setting.Value?.Trim() == SchemaValidation.TopicRecordNameStrategy);
 }

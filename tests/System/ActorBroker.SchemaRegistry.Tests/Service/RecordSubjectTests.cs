@@ -29,11 +29,13 @@ public sealed class RecordSubjectTests(RegistryClusters clusters)
 
     [Theory]
     [InlineData("payroll", SchemaValidation.TopicRecordNameStrategy, "Slip")]
+    [InlineData("payday", SchemaValidation.TopicRecordNameStrategy, "hr-slip")]
     [InlineData("paybook", SchemaValidation.TopicNameStrategy, "hr.Slip")]
     public async Task A_denial_on_the_topic_protects_the_schemas_of_its_records(string topic, string strategy, string name)
     {
         var writer = In(topic, "writer");
         await CreateAsync(topic, (SchemaValidation.ValueStrategySetting, strategy));
+        await CreateAsync($"{topic}-hr");
         await GrantAsync(new(new(AclResourceType.Topic, $"{topic}-", AclPatternType.Prefixed), "User:writer", AclOperation.All));
         await writer.RegisterAsync($"{topic}-{name}", Body("'int'"));
 
