@@ -33,6 +33,11 @@ internal static class SqlConnectValues
     public static Func<object?, object?> CreateConverter(SqlType type, ConnectSchema? schema)
     {
         var target = SqlConnectTypes.ToType(schema, foldsNames: false);
+        if (IsDictionaryAsStruct(type, target))
+        {
+            return static value => value is null ? null : new ConnectMap();
+        }
+
         var widens = type.Kind is SqlTypeKind.Int or SqlTypeKind.BigInt && target.Kind is SqlTypeKind.BigInt or SqlTypeKind.Double;
         if (schema is null || (type.Kind != target.Kind && !widens))
         {
@@ -49,6 +54,10 @@ internal static class SqlConnectValues
         };
         return value => value is null ? null : convert(value);
     }
+
+    /// <summary>Sources that 0.4.0 created store a JSON object without declared properties as an empty struct.</summary>
+    public static bool IsDictionaryAsStruct(SqlType declared, SqlType found) =>
+        declared is { Kind: SqlTypeKind.Struct, Fields: [] } && found is { Kind: SqlTypeKind.Map, Key.Kind: SqlTypeKind.String };
 
     private static object ToNested(object value, SqlType type)
     {

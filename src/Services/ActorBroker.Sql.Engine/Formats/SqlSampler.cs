@@ -63,18 +63,28 @@ internal static class SqlSampler
             }
         }
 
-        var found = new List<(int Id, SqlRecordPart Part)>();
+        var found = new List<(int Id, int Records, SqlRecordPart Part)>();
         foreach (var group in framed.GroupBy(static one => one.RequirePointer()).OrderByDescending(Enumerable.Count).Take(MaxSchemas))
         {
             // A record may only look framed, or have damaged message indexes.
             if (await registry.FindAsync(part.Field, group.Key, loadedOnly: false, cancellation) is { } schema
                 && group.Select(frame => IndexesOf(frame, schema)).FirstOrDefault(static indexes => indexes is not null) is { } message)
             {
-                found.Add((schema.Id, Describe(part, schema.Parsed, message)));
+                try
+                {
+                    found.Add((schema.Id, group.Count(), Describe(part, schema.Parsed, message)));
+                }
+                catch (Exception error) when (error is ConnectDataException or FormatException && 2 * group.Count() < framed.Count
+                    && found.Count > 0)
+                {
+                    // The scan reports these few records as skipped.
+                }
             }
         }
 
-        var versions = found.OrderByDescending(static one => one.Id).Select(static one => one.Part).ToList();
+        var records = found.ToLookup(static one => one.Part.Format.Kind, static one => one.Records);
+        var versions = found.OrderByDescending(one => records[one.Part.Format.Kind].Sum()).ThenByDescending(static one => one.Id)
+            .Select(static one => one.Part).ToList();
         var columns = versions.Where(version => version.Format == versions[0].Format)
             .SelectMany(static version => version.Columns).DistinctBy(static column => column.Name).ToList();
         return columns.Count == 0 ? null : versions[0] with { Columns = columns };

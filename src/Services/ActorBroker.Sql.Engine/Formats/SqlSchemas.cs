@@ -83,6 +83,7 @@ internal static class SqlSchemas
         {
             var type when part.Format.Unwraps(part.IsKey) => [new(part.BareName, type)],
             { Kind: SqlTypeKind.Struct } type => type.Fields,
+            { Kind: SqlTypeKind.Map } when part.Format.Kind == SqlFormatKind.JsonSr => [],
             var type => throw new FormatException($"The schema is {type}, which has no fields. Set WRAP_SINGLE_VALUE=false."),
         };
 
@@ -110,12 +111,22 @@ internal static class SqlSchemas
 
     private static RecordCodec Require(RecordCodec? registry) => registry ?? throw new FormatException(NoRegistry);
 
+    private static bool IsSameType(SqlType declared, SqlType found) => (declared.Kind, found.Kind) switch
+    {
+        _ when SqlConnectValues.IsDictionaryAsStruct(declared, found) => true,
+        (SqlTypeKind.Struct, SqlTypeKind.Struct) => declared.Fields.Length == found.Fields.Length && declared.Fields.Zip(found.Fields)
+            .All(static pair => pair.First.Name == pair.Second.Name && IsSameType(pair.First.Type, pair.Second.Type)),
+        (SqlTypeKind.Array, SqlTypeKind.Array) => IsSameType(declared.Element, found.Element),
+        (SqlTypeKind.Map, SqlTypeKind.Map) => declared.Key.Equals(found.Key) && IsSameType(declared.Value, found.Value),
+        _ => declared.Equals(found),
+    };
+
     private static bool HasColumnsOf(SqlRecordPart part, RegistrySchema schema)
     {
         try
         {
             var type = SqlConnectTypes.ToType(SqlSchemaCodec.Create(schema.Parsed, part.Format).Schema, foldsNames: true);
-            return type.Equals(SqlSchemaCodec.TypeOf(part)) && part.Format.ProtobufNullable is null
+            return IsSameType(SqlSchemaCodec.TypeOf(part), type) && part.Format.ProtobufNullable is null
                 && (part.Format is { SchemaFullName: null } or { Kind: SqlFormatKind.Protobuf }
                     || part.Format.SchemaFullName == schema.Parsed.RecordName());
         }

@@ -57,6 +57,40 @@ public sealed class SqlFramingTests(CodecNode node) : CodecTest(node)
     }
 
     [Fact]
+    public async Task A_source_with_an_empty_struct_for_a_dictionary_still_writes_with_the_subjects_schema()
+    {
+        var id = await CreateAsync("""{"type":"object","properties":{"pens":{"type":"integer"},"meta":{"type":"object"}}}""", "JSON");
+        await SqlAsync($"CREATE STREAM {Topic}_s (pens BIGINT, meta STRUCT<>) WITH (KAFKA_TOPIC='{Topic}', VALUE_FORMAT='JSON_SR');");
+
+        await SqlAsync($"INSERT INTO {Topic}_s (pens, meta) VALUES (4, STRUCT());");
+
+        Assert.Equal([Convert.ToHexString(Frame(id, """{"pens":4,"meta":{}}"""u8))], await StoredAsync());
+    }
+
+    [Fact]
+    public async Task A_source_can_declare_the_columns_of_a_schema_that_declares_none()
+    {
+        await ProduceAsync(Frame(await CreateAsync("""{"type":"object"}""", "JSON"), """{"pens":4}"""u8));
+
+        await SqlAsync($"CREATE STREAM {Topic}_s (pens INT) WITH (KAFKA_TOPIC='{Topic}', VALUE_FORMAT='JSON_SR');");
+
+        Assert.Equal(["""{"PENS":4}"""], await SqlAsync($"SELECT * FROM {Topic}_s;"));
+    }
+
+    [Fact]
+    public async Task A_first_record_of_another_format_does_not_hide_the_others()
+    {
+        var id = await CreateAsync(Record("\"int\"", Topic));
+        var message = $$"""syntax = "proto3"; message {{Topic}} { int32 n = 1; }""";
+        var foreign = await Calls.RegisterAsync($"{Topic}-other", message, "PROTOBUF");
+        await ProduceAsync(Frame(foreign.Id, [8, 1], [0]));
+        await ProduceAsync(Frame(id, [2]));
+        await ProduceAsync(Frame(id, [4]));
+
+        Assert.Equal(["""{"A":1}""", """{"A":2}"""], await SqlAsync($"SELECT {Topic} AS a FROM {Topic};"));
+    }
+
+    [Fact]
     public async Task The_fields_in_a_Connect_envelope_are_columns()
     {
         await CreateTopicAsync();
