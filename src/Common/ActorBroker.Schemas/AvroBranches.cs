@@ -42,10 +42,16 @@ internal static class AvroBranches
         _ => value.Kind == JsonValueKind.Null && schema.Kind == AvroKind.Null,
     };
 
+    /// <summary>Checks a record's primitive fields only, for the reason given at <see cref="Fits"/>.</summary>
+    private static bool KeepsMember(AvroType schema, JsonDatum value) => value.Kind != JsonValueKind.Number
+        || schema.Kind is not (AvroKind.Int or AvroKind.Long or AvroKind.Float or AvroKind.Double)
+        || (Fits(schema, value) && Keeps(schema, value));
+
     private static bool Keeps(AvroType schema, JsonDatum value) => (schema.Kind, value.Kind) switch
     {
         (AvroKind.Record, _) =>
-            schema.Fields.Values.All(field => field.Default is not null || value.Value.TryGetProperty(field.Name, out _)),
+            schema.Fields.Values.All(field => field.Default is not null || value.Value.TryGetProperty(field.Name, out _))
+            && value.Properties().All(property => KeepsMember(schema.Fields[property.Name].Type, property)),
         (AvroKind.Bytes, _) => AvroEncoder.FindBytes(schema, value) is not null,
         (AvroKind.Float or AvroKind.Double, JsonValueKind.String) => false,
         (AvroKind.Float or AvroKind.Double, _) when value.Value.TryGetInt64(out var whole) =>

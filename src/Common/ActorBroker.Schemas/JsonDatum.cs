@@ -37,7 +37,7 @@ internal sealed class JsonDatum(JsonElement value, JsonDatum? parent = null, str
         where T : struct, System.Numerics.IFloatingPoint<T> =>
         T.TryParse(Digits, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
         && (T.IsFinite(number) || Digits is "NaN" or "Infinity" or "-Infinity")
-            ? number
+            ? T.IsNaN(number) ? T.CopySign(number, T.One) : number // .NET's NaN has the sign bit, unlike Java's.
             : throw Error("expected a number within the range of the type");
 
     /// <summary>Returns the bytes of a preview's hexadecimal form, or null for any other value.</summary>

@@ -22,8 +22,12 @@ internal sealed class SchemaLineEncoder(Func<JsonElement, byte[]>? keys, Func<Js
             await LoadAsync(codec, properties, new(topic, IsKey: false), cancellation)));
     }
 
-    public ProducerRecord Encode(ProducerRecord record, int line) =>
-        record with { Key = Encode(keys, record.Key, "key", line), Value = Encode(values, record.Value, "value", line) };
+    public ProducerRecord Encode(ProducerRecord record, int line) => record with
+    {
+        Key = Encode(keys, record.Key, "key", line),
+        Value = Encode(values, record.Value, "value", line),
+        Headers = record.Headers is { } headers ? RecordFrame.WithoutHeaders([.. headers], keys is not null, values is not null) : null,
+    };
 
     private static ReadOnlyMemory<byte>? Encode(Func<JsonElement, byte[]>? encode, ReadOnlyMemory<byte>? text, string part, int line)
     {

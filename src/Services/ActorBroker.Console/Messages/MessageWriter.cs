@@ -26,9 +26,11 @@ internal static class MessageWriter
         var value = await new TypedPayload(
             new(name, false), message.Value, message.ValueSubject, message.ValueVersion, message.ValueMessageType)
             .EncodeAsync(registry, request.Cancellation).ConfigureAwait(false) ?? Bytes(message.Value, message.Encoding, "value");
+        var headers = (message.Headers ?? []).Select(static header =>
+            new RecordHeader(header.Key, header.Value is null ? null : (ReadOnlyMemory<byte>?)Encoding.UTF8.GetBytes(header.Value)));
         var record = new ProducerRecord(
             name, key, value, message.Partition, null,
-            [.. (message.Headers ?? []).Select(static header => new RecordHeader(header.Key, header.Value is null ? null : (ReadOnlyMemory<byte>?)Encoding.UTF8.GetBytes(header.Value)))]);
+            RecordFrame.WithoutHeaders([.. headers], message.KeySubject is not null, message.ValueSubject is not null));
         await using var producer = new KafkaProducer(request.User.Producer());
         var stored = await producer.ProduceAsync(record, request.Cancellation).ConfigureAwait(false);
         return new StoredMessage(stored.Partition.Partition, stored.Offset, stored.TimestampMs);

@@ -59,7 +59,10 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
             parsed = parsed with { Record = parsed.Record with { Value = bytes }, Value = report };
         }
 
-        return parsed;
+        // The schema id is now in the data, which a reader would take for the payload if a header named the schema.
+        return (hasKey || hasValue) && parsed.Record.Headers is { } headers
+            ? parsed with { Record = parsed.Record with { Headers = RecordFrame.WithoutHeaders([.. headers], hasKey, hasValue) } }
+            : parsed;
     }
 
     private static bool UsesRegistry(V3Data? field) =>

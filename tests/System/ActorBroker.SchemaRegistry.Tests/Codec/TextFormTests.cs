@@ -30,6 +30,7 @@ public sealed class TextFormTests(CodecNode node) : CodecTest(node)
     [InlineData("""["float","double"]""", "02000000000000E03F", """{"double":0.5}""")]
     [InlineData("""["null","double"]""", "02000000000000F07F", "\"Infinity\"")]
     [InlineData("""["null",{"type":"map","values":"int"}]""", "0202066D61700E00", """{"map":{"map":7}}""")]
+    [InlineData("\"double\"", "000000000000F87F", "\"NaN\"")]
     [InlineData(Twins, "020E", """{"B":{"n":7}}""")]
     public async Task Avro_round_trips(string type, string hex, string shown) =>
         await AssertRoundTripAsync("avro", Frame(await CreateAsync(Record(type)), Convert.FromHexString(hex)), $$"""{"a":{{shown}}}""");
@@ -58,6 +59,10 @@ public sealed class TextFormTests(CodecNode node) : CodecTest(node)
 
     [Theory]
     [InlineData("""["float","double"]""", "1234567.891", """{"double":1234567.891}""")]
+    [InlineData("""
+        [{"type":"record","name":"A","fields":[{"name":"x","type":"float"}]},
+         {"type":"record","name":"B","fields":[{"name":"x","type":"double"}]}]
+        """, """{"x":1234567.891}""", """{"B":{"x":1234567.891}}""")]
     [InlineData("""["float","double"]""", "1e300", """{"double":1E+300}""")]
     [InlineData("""["float","double"]""", "0.1", """{"float":0.1}""")]
     [InlineData("""["float","long"]""", "16777217", """{"long":16777217}""")]
@@ -70,6 +75,21 @@ public sealed class TextFormTests(CodecNode node) : CodecTest(node)
         await ProduceV2Async("avro", $$"""{"value_schema_id":{{id}},"records":[{"value":{"a":{{value}} } }]}""");
 
         Assert.Equal([$$"""{"a":{{expected}}}"""], await FetchAsync("avro"));
+    }
+
+    [Fact]
+    public async Task A_record_that_is_produced_again_loses_the_header_that_named_its_schema()
+    {
+        await CreateTopicAsync();
+        var schema = await Calls.RegisterAsync($"{Topic}-value", Record("\"int\""));
+        var cluster = (await Calls.GetAsync("rest/v3/clusters")).GetProperty("data")[0].GetProperty("cluster_id");
+        var headers = new[] { new { name = "__value_schema_id", value = Convert.ToBase64String([1, .. Guid.NewGuid().ToByteArray()]) } };
+
+        await Calls.SendAsync(
+            HttpMethod.Post, $"rest/v3/clusters/{cluster}/topics/{Topic}/records", new { headers, value = new { data = new { a = 7 } } });
+
+        Assert.Empty(Assert.Single(await Kafka.RecordsAsync(Topic)).Headers);
+        Assert.Equal([Convert.ToHexString(Frame(schema.Id, [14]))], await StoredAsync());
     }
 
     [Fact]
