@@ -4,7 +4,7 @@ import { appendFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-export const root = join(dirname(fileURLToPath(import.meta.url)), "../../..");
+export const root = join(dirname(fileURLToPath(import.meta.url)), "../.."); // The suite runs from a copy in artifacts/console.
 const launcher = join(root, "deploy/local-cluster");
 const program = process.env.ACTORBROKER ?? join(root, "artifacts/actorbroker/actorbroker");
 
