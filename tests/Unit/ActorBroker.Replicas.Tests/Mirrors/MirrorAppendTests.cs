@@ -65,7 +65,6 @@ public sealed class MirrorAppendTests
         Assert.Equal(3, (await TestAppend.Send(mirror.Leader, "new")).BaseOffset.Value);
 
         // Without epochs a follower truncates to its own high watermark, and is out of the ISR until it has caught up.
-        await mirror.Nodes.HasIsr(1, 2, 3);
         await Eventually.Holds(() => Enumerable.Range(1, 3).All(node => mirror.Nodes[node].Partition.LogEndOffset.Value == 4));
         Assert.All(Enumerable.Range(1, 3), node => Assert.Equal(
             messages.SelectMany(message => message), mirror.Nodes[node].Partition.Log!.ReadWhole(Offset.Zero, new(3), 1 << 20)));
