@@ -9,8 +9,7 @@ from argparse import Namespace
 from pathlib import Path
 
 import wire
-from beside_kafka import KAFKA_CLUSTER, Cluster
-from launcher import is_running
+from beside_kafka import KAFKA_CLUSTER, Cluster, is_running
 
 failovers = importlib.import_module("failovers")  # The module is untyped.
 

@@ -164,7 +164,7 @@ def paused_sink(trial: Trial, deletes: bool) -> None:
             node = retry(task_node, cluster, 1, "shop")
             end(node)
             publish(cents)
-            retry(lambda: require(stored() == cents, f"the task does not move from node {node}"))
+            retry(lambda cents=cents, node=node: require(stored() == cents, f"the task does not move from node {node}"))
             cluster.start(node)
             cluster.wait_in_sync()
 
