@@ -26,8 +26,11 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
     /// <summary>What may be written into the metadata, by the numbers of Kafka's releases: see <see cref="MetadataLevel"/>. It only goes up.</summary>
     public static Feature MetadataVersion { get; } = new("metadata.version", MetadataLevel.First, MetadataLevel.ControllerUnregistration, MetadataLevel.First);
 
-    /// <summary>Gets the feature that allows cluster links. Kafka and earlier versions cannot read their metadata records.</summary>
-    internal static Feature MirrorVersion { get; } = new("mirror.version", 0, 1, 0);
+    /// <summary>
+    /// Gets the feature that allows cluster links, and from level 2 restores that preserve offsets. Kafka and earlier versions cannot
+    /// read their metadata records.
+    /// </summary>
+    internal static Feature MirrorVersion { get; } = new("mirror.version", 0, 2, 0);
 
     /// <summary>Gets the feature that allows tiered storage. Earlier versions cannot read its catalog or its logs.</summary>
     internal static Feature TieringVersion { get; } = new("tiering.version", 0, 1, 0);

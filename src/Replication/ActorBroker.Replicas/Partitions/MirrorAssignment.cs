@@ -32,6 +32,9 @@ internal sealed record MirrorAssignment(string? Link, MirrorTopic Topic, MirrorP
         // Retriable, because a producer can learn that the switch is complete before this replica does.
         MirrorState.Sealing => AppendOutcome.Failed(
             ReplicaError.NotLeader, $"Topic '{topic}' becomes writable when the switch of cluster link '{Link}' completes."),
+        _ when RestoreLink.Owns(Topic) => AppendOutcome.Failed(
+            ReplicaError.ReadOnlyMirror,
+            $"Topic '{topic}' is being restored from a backup. Wait for 'actorbroker restore', or run it again if it was interrupted."),
         _ => AppendOutcome.Failed(
             ReplicaError.ReadOnlyMirror,
             $"Topic '{topic}' is a read-only mirror of cluster link '{Link}'. Write to the source cluster, or run "
