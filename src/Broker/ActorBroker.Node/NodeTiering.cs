@@ -77,9 +77,9 @@ internal sealed class NodeTiering : IAsyncDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void CreateHost()
     {
-        var (start, broker) = (node.Start, node.Broker);
+        var (start, broker, options) = (node.Start, node.Broker, node.Start.Options.Tiering);
         var created = new TieringHost(new TieringContext(
-            () => broker.Live.Current, () => (IObjectStore?)environment.RemoteStore ?? ObjectStores.Open(start.Options.Tiering),
+            () => broker.Live.Current, () => (IObjectStore?)environment.RemoteStore ?? ObjectStores.Open(options.Store!, options.S3),
             start.Meters.Create(TieringMetrics.MeterName), start.Clocks, environment.Loggers.CreateLogger("ActorBroker.Tiering"))
         {
             Cluster = broker.Cluster,

@@ -1,8 +1,7 @@
 using System.Net;
 using ActorBroker.Model.Options;
+using ActorBroker.S3;
 using ActorBroker.Tiering.Stores;
-using Amazon;
-using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
 
@@ -13,37 +12,24 @@ internal sealed class S3ObjectStore : IObjectStore
 {
     private const int MaxRetries = 2;
 
-    private readonly S3StoreOptions options;
+    private readonly BucketLocation location;
+    private readonly S3Connection connection;
     private readonly AmazonS3Client client;
     private readonly S3Uploader uploader;
 
-    public S3ObjectStore(S3StoreOptions options)
+    public S3ObjectStore(BucketLocation location, S3Options options)
     {
-        this.options = options;
-
-        // Without an explicit region and mode, the SDK queries the instance metadata service.
-        var config = options.Endpoint is null
-            ? new AmazonS3Config { RegionEndpoint = RegionEndpoint.GetBySystemName(options.Region) }
-            : new AmazonS3Config { ServiceURL = options.Endpoint.AbsoluteUri, AuthenticationRegion = options.Region };
-        config.DefaultConfigurationMode = DefaultConfigurationMode.Standard;
-        config.ForcePathStyle = options.Endpoint is not null && options.PathStyle;
-        config.MaxErrorRetry = MaxRetries;
-        config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
-        config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
-        client = options is { AccessKey: { } id, SecretKey: { } secret }
-            ? new(new BasicAWSCredentials(id.Value, secret.Value), config)
-            : new(config);
-        uploader = new S3Uploader(client, options);
+        this.location = location;
+        connection = new(options, new() { Proxy = HttpClient.DefaultProxy }, static config => config.MaxErrorRetry = MaxRetries);
+        (client, uploader) = (connection.Client, new S3Uploader(connection, location.Bucket));
     }
 
     public async Task PutAsync(string key, ObjectContent content, CancellationToken cancellation)
     {
-        if (!await uploader.PutAsync(options.Prefix + key, content, cancellation).ConfigureAwait(false))
+        if (!await uploader.PutAsync(location.Prefix + key, content, cancellation).ConfigureAwait(false))
         {
-            // Without a range, the SDK also computes an MD5 in managed code, which costs far more than the CRC-32C.
-            var whole = content.Size > 0 ? new ByteRange("bytes=0-") : null;
-            using var stored = await OpenAsync(key, whole, cancellation).ConfigureAwait(false);
-            if (!await content.MatchesAsync(stored.ResponseStream, cancellation).ConfigureAwait(false))
+            using var stored = await OpenWholeAsync(key, cancellation).ConfigureAwait(false);
+            if (!await content.MatchesAsync(stored?.ResponseStream ?? Stream.Null, cancellation).ConfigureAwait(false))
             {
                 throw new IOException("The stored object differs from the uploaded bytes.");
             }
@@ -52,8 +38,8 @@ internal sealed class S3ObjectStore : IObjectStore
 
     public async Task<byte[]> GetAsync(string key, CancellationToken cancellation)
     {
-        using var response = await OpenAsync(key, null, cancellation).ConfigureAwait(false);
-        using var content = new StreamContent(response.ResponseStream);
+        using var response = await OpenWholeAsync(key, cancellation).ConfigureAwait(false);
+        using var content = new StreamContent(response?.ResponseStream ?? Stream.Null);
         await content.LoadIntoBufferAsync(IObjectStore.MaxDocumentBytes, cancellation).ConfigureAwait(false);
         return await content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
     }
@@ -71,9 +57,18 @@ internal sealed class S3ObjectStore : IObjectStore
 
     public async Task CopyAsync(string source, string target, long size, uint crc, CancellationToken cancellation)
     {
-        var copy = await TranslateAsync(source, client.CopyObjectAsync(
-            options.Bucket, options.Prefix + source, options.Bucket, options.Prefix + target, cancellation)).ConfigureAwait(false);
-        var stored = await client.GetObjectMetadataAsync(options.Bucket, options.Prefix + target, cancellation).ConfigureAwait(false);
+        var request = new CopyObjectRequest
+        {
+            SourceBucket = location.Bucket,
+            SourceKey = location.Prefix + source,
+            DestinationBucket = location.Bucket,
+            DestinationKey = location.Prefix + target,
+            ServerSideEncryptionMethod = connection.Encryption,
+            ServerSideEncryptionKeyManagementServiceKeyId = connection.Options.KmsKeyId,
+            StorageClass = connection.StorageClass,
+        };
+        var copy = await TranslateAsync(source, client.CopyObjectAsync(request, cancellation)).ConfigureAwait(false);
+        var stored = await client.GetObjectMetadataAsync(location.Bucket, location.Prefix + target, cancellation).ConfigureAwait(false);
         if (stored.ContentLength != size || (copy.ChecksumCRC32C is { Length: > 0 } reported && reported != S3Uploader.Format(crc)))
         {
             throw new CorruptObjectException(source, "its size or checksum does not match");
@@ -84,7 +79,7 @@ internal sealed class S3ObjectStore : IObjectStore
     {
         try
         {
-            await client.DeleteObjectAsync(options.Bucket, options.Prefix + key, cancellation).ConfigureAwait(false);
+            await client.DeleteObjectAsync(location.Bucket, location.Prefix + key, cancellation).ConfigureAwait(false);
         }
         catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
         {
@@ -95,17 +90,13 @@ internal sealed class S3ObjectStore : IObjectStore
     public async Task<ObjectPage> ListAsync(string prefix, string? continuation, CancellationToken cancellation)
     {
         var page = await client.ListObjectsV2Async(
-            new() { BucketName = options.Bucket, Prefix = options.Prefix + prefix, Delimiter = "/", ContinuationToken = continuation },
+            new() { BucketName = location.Bucket, Prefix = location.Prefix + prefix, Delimiter = "/", ContinuationToken = continuation },
             cancellation).ConfigureAwait(false);
         var keys = (page.S3Objects ?? []).Select(static entry => entry.Key).Concat(page.CommonPrefixes ?? []);
-        return new([.. keys.Select(key => key[options.Prefix.Length..])], page.IsTruncated == true ? page.NextContinuationToken : null);
+        return new([.. keys.Select(key => key[location.Prefix.Length..])], page.IsTruncated == true ? page.NextContinuationToken : null);
     }
 
-    public void Dispose()
-    {
-        uploader.Dispose();
-        client.Dispose();
-    }
+    public void Dispose() => connection.Dispose();
 
     private static async Task<T> TranslateAsync<T>(string key, Task<T> request)
     {
@@ -121,8 +112,27 @@ internal sealed class S3ObjectStore : IObjectStore
         {
             throw new CorruptObjectException(key, "it is truncated");
         }
+        catch (AmazonS3Exception error) when (error.ErrorCode == "InvalidObjectState")
+        {
+            throw new IOException(
+                "The object is in an archive storage class. Restore it, and remove the lifecycle rule that archives this prefix.", error);
+        }
     }
 
-    private Task<GetObjectResponse> OpenAsync(string key, ByteRange? range, CancellationToken cancellation) => TranslateAsync(
-        key, client.GetObjectAsync(new() { BucketName = options.Bucket, Key = options.Prefix + key, ByteRange = range }, cancellation));
+    /// <returns>Null if the object is empty.</returns>
+    private async Task<GetObjectResponse?> OpenWholeAsync(string key, CancellationToken cancellation)
+    {
+        try
+        {
+            var request = S3Connection.WholeObject(location.Bucket, location.Prefix + key);
+            return await TranslateAsync(key, client.GetObjectAsync(request, cancellation)).ConfigureAwait(false);
+        }
+        catch (CorruptObjectException)
+        {
+            return null;
+        }
+    }
+
+    private Task<GetObjectResponse> OpenAsync(string key, ByteRange range, CancellationToken cancellation) => TranslateAsync(
+        key, client.GetObjectAsync(new() { BucketName = location.Bucket, Key = location.Prefix + key, ByteRange = range }, cancellation));
 }

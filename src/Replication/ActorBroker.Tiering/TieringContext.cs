@@ -25,7 +25,11 @@ internal sealed class TieringContext
         (Live, Meter, Clocks, Log) = (live, meter, clocks, log);
         Metrics = new TieringMetrics(meter);
         Health = new RemoteStoreHealth(log, Time, IsInUse);
-        Store = new MonitoredStore(openStore, Options, Health, Time);
+        Store = new MonitoredStore(openStore, Options.Store, TimeSpan.FromMilliseconds(Options.RequestTimeoutMs), Time)
+        {
+            Health = Health,
+            TimeoutSetting = "tiering.request-timeout",
+        };
         Archive = new SegmentArchive(Store, Options.ChunkBytes, Metrics, Health)
         {
             CopyQuota = new(() => Options.MaxCopyBytesPerSecond, Time),

@@ -29,7 +29,8 @@ public sealed class RoomReferencesTests
         ["Coordinators"] = ["Model", "Records", "Protocol", "Metadata", "Coordination", "InternalTopics", "Engine", "Replicas", "Akka"],
         ["Schemas"] = ["Model"],
         ["Tiering"] = ["Model", "Records", "Storage", "Metadata", "Replicas", "Akka"],
-        ["Tiering.S3"] = ["Model", "Tiering"],
+        ["S3"] = ["Model", "Network"],
+        ["Tiering.S3"] = ["Model", "Network", "S3", "Tiering"],
         ["Sasl"] = ["Model"],
         ["Server"] = ["Platform", "Network", "Sasl", "Model", "Records", "Protocol", "Metadata", "Coordination", "Engine", "Replicas", "Coordinators", "Akka"],
         ["Client"] = ["Model", "Network", "Sasl", "Records", "Protocol"],
@@ -49,7 +50,7 @@ public sealed class RoomReferencesTests
         ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data", "Model"],
         ["Connectors.Jdbc"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Queues"] = ["Connect.Abstractions", "Connect.Data"],
-        ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model", "Network"],
+        ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model", "Network", "S3"],
         ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data", "Model", "Network"],
         ["Connect"] =
         [

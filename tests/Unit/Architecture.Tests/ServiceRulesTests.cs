@@ -11,10 +11,11 @@ public sealed partial class ServiceRulesTests
     private static readonly string[] CreateHttpClients =
     [
         "OutboundHttp.cs", "PluginContext.cs", // The factory, and its wrapper for plug-ins.
+        "S3Connection.cs", // It wraps the factory's handler.
         "RequestForwarder.cs", // It dials the cluster's channels, never an address.
 
         // Outside the services, the operator or the local user chooses the URL.
-        "BundleCommand.cs", "IssuerKeys.cs", "OAuthTokenEndpoint.cs", "OtlpClientMetrics.cs", "PeerQueryClient.cs", "S3Uploader.cs",
+        "BundleCommand.cs", "IssuerKeys.cs", "OAuthTokenEndpoint.cs", "OtlpClientMetrics.cs", "PeerQueryClient.cs",
         "ServiceHttpClient.cs",
     ];
 

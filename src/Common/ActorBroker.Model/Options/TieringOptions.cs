@@ -1,5 +1,3 @@
-using ActorBroker.Model.Security;
-
 namespace ActorBroker.Model.Options;
 
 /// <summary>Tiered storage, which moves the old segments of topics with remote.storage.enable=true to an object store.</summary>
@@ -12,15 +10,8 @@ internal sealed record TieringOptions
     [NodeSetting("store")]
     public string? Store { get; init; }
 
-    /// <summary>Gets the bucket's settings; null unless the store is a bucket.</summary>
-    [NodeSettingPart("s3.endpoint", "The URL of an S3-compatible server. With null, the store is Amazon S3.")]
-    [NodeSettingPart("s3.region", "The bucket's region.", Default = "us-east-1")]
-    [NodeSettingPart("s3.path-style", "Whether requests to a custom endpoint have the bucket in the path instead of the host name.",
-        Kind = SettingKind.Boolean, Default = "true")]
-    [NodeSettingPart("s3.access-key", "The access key id. With null, the AWS SDK finds credentials in the environment, a profile or the "
-        + "machine's role.", IsSecret = true)]
-    [NodeSettingPart("s3.secret-key", "The secret access key.", IsSecret = true)]
-    public S3StoreOptions? S3 { get; init; }
+    [NodeSection("s3")]
+    public S3Options S3 { get; init; } = new();
 
     public bool IsEnabled => Store is not null;
 
@@ -81,16 +72,4 @@ internal sealed record TieringOptions
     /// <remarks>The property holds <see cref="long.MaxValue"/> for no limit.</remarks>
     [NodeSetting("max-fetch-bytes-per-second", Kafka = "remote.log.manager.fetch.max.bytes.per.second", Default = "0")]
     public long MaxFetchBytesPerSecond { get; init; } = long.MaxValue;
-}
-
-/// <param name="Prefix">Empty, or ends with '/'.</param>
-internal sealed record S3StoreOptions(string Bucket, string Prefix, string Region)
-{
-    public Uri? Endpoint { get; init; }
-
-    public bool PathStyle { get; init; } = true;
-
-    public Secret? AccessKey { get; init; }
-
-    public Secret? SecretKey { get; init; }
 }

@@ -1,18 +1,21 @@
-using ActorBroker.Model.Options;
-
 namespace ActorBroker.Tiering.Stores;
 
 /// <summary>Gives every request a timeout and a uniform error, and records its outcome in <see cref="RemoteStoreHealth"/>.</summary>
 /// <param name="open">Creates the store on first use, and again after it has failed to.</param>
-internal sealed class MonitoredStore(Func<IObjectStore> open, TieringOptions options, RemoteStoreHealth health, TimeProvider time)
-    : IObjectStore
+/// <param name="location">The store's URL or path, for messages.</param>
+internal sealed class MonitoredStore(Func<IObjectStore> open, string? location, TimeSpan timeout, TimeProvider time) : IObjectStore
 {
     /// <summary>A copy within the store reports no progress, so it gets one timeout for each part of this size.</summary>
     private const int CopyBytesPerTimeout = 64 << 20;
 
-    private readonly TimeSpan timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
     private IObjectStore? store;
     private object? gate;
+
+    /// <summary>Gets what records the outcomes; null if the caller handles each failure itself.</summary>
+    public RemoteStoreHealth? Health { get; init; }
+
+    /// <summary>Gets the setting that a message about a timeout names, if there is one.</summary>
+    public string? TimeoutSetting { get; init; }
 
     private IObjectStore Inner => LazyInitializer.EnsureInitialized(ref store, ref gate, open);
 
@@ -49,17 +52,18 @@ internal sealed class MonitoredStore(Func<IObjectStore> open, TieringOptions opt
         {
             var request = call(() => timer.Change(limit, Timeout.InfiniteTimeSpan), expiry.Token);
             await request.ConfigureAwait(false);
-            health.OnSuccess(access);
+            Health?.OnSuccess(access);
             return request;
         }
         catch (Exception error) when (error is not ObjectStoreException { IsDamage: true })
         {
             cancellation.ThrowIfCancellationRequested();
-            var reason = expiry.IsCancellationRequested ? $"No progress within {limit.TotalMilliseconds} ms (tiering.request-timeout)."
+            var setting = TimeoutSetting is null ? "" : $" ({TimeoutSetting})";
+            var reason = expiry.IsCancellationRequested ? $"No progress within {limit.TotalMilliseconds} ms{setting}."
                 : error is HttpRequestException ? error.GetBaseException().Message
                 : error.Message;
-            var message = $"Failed to {access.ToString().ToLowerInvariant()} {subject} in the remote store {options.Store}: {reason}";
-            health.OnFailure(access, message);
+            var message = $"Failed to {access.ToString().ToLowerInvariant()} {subject} in the remote store {location}: {reason}";
+            Health?.OnFailure(access, message);
             throw new ObjectStoreException(message, error);
         }
     }

@@ -16,9 +16,11 @@ public sealed class BucketFixture : IAsyncLifetime
 [Trait("Category", "Server")]
 public sealed class S3ObjectStoreTests(BucketFixture fixture) : ObjectStoreContract, IClassFixture<BucketFixture>
 {
-    private readonly S3StoreOptions options = new(S3Server.Bucket, $"tests/run={Guid.NewGuid():N}/", S3Server.Region)
+    private readonly string location = $"s3://{S3Server.Bucket}/tests/run={Guid.NewGuid():N}";
+    private readonly S3Options options = new()
     {
-        Endpoint = new Uri(fixture.Server.Url),
+        Endpoint = fixture.Server.Url,
+        Region = S3Server.Region,
         AccessKey = new(S3Server.AccessKey),
         SecretKey = new(S3Server.SecretKey),
     };
@@ -26,7 +28,7 @@ public sealed class S3ObjectStoreTests(BucketFixture fixture) : ObjectStoreContr
     [Fact]
     public async Task A_wrong_secret_is_reported_without_the_secret_or_the_signed_url()
     {
-        using var store = ObjectStores.Open(new() { S3 = options with { SecretKey = new("hunter2") } });
+        using var store = ObjectStores.Open(location, options with { SecretKey = new("hunter2") });
         var error = await Assert.ThrowsAsync<IOException>(() => store.PutAsync("t/x", ObjectContent.Of([1]), default));
         Assert.StartsWith("HTTP 403 SignatureDoesNotMatch", error.Message);
         Assert.DoesNotMatch("hunter2|X-Amz", error.ToString());
@@ -50,5 +52,5 @@ public sealed class S3ObjectStoreTests(BucketFixture fixture) : ObjectStoreContr
         Assert.Equal((1001, null), (first.Keys.Union(second.Keys).Count(), second.Continuation));
     }
 
-    private protected override IObjectStore Open() => ObjectStores.Open(new() { S3 = options });
+    private protected override IObjectStore Open() => ObjectStores.Open(location, options);
 }

@@ -67,7 +67,6 @@ public sealed class S3RetryTests
         var url = $"http://127.0.0.1:{FreePorts.One()}/";
         server.Prefixes.Add(url);
         server.Start();
-        var options = new S3StoreOptions("records", "", "us-east-1") { Endpoint = new(url), AccessKey = new("a"), SecretKey = new("b") };
-        return ObjectStores.Open(new() { S3 = options });
+        return ObjectStores.Open("s3://records", new S3Options { Endpoint = url, AccessKey = new("a"), SecretKey = new("b") });
     }
 }
