@@ -64,6 +64,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
         recoveries.Add<MetadataRestored>(restored => committed = restored.Image);
         recoveries.Add<MetadataDecision>(OnReplayed);
         recoveries.Add<RecoveryCompleted>(_ => OnRecovered());
+        commands.Add<CommandDelivery>(delivery => Handle(delivery.Take(), commands));
         commands.Add<DescribeQuorum>(_ => Journal.Tell(new QuorumJournal.DescribeJournal(true, Subscribers()), Sender));
         commands.Add<ControllerCommand>(command => OnCommand(command, Sender));
         commands.Add<Propose>(_ => OnPropose());

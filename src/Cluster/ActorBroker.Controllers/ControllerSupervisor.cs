@@ -3,7 +3,6 @@ using ActorBroker.Metadata;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
 using Akka.Actor;
-using Akka.Event;
 using Akka.Persistence;
 using Microsoft.Extensions.Logging;
 
@@ -33,6 +32,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     private readonly QuorumLease lease = ControllerPersistence.Of(Context.System).Lease;
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly Queue<(ControllerCommand Command, IActorRef Sender)> early = new();
+    private readonly Queue<CommandDelivery> delivered = new();
     private readonly Dictionary<IActorRef, SubscribeMetadata> earlySubscribers = [];
     private IActorRef controller = ActorRefs.Nobody;
     private bool isServing;
@@ -53,7 +53,6 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         Receive<MetadataApplied>(OnApplied);
         Receive<ControllerActor.Serves>(_ => OnServes());
         Receive<Terminated>(OnTerminated);
-        Receive<DeadLetter>(OnDeadLetter);
         Receive<JournalFull>(_ => OnJournalFull());
         Receive<StartAgain>(_ => Start());
         Receive<CheckDisk>(_ => OnCheckDisk());
@@ -85,7 +84,6 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 
     protected override void PreStart()
     {
-        Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
         Context.System.EventStream.Subscribe(Self, typeof(JournalFull));
         Start();
         Context.System.EventStream.Publish(new Began(Self));
@@ -94,7 +92,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        while (early.TryDequeue(out var waiting))
+        foreach (var waiting in TakeUndecided())
         {
             waiting.Sender.Tell(Refusal("the controller is stopping"), Self);
         }
@@ -140,7 +138,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         earlySubscribers.Clear();
         while (early.TryDequeue(out var waiting))
         {
-            controller.Tell(waiting.Command, waiting.Sender);
+            Deliver(waiting.Command, waiting.Sender);
         }
     }
 
@@ -157,6 +155,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         }
 
         (isServing, servingSince) = (false, null);
+        TakeUndecided().ForEach(waiting => OnCommand(waiting.Command, waiting.Sender));
         var pause = TimeSpan.FromTicks(Math.Min(setup.RestartMaxPause.Ticks, setup.Tick.Ticks * pauses * 10));
         ControllerTrace.StartsAgain(log, pause.TotalSeconds);
         if (pauses++ == 0)
@@ -173,7 +172,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
     {
         if (isServing)
         {
-            controller.Forward(command);
+            Deliver(command, Sender);
         }
         else
         {
@@ -207,7 +206,7 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         }
         else if (isServing)
         {
-            controller.Tell(command, sender);
+            Deliver(command, sender);
         }
         else if (early.Count < setup.MaxWaiting)
         {
@@ -239,13 +238,25 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
         }
     }
 
-    /// <summary>A command that lay in the mailbox of a controller that stopped was not decided: it waits for the next one.</summary>
-    private void OnDeadLetter(DeadLetter letter)
+    private void Deliver(ControllerCommand command, IActorRef sender)
     {
-        if (letter.Message is ControllerCommand command && letter.Recipient.Path.Parent.Equals(Self.Path))
+        while (delivered.TryPeek(out var oldest) && oldest.IsTaken)
         {
-            isServing &= !letter.Recipient.Equals(controller);
-            OnCommand(command, letter.Sender);
+            delivered.Dequeue();
         }
+
+        var delivery = new CommandDelivery(command, sender);
+        delivered.Enqueue(delivery);
+        controller.Tell(delivery, sender);
+    }
+
+    /// <summary>Removes the commands that no controller has seen, oldest first. Call it only when none is running.</summary>
+    private List<(ControllerCommand Command, IActorRef Sender)> TakeUndecided()
+    {
+        List<(ControllerCommand, IActorRef)> undecided =
+            [.. delivered.Where(static sent => !sent.IsTaken).Select(static sent => (sent.Command, sent.Sender)), .. early];
+        delivered.Clear();
+        early.Clear();
+        return undecided;
     }
 }
