@@ -24,6 +24,11 @@ internal sealed class BurstMemory : IDisposable
     /// <summary>Resident memory outside the heap above which free regions, rather than code and stacks, are the likely cause.</summary>
     private const long MaxOverheadBytes = 256 << 20;
 
+    /// <summary>Idle connections and array pools release their buffers up to a minute after a burst.</summary>
+    private const int MaxFollowUpIntervals = 40;
+
+    private const int IntervalsPerFollowUp = 5;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly Timer timer;
@@ -31,6 +36,9 @@ internal sealed class BurstMemory : IDisposable
     private long compiledMethods;
     private long residentBytes;
     private long minHeapBytes;
+    private long heapBytes;
+    private long restingHeapBytes;
+    private int quietIntervals;
     private int collectionsLeft;
     private bool isAfterBurst = true;
 
@@ -42,11 +50,12 @@ internal sealed class BurstMemory : IDisposable
     {
         var (allocated, compiled) = (GC.GetTotalAllocatedBytes(), JitInfo.GetCompiledMethodCount());
         var (heap, resident) = (GC.GetTotalMemory(forceFullCollection: false), Environment.WorkingSet);
-        var (recent, released) = (allocated - allocatedBytes, residentBytes - resident);
+        var (recent, released) = (allocated - allocatedBytes, Math.Max(residentBytes - resident, heapBytes - heap));
 
         // Large arrays can also accumulate slowly, and only a full collection frees them.
         isAfterBurst |= recent >= BurstBytes || compiled - compiledMethods >= BurstMethods || heap - minHeapBytes >= MinReclaimableBytes;
         (allocatedBytes, compiledMethods, residentBytes, minHeapBytes) = (allocated, compiled, resident, Math.Min(minHeapBytes, heap));
+        (heapBytes, restingHeapBytes) = (heap, Math.Min(restingHeapBytes, heap));
         if (recent >= QuietBytes)
         {
             return;
@@ -57,8 +66,13 @@ internal sealed class BurstMemory : IDisposable
             collectionsLeft = MaxCollectionsWithoutProgress;
         }
 
+        // The first collection cannot free what the end of the burst still holds. What outlasts the follow-ups is in use.
+        quietIntervals = isAfterBurst ? 0 : Math.Min(quietIntervals + 1, MaxFollowUpIntervals);
+        restingHeapBytes = quietIntervals == MaxFollowUpIntervals ? heap : restingHeapBytes;
+        var isFollowUp = quietIntervals % IntervalsPerFollowUp == 0 && heap - restingHeapBytes >= MinReclaimableBytes;
+
         // The collector's own statistics omit free regions, so only the resident set shows whether they have been returned.
-        if ((isAfterBurst && heap >= MinReclaimableBytes) || (collectionsLeft > 0 && resident - heap >= MaxOverheadBytes))
+        if (isFollowUp || (isAfterBurst && heap >= MinReclaimableBytes) || (collectionsLeft > 0 && resident - heap >= MaxOverheadBytes))
         {
             collectionsLeft--;
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
