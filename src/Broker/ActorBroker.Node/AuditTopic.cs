@@ -14,7 +14,7 @@ internal sealed class AuditTopic(string topic, Broker broker, LeaderAppends appe
 
     public async Task<string?> WriteAsync(IReadOnlyList<byte[]> lines)
     {
-        await broker.EnsureTopics([topic]).ConfigureAwait(false);
+        await broker.EnsureAuditTopic(topic).ConfigureAwait(false);
         if (broker.Cluster.Image.FindTopic(topic) is not { } known)
         {
             return "the topic cannot be created at the moment";

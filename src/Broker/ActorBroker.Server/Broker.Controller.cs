@@ -177,6 +177,13 @@ public sealed partial class Broker
         [TopicConfigNames.MessageTimestampType] = "CreateTime",
     }));
 
+    /// <summary>Creates the audit topic if it is missing. Like the offsets topic, it has to survive the loss of a broker.</summary>
+    internal Task EnsureAuditTopic(string name) => EnsureTopics([name], name =>
+    {
+        var wanted = Math.Max(Options.Topics.DefaultReplicationFactor, Options.Groups.OffsetsTopicReplicationFactor);
+        return NewTopic(name, -1, (short)Math.Clamp(cluster.Image.Brokers.Count, 1, wanted), new Dictionary<string, string>());
+    });
+
     private Task EnsureTopics(IEnumerable<string> names, Func<string, NewTopic> describe, MutatingClient? client = null)
     {
         var missing = names.Where(name => cluster.Image.FindTopic(name) is null).ToHashSet();
