@@ -42,12 +42,9 @@ internal static class NodeSettings
             Protocol = Protocol(wanted),
             Port = 0,
             Tls = certificate is null ? null : new TlsOptions { KeyStore = new CertificateStoreOptions { Certificates = certificate.Pem, Key = certificate.KeyPem }, ReloadIntervalMs = 0 },
-            Sasl = wanted.Users.Count == 0 ? null : wanted.Sasl with
-            {
-                PlainUsers = wanted.Users.ToDictionary(static user => user.Key, static user => new Secret(user.Value)),
-                FailureDelayMs = 0,
-            },
+            Sasl = wanted.Users.Count == 0 ? null : TestListener.SaslOf(wanted),
         };
+        TestListener.WarnOfReplacedSettings(wanted);
         return loaded with
         {
             Listeners = [listener],

@@ -142,7 +142,9 @@ public sealed partial class TestKafka : IAsyncDisposable
         return certificate is null && user is null ? null : new ClientSecurity
         {
             Tls = certificate is null ? null : new ClientTls { TrustStore = CertificateStore.FromPem(certificate.Pem) },
-            Sasl = user is null ? null : new ClientSasl { Mechanism = "PLAIN", UserName = user, Password = password },
+            Sasl = user is null
+                ? null
+                : new ClientSasl { Mechanism = TestListener.MechanismOf(options), UserName = user, Password = password },
         };
     }
 
