@@ -245,6 +245,9 @@ public sealed class Faults(World world)
         }
     }
 
+    /// <summary>Decides whether a request arrives seconds late, after its successors. That happens in every seventh seed.</summary>
+    public bool IsStraggler(double chance) => IsActive && world.Shape.Seed % 7 == 0 && world.Chance(chance);
+
     /// <summary>One disk, or all of them, as shared storage is; then much is lost when the power goes.</summary>
     private void SlowDown(SimNode node)
     {

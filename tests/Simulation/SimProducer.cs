@@ -72,6 +72,10 @@ public sealed class SimProducer(World world, string id, TransactionVersion versi
         {
             Begin();
         }
+        else if (!isSent && !IsReplaced && version.RaisesEpoch && world.Faults.IsStraggler(0.1))
+        {
+            PauseUntilReplaced();
+        }
         else if (toWrite.TryPeek(out var partition))
         {
             Write(transaction, partition);
@@ -80,6 +84,16 @@ public sealed class SimProducer(World world, string id, TransactionVersion versi
         {
             End(transaction);
         }
+    }
+
+    /// <summary>Its first record is lost, and its abort arrives when a successor has run transactions.</summary>
+    private void PauseUntilReplaced()
+    {
+        world.Producers.Replace(this);
+        toWrite.Clear();
+        (isSent, isCommit) = (true, false);
+        var token = awaited = world.NewRecordId();
+        world.At(world.Between(2_000, 6_000), () => Take(token, static () => { }));
     }
 
     private void FindCoordinator() => coordinator = LeaderOf(world.TransactionLaws.Topic, CoordinatorTopics.PartitionOf(id));
@@ -95,7 +109,7 @@ public sealed class SimProducer(World world, string id, TransactionVersion versi
     {
         if (reply.Error == CoordinatorError.None)
         {
-            (identity, wantsNewEpoch) = (reply.Producer, false);
+            (identity, wantsNewEpoch) = (world.Producers.Claim(reply.Producer, this), false);
             sequences.Clear();
         }
         else
@@ -196,7 +210,7 @@ public sealed class SimProducer(World world, string id, TransactionVersion versi
             world.Progress.Note(ApiFamily.Transaction, id);
             if (version.RaisesEpoch)
             {
-                (identity, wantsNewEpoch) = (reply.Next, false);
+                (identity, wantsNewEpoch) = (world.Producers.Claim(reply.Next, this), false);
                 sequences.Clear();
             }
 

@@ -1,3 +1,4 @@
+using ActorBroker.Coordination;
 using ActorBroker.Coordination.Transactions;
 using ActorBroker.Model;
 
@@ -14,6 +15,7 @@ public sealed class SimProducers(World world)
     public static readonly TopicId Topic = new(new Guid(10, 11, 12, new byte[8]));
 
     private readonly List<SimProducer> all = [];
+    private readonly Dictionary<ProducerIdentity, SimProducer> holders = [];
     private bool isHealed;
 
     public IReadOnlyList<string> Ids { get; } = IdsOf(world);
@@ -49,6 +51,12 @@ public sealed class SimProducers(World world)
             producer.Finish(isGone: producer.IsReplaced || world.Chance(0.2));
         }
     }
+
+    /// <summary>Checks that no other producer was ever given this id and epoch, which could not fence either of them.</summary>
+    public ProducerIdentity Claim(ProducerIdentity identity, SimProducer producer) =>
+        holders.TryAdd(identity, producer) || holders[identity] == producer
+            ? identity
+            : throw new LawBrokenException($"transactions: two producers of '{producer.Id}' were given {identity}");
 
     public void Disconnect(NodeId node) => all.ForEach(producer => producer.OnDisconnected(node));
 

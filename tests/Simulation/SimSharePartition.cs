@@ -66,6 +66,7 @@ public sealed class SimSharePartition(World world, SimNode node, TopicIdPartitio
     private List<ShareCall.Acknowledge> inWrite = [];
     private int stateEpoch;
     private bool isWatching;
+    private bool isWriting;
     private bool isEnded;
 
     public TopicIdPartition Partition => partition;
@@ -185,10 +186,23 @@ public sealed class SimSharePartition(World world, SimNode node, TopicIdPartitio
     {
         if (!isEnded && core.BeginWrite() is { } change)
         {
-            (inWrite, unwritten) = (unwritten, inWrite);
+            (inWrite, unwritten, isWriting) = (unwritten, inWrite, true);
             var write = new ShareStateRequest.Write(default, stateEpoch, epoch, change.StartOffset, change.DeliveryCompleteCount, change.Batches);
             new SimShareQuestion(world, node, key, write, reply => OnStored(core, reply)).Ask();
             world.Faults.OnCoordinatorStep(node);
+            if (world.Faults.IsStraggler(0.05))
+            {
+                node.Later(world.Between(200, 3_000), new SimShareQuestion(world, node, key, write, _ => RestartIfIdle()).Ask);
+            }
+        }
+    }
+
+    /// <summary>Reloads the stored state before a later write can repair what a stale one did to it.</summary>
+    private void RestartIfIdle()
+    {
+        if (!isWriting)
+        {
+            End();
         }
     }
 
@@ -199,6 +213,7 @@ public sealed class SimSharePartition(World world, SimNode node, TopicIdPartitio
             return;
         }
 
+        isWriting = false;
         var isStored = reply.Error == CoordinatorError.None;
         core.EndWrite(isStored, node.Now);
         foreach (var acknowledge in inWrite)
