@@ -89,8 +89,7 @@ internal sealed class NodeAccess : IAsyncDisposable
     private static StandardAuthorizer AuthorizerOf(BrokerOptions options, Broker broker) =>
         new(options.Authorizer, () => broker.Cluster.Image.Acls)
         {
-            ProtectedTopics =
-                [.. Inventory.Of(options).OwnedTopics().Where(static one => one.Topic.IsPrivileged).Select(static one => one.Topic.Name)],
+            ProtectedTopics = [.. Inventory.Of(options).SensitiveTopics(), Inventory.StandbyTopic],
         };
 
     private static AuditTrail StartAudit(AuditOptions options, NodeParts node, NodeEnvironment environment)

@@ -32,6 +32,9 @@ public sealed record NodeEnvironment
     /// <summary>Gets the validator for topics with schema validation; null if the process hosts no schema registry.</summary>
     internal ISchemaValidator? SchemaValidator { get; init; }
 
+    /// <summary>Gets the services that cluster links must respect; null if the process hosts none.</summary>
+    internal Model.Inventories.HostedServices? Services { get; init; }
+
     /// <summary>Gets the <c>IObjectStore</c> that replaces the configured store. Its type would load the tiering assembly.</summary>
     internal IDisposable? RemoteStore { get; init; }
 

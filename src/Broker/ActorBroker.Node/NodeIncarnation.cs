@@ -289,7 +289,7 @@ internal sealed class NodeIncarnation : IDisposable
         status.Explain(DescribeActors);
         var receiver = environment.ClientMetrics ?? forwarding;
         var clients = environment.HasConsole && options.Console.ClientMetrics ? new ClientMetricsTable(receiver, environment.Clocks.Waits) : null;
-        await using var mirroring = new NodeMirroring(node, new NodeGateway(options, () => GatewayTarget), environment.Loggers);
+        await using var mirroring = new NodeMirroring(node, new NodeGateway(options, () => GatewayTarget), environment);
         var handlers = ServedApis.Create(node.Broker, node.Groups, node.Transactions, node.Shares, clientMetrics: clients ?? receiver);
         handlers = new HandlerTable((environment.BeforeHandlers?.Invoke(handlers) ?? handlers).Handlers)
         {

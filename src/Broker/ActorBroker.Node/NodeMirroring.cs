@@ -6,12 +6,11 @@ using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Handlers;
 using ActorBroker.Server.Network;
-using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Node;
 
 /// <summary>Starts mirroring when it is first needed. Until then, neither its assembly nor the client is loaded.</summary>
-internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, ILoggerFactory loggers) : IAsyncDisposable
+internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, NodeEnvironment environment) : IAsyncDisposable
 {
     private readonly Lock gate = new();
     private IAsyncDisposable? host;
@@ -77,7 +76,8 @@ internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, ILogge
             var answer = await node.Broker.AskController<ControllerReply>(command).ConfigureAwait(false);
             return (answer.Reply, answer.Error, answer.Message);
         },
-        Log = loggers.CreateLogger("ActorBroker.Mirroring"),
+        Services = environment.Services,
+        Log = environment.Loggers.CreateLogger("ActorBroker.Mirroring"),
         Time = node.Start.Time,
     };
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
@@ -23,6 +24,9 @@ internal sealed class MirroringContext
 
     /// <summary>Gets the call to the controller. It returns a null reply with an error if no controller responded.</summary>
     public required Func<ControllerCommand, Task<(ControllerReply? Reply, ErrorCode Error, string? Message)>> Controller { get; init; }
+
+    /// <summary>Gets the services next to this node; null if its process hosts none.</summary>
+    public HostedServices? Services { get; init; }
 
     public required ILogger Log { get; init; }
 

@@ -30,6 +30,8 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
 
     public string? Problem => store.Reader.Problem;
 
+    public bool ServesWhileDormant => true;
+
     public Task StartAsync(ServiceContext context, CancellationToken stopping)
     {
         store = new RegistryStore(context, stopping);

@@ -29,7 +29,18 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     public Func<string, int, CancellationToken, ValueTask<Stream>> Connect =>
         new GatewayConnector(gateway, identity).ConnectAsync;
 
-    public KafkaAdmin Admin => Shared(static caller => caller.CreateAdmin());
+    public KafkaAdmin Admin => Shared(static caller => new KafkaAdmin(caller.CreateOptions()));
+
+    /// <summary>Returns the options of a client that acts as the caller.</summary>
+    public ClientOptions CreateOptions() => new()
+    {
+        BootstrapServers = BootstrapServers,
+        Connect = Connect,
+        ClientId = $"actorbroker-{service}",
+        ApiTimeoutMs = AdminTimeoutMs,
+        BootstrapTimeoutMs = AdminTimeoutMs,
+        RequestTimeoutMs = AdminTimeoutMs,
+    };
 
     /// <summary>Returns the caller's single instance of a type, which is disposed with the caller.</summary>
     public T Shared<T>(Func<Caller, T> create)
@@ -86,14 +97,4 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     private bool Authorize(AclOperation operation, AclResourceType type, string name, bool audit) =>
         gateway.Allows(identity, (sbyte)operation, (sbyte)type, type == AclResourceType.Cluster ? ClusterName : name, audit);
-
-    private KafkaAdmin CreateAdmin() => new(new ClientOptions
-    {
-        BootstrapServers = BootstrapServers,
-        Connect = Connect,
-        ClientId = $"actorbroker-{service}",
-        ApiTimeoutMs = AdminTimeoutMs,
-        BootstrapTimeoutMs = AdminTimeoutMs,
-        RequestTimeoutMs = AdminTimeoutMs,
-    });
 }

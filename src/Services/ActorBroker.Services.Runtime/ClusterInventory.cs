@@ -25,7 +25,8 @@ internal static class ClusterInventory
         List<string> omissions = [];
         foreach (var service in context.Node.ServicesWithState)
         {
-            await AddAsync($"objects of the {service} service", () => ListAsync(context, service, cancellation)).ConfigureAwait(false);
+            await AddAsync($"objects of the {service} service", () => ListAsync(context.Services, service, cancellation))
+                .ConfigureAwait(false);
         }
 
         await AddAsync("cluster links", () => ListLinksAsync(admin, cancellation)).ConfigureAwait(false);
@@ -56,9 +57,11 @@ internal static class ClusterInventory
         resource is not { Type: InventoryResourceType.Topic, Match: InventoryMatch.Literal }
         || caller.Allows(AclOperation.Describe, AclResourceType.Topic, resource.Name));
 
-    private static async Task<IEnumerable<InventoryObject>> ListAsync(
-        ServiceContext context, string name, CancellationToken cancellation) =>
-        await context.Services.GetAsync<INodeService>(name, cancellation).ConfigureAwait(false) switch
+    /// <summary>Returns the objects of one service, and starts it if necessary.</summary>
+    /// <exception cref="ServiceException">The service is disabled or unavailable.</exception>
+    public static async Task<IEnumerable<InventoryObject>> ListAsync(
+        IServiceDirectory services, string name, CancellationToken cancellation) =>
+        await services.GetAsync<INodeService>(name, cancellation).ConfigureAwait(false) switch
         {
             null => throw new ServiceException(503, "SERVICE_UNAVAILABLE", "The service is disabled on this node."),
             IInventorySource source => await source.ListInventoryAsync(cancellation).ConfigureAwait(false),

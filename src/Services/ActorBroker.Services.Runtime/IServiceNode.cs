@@ -32,6 +32,12 @@ internal interface IServiceNode
     /// <summary>Gets the names of the services whose activation topic exists, including those that are disabled on this node.</summary>
     IEnumerable<string> ServicesWithState => [];
 
+    /// <summary>Gets the topics that are or were mirrors.</summary>
+    IEnumerable<MirroredTopic> Mirrors => [];
+
+    /// <summary>Returns a topic that is or was a mirror, without I/O; null for any other.</summary>
+    MirroredTopic? FindMirror(string topic) => null;
+
     /// <summary>Returns whether a broker or worker can respond to a forwarded request.</summary>
     bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId);
 

@@ -31,6 +31,8 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
     /// <summary>Gets the services' part of the inventory. <see cref="ClusterInventory"/> reads all of it.</summary>
     public Inventory Inventory { get; } = Inventory.Of(node.Options);
 
+    public ServiceDormancy Dormancy { get; init; } = new(name, node);
+
     public ILoggerFactory Loggers => loggers;
 
     public IServiceDirectory Services => services;

@@ -20,4 +20,10 @@ internal static partial class ServiceTrace
 
     [LoggerMessage(7103, LogLevel.Error, "The {Service} service failed to serve the client at {Address}")]
     public static partial void ConnectionFailed(ILogger logger, string service, EndPoint address, Exception error);
+
+    [LoggerMessage(7140, LogLevel.Information, "{Reason}")]
+    public static partial void Dormant(ILogger logger, string reason);
+
+    [LoggerMessage(7141, LogLevel.Warning, "The {Service} service took over from another cluster: {Note}")]
+    public static partial void TookOver(ILogger logger, string service, string note);
 }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorBroker.Http.Hosting;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
 using ActorBroker.Services.Runtime.Hosting;
 using ActorBroker.Services.Runtime.Listeners;
@@ -92,6 +93,20 @@ internal sealed class LoadedHost : IAsyncDisposable
     {
         services.Activate(service);
         return Task.CompletedTask;
+    }
+
+    /// <inheritdoc cref="HostedServices.ListAsync"/>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public async Task<IReadOnlyList<InventoryObject>?> ListInventoryAsync(string service, CancellationToken cancellation)
+    {
+        try
+        {
+            return [.. await ClusterInventory.ListAsync(services, service, cancellation).ConfigureAwait(false)];
+        }
+        catch (Exception error) when (error is ServiceException or OperationCanceledException or ObjectDisposedException)
+        {
+            return services[service].Dormancy.IsDormant ? [] : null;
+        }
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Network.Tls;
 using ActorBroker.Node;
@@ -74,6 +75,7 @@ internal sealed class NodeServices : IAsyncDisposable
             .ToDictionary(static service => service.Name, static service => service.ActivationTopic!),
         AcceptServiceChannel = channel => _ = UseHostAsync(loaded => loaded.ServeAsync(channel), channel),
         SchemaValidator = Options.Registry.Enabled ? new LazySchemaValidator(use => UseHostAsync(use, null)) : null,
+        Services = new(Array.ConvertAll(services, static service => service.Name), ListInventoryAsync),
         ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded
             ? loaded.Result.GetProblems()
             : PortProblems.ConvertAll(static problem => problem.Text),
@@ -206,6 +208,14 @@ internal sealed class NodeServices : IAsyncDisposable
     {
         await started.Workers.WhenActivated(service).ConfigureAwait(false);
         await UseHostAsync(loaded => loaded.ActivateAsync(service), null).ConfigureAwait(false);
+    }
+
+    private async Task<IReadOnlyList<InventoryObject>?> ListInventoryAsync(string service, CancellationToken cancellation)
+    {
+        IReadOnlyList<InventoryObject>? objects = null;
+        await UseHostAsync(async loaded => objects = await loaded.ListInventoryAsync(service, cancellation).ConfigureAwait(false), null)
+            .ConfigureAwait(false);
+        return objects;
     }
 
     private async Task StopAsync()

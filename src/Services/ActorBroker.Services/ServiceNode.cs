@@ -11,6 +11,8 @@ namespace ActorBroker.Services;
 internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, Func<BrokerNode?> find)
     : IServiceNode
 {
+    private volatile MirrorIndex mirrors = new(ClusterImage.Empty);
+
     public BrokerOptions Options => options;
 
     public ListenerOptions ClientListener { get; } = ConsoleListener.Choose(options);
@@ -32,6 +34,13 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
     public IEnumerable<string> ServicesWithState => catalog
         .Where(entry => entry.ActivationTopic is { } topic && find()?.Image?.Topics.ContainsKey(topic) == true)
         .Select(static entry => entry.Name);
+
+    public IEnumerable<MirroredTopic> Mirrors => CurrentMirrors.ByName.Values;
+
+    private MirrorIndex CurrentMirrors =>
+        find()?.Image is { } image && mirrors is var known && !known.IsOf(image) ? mirrors = new(image) : mirrors;
+
+    public MirroredTopic? FindMirror(string topic) => CurrentMirrors.ByName.GetValueOrDefault(topic);
 
     public bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId) || find()?.Workers.TunnelAddressOf(new(nodeId)) is not null;
 

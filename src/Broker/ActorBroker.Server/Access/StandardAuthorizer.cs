@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Server.Access;
@@ -13,7 +14,8 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
 
     /// <summary>
     /// Gets Connect's config topic and SQL's command topic. Their writers choose the principals of connectors and queries,
-    /// so wildcard and prefixed ACLs apply to them only for principals that may change ACLs anyway.
+    /// so wildcard and prefixed ACLs apply to them only for principals that may change ACLs anyway. A copy with a
+    /// prefix has the same secrets, and is protected too.
     /// </summary>
     internal string[] ProtectedTopics { get; init; } = [];
 
@@ -60,7 +62,7 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             return new AccessExplanation(true, AccessReason.SuperUser);
         }
 
-        if (resource.Type == ResourceType.Topic && ProtectedTopics.Contains(resource.Name)
+        if (resource.Type == ResourceType.Topic && Array.Exists(ProtectedTopics, topic => Inventory.IsCopyOf(resource.Name, topic))
             && !IsGrantedByName(name, operation, resource.Name)
             && !Explain(table, principal, host, AclOperation.Alter, Resource.Cluster).IsAllowed)
         {

@@ -27,7 +27,8 @@ internal sealed record SchemaValidation(SubjectNaming? Key, SubjectNaming? Value
 
     public static string[] Strategies => [TopicNameStrategy, RecordNameStrategy, TopicRecordNameStrategy];
 
-    public static string[] Settings => [KeySetting, ValueSetting, KeyStrategySetting, ValueStrategySetting, ContextSetting, LevelSetting];
+    public static string[] Settings =>
+        [KeySetting, ValueSetting, KeyStrategySetting, ValueStrategySetting, ContextSetting, LevelSetting, SubjectSource.Setting];
 
     public static bool IsEnabledBy(string name, string? value) =>
         name is KeySetting or ValueSetting && ConfigDefinition.IsTrue(value ?? "");
@@ -45,10 +46,11 @@ internal sealed record SchemaValidation(SubjectNaming? Key, SubjectNaming? Value
             return null;
         }
 
-        var context = Read(ContextSetting);
+        var named = Read(ContextSetting);
+        var context = SubjectSource.Of(overrides)?.Context + (named is "default" or "." or "" ? "" : named[0] == '.' ? named : $".{named}");
         return new(
             keys ? Naming(KeyStrategySetting) : null, values ? Naming(ValueStrategySetting) : null, Read(LevelSetting) == "payload",
-            context is "default" or "." or "" ? "" : context[0] == '.' ? $":{context}:" : $":.{context}:");
+            context == "" ? "" : $":{context}:");
 
         string Read(string name) => TopicConfigs.ValueOf(name, overrides, defaults).Trim();
 

@@ -124,6 +124,9 @@ public static class TopicConfigs
             { Synonyms = [new("log.retention.bytes")] },
         new(N.RetentionMs, ConfigType.Long, "604800000", "The age in milliseconds at which segments are deleted; -1 for no limit.")
             { Min = -1, Synonyms = [new("log.retention.ms"), new("log.retention.minutes", Minute), new("log.retention.hours", Hour)] },
+        new(SubjectSource.Setting, ConfigType.String, "",
+            "The registry context and topic name of the topic's subjects, such as :.mirror-east:orders. A cluster link sets it on a "
+            + "mirror. It applies only as a topic's own setting.") { Rule = SubjectSource.Problem },
         new(SchemaValidation.LevelSetting, ConfigType.String, "id",
             "What schema validation checks once it is enabled: id checks the registration, and payload also decodes the data.")
             { Allowed = ["id", "payload"] },

@@ -9,6 +9,9 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
 {
     public const string Registry = "registry";
 
+    /// <summary>The topic with the checkpoints of this cluster's links. It is valid only here, so the inventory does not list it.</summary>
+    public const string StandbyTopic = "__standby";
+
     /// <summary>Gets a sentence for each kind of object that could not be listed.</summary>
     public IReadOnlyList<string> Omissions { get; init; } = [];
 
@@ -43,6 +46,14 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
 
     /// <summary>Returns the start of the application ids of persistent queries.</summary>
     public static string QueryPrefixOf(SqlOptions sql) => $"_confluent-ksql-{sql.ServiceId}query_";
+
+    /// <summary>Returns whether a name is a service's topic, or looks like a copy of it with a prefix.</summary>
+    public static bool IsCopyOf(string name, string topic) =>
+        name == topic || (topic is ['_', ..] && name.EndsWith(topic, StringComparison.Ordinal));
+
+    /// <summary>Returns the names of the topics that are marked as privileged or as holding secrets.</summary>
+    public IEnumerable<string> SensitiveTopics() => OwnedTopics().Select(static owned => owned.Topic)
+        .Where(static topic => topic.IsPrivileged || topic.Secrets is not null).Select(static topic => topic.Name);
 
     /// <summary>Returns the topics that the objects own by their whole name.</summary>
     public IEnumerable<(InventoryObject Owner, InventoryResource Topic)> OwnedTopics() =>

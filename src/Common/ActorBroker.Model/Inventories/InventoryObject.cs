@@ -12,6 +12,10 @@ internal sealed record InventoryObject(string Kind, string Name, IReadOnlyList<I
     public const string Query = "query";
     public const string Link = "link";
     public const string Application = "application";
+
+    /// <summary>Returns the state topics that the object owns by their whole name. The first defines a service's objects.</summary>
+    public IEnumerable<string> StateTopics() => Resources
+        .Where(static resource => resource is { IsState: true, Match: InventoryMatch.Literal }).Select(static resource => resource.Name);
 }
 
 /// <summary>A topic, group or transactional id, or a family of them, and how an object uses it.</summary>

@@ -21,7 +21,8 @@ internal sealed class RegistryReader : IDisposable
         (this.context, this.logger, this.stopping) = (context, logger, stopping);
 
         // Confluent's registry reads without transaction isolation too.
-        Topic = new(context, new(context.Options.Registry.Topic, "actorbroker-registry"), new(), RegistryReplay.Edit) { OnRead = Report };
+        var options = new StateTopicOptions(context.Options.Registry.Topic, "actorbroker-registry") { ReadsMirror = true };
+        Topic = new(context, options, new(), RegistryReplay.Edit) { OnRead = Report };
     }
 
     public StateTopic<RegistryState> Topic { get; }

@@ -163,6 +163,10 @@ internal sealed class RegistryWriter(ServiceContext context, RegistryReader read
             case null:
                 await topic.CreateAsync(cancellation).ConfigureAwait(false);
                 return "it is being created";
+            case not null when context.Node.FindMirror(topic.Name) is { IsRestore: true, IsReadOnly: true }:
+                throw new RegistryRejection(
+                    RegistryCode.NotPermitted,
+                    $"The registry is read-only while {topic.Name} is being restored. Complete 'actorbroker restore', or add --abandon.");
             case { MirrorLink: { } link }:
                 throw new RegistryRejection(
                     RegistryCode.NotPermitted,

@@ -25,8 +25,9 @@ internal sealed class ServiceHost : IServiceDirectory, IAsyncDisposable
         foreach (var (name, create) in catalog)
         {
             var supervisor = services[name] = new ServiceSupervisor(
-                name, create, lifetime => new(name, node, loggers, this) { Health = Health, Stopping = lifetime }, node, Logger,
-                stopping.Token);
+                name, create,
+                (lifetime, dormancy) => new(name, node, loggers, this) { Health = Health, Stopping = lifetime, Dormancy = dormancy },
+                node, Logger, stopping.Token);
             Health.Add(name, "restarts", () => supervisor.Problem);
         }
 

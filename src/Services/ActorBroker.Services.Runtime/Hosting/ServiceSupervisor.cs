@@ -1,13 +1,14 @@
 using ActorBroker.Model;
+using ActorBroker.Services.Runtime.Standby;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Services.Runtime.Hosting;
 
-/// <summary>Creates a service on demand, and restarts it with backoff when it throws.</summary>
+/// <summary>Creates a service on demand, restarts it with backoff when it throws, and stops it while it is dormant.</summary>
 /// <param name="createContext">Creates the context of an instance with the given lifetime.</param>
 internal sealed class ServiceSupervisor(
-    string name, Func<INodeService> create, Func<CancellationToken, ServiceContext> createContext, IServiceNode node, ILogger logger,
-    CancellationToken stopping)
+    string name, Func<INodeService> create, Func<CancellationToken, ServiceDormancy, ServiceContext> createContext, IServiceNode node,
+    ILogger logger, CancellationToken stopping)
 {
     /// <summary>The time after which a failure is no longer reported, and the backoff is reset.</summary>
     private const int StableMs = 60_000;
@@ -25,6 +26,8 @@ internal sealed class ServiceSupervisor(
 
     public string Name => name;
 
+    public ServiceDormancy Dormancy { get; } = new(name, node);
+
     /// <summary>Gets the latest instance without creating one.</summary>
     public ServiceInstance? Current => current;
 
@@ -33,7 +36,8 @@ internal sealed class ServiceSupervisor(
     public Task Completion => supervising ?? Task.CompletedTask;
 
     /// <summary>Gets a description of the last failure, until the service has been running for a while.</summary>
-    public string? Problem => lastFailure is { } last && (!IsRunning || node.Time.NowMs() - last.AtMs < StableMs)
+    public string? Problem =>
+        lastFailure is { } last && (!IsRunning || node.Time.NowMs() - last.AtMs < StableMs) && !Dormancy.IsDormant
         ? $"the {name} service has failed {last.Count} time(s) and {(IsRunning ? "was restarted" : "is restarting")}: {last.Reason}"
         : null;
 
@@ -78,7 +82,7 @@ internal sealed class ServiceSupervisor(
         return instance.Stopping.IsCancellationRequested ? throw Unavailable() : instance.Service;
     }
 
-    public ServiceException Unavailable() => new(
+    public ServiceException Unavailable() => Dormancy.Error ?? new(
         503, "SERVICE_UNAVAILABLE", $"The {name} service is {(stopping.IsCancellationRequested ? "stopping" : "restarting")}.",
         "Retry, or use another node. The node's log has the details.");
 
@@ -97,19 +101,50 @@ internal sealed class ServiceSupervisor(
 
     private async Task RunAsync(CancellationToken stop)
     {
+        while (true)
+        {
+            await RunInstanceAsync(stop).ConfigureAwait(false);
+            if (Dormancy.Error is { Message: var reason })
+            {
+                ServiceTrace.Dormant(logger, reason);
+            }
+
+            stop.ThrowIfCancellationRequested();
+            await Dormancy.WaitUntilAsync(isDormant: false, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns when the service becomes dormant. The closed instance then rejects the requests.</summary>
+    private async Task RunInstanceAsync(CancellationToken stop)
+    {
         using var lifetime = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var context = createContext(lifetime.Token);
+        var context = createContext(lifetime.Token, Dormancy);
         ServiceInstance? instance = null;
         try
         {
             var service = create();
             current = instance = new ServiceInstance(service, context, CloseAsync);
             await activated.Task.WaitAsync(lifetime.Token).ConfigureAwait(false);
-            await service.StartAsync(context, lifetime.Token).ConfigureAwait(false);
-            context.ReportHealth(HealthBoard.StateCheck, () => service.Problem);
-            instance.Started.SetResult();
-            await service.RunAsync(lifetime.Token).ConfigureAwait(false);
-            await Task.Delay(Timeout.Infinite, lifetime.Token).ConfigureAwait(false);
+            if (service.ServesWhileDormant || Dormancy.StateTopics is [])
+            {
+                await ServeAsync(instance).ConfigureAwait(false);
+            }
+            else if (!Dormancy.IsDormant)
+            {
+                var serving = ServeAsync(instance);
+                if (await Task.WhenAny(serving, Dormancy.WaitUntilAsync(isDormant: true, lifetime.Token)).ConfigureAwait(false) == serving)
+                {
+                    await serving.ConfigureAwait(false);
+                }
+
+                await lifetime.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await serving.WaitAsync(CleanupTimeout, node.Time, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        catch (Exception) when (instance is { Service.ServesWhileDormant: false } && Dormancy.IsDormant)
+        {
+            // The service has failed because its topics became read-only.
         }
         catch (Exception error) when (!stop.IsCancellationRequested)
         {
@@ -123,6 +158,22 @@ internal sealed class ServiceSupervisor(
             await (instance?.CloseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             await CloseAsync(context).ConfigureAwait(false);
         }
+    }
+
+    private async Task ServeAsync(ServiceInstance instance)
+    {
+        var (service, context, lifetime) = (instance.Service, instance.Context, instance.Stopping);
+        await service.StartAsync(context, lifetime).ConfigureAwait(false);
+        if (!service.ServesWhileDormant)
+        {
+            await new TakeoverGate(service, context, logger).PassAsync(lifetime).ConfigureAwait(false);
+        }
+
+        lifetime.ThrowIfCancellationRequested();
+        context.ReportHealth(HealthBoard.StateCheck, () => service.Problem);
+        instance.Started.TrySetResult();
+        await service.RunAsync(lifetime).ConfigureAwait(false);
+        await Task.Delay(Timeout.Infinite, lifetime).ConfigureAwait(false);
     }
 
     private void Log(WorkFailure failure) =>

@@ -240,6 +240,12 @@ internal sealed class StateTopic<TState>(
         {
             var next = await ReplayAsync(known, partition, stopping).ConfigureAwait(false);
 
+            // The service must not act on another cluster's state in the moment before it is stopped.
+            if (!options.ReadsMirror && context.Dormancy.Error is { } dormant)
+            {
+                throw new KafkaException(Protocol.ErrorCode.PolicyViolation, dormant.Message);
+            }
+
             // A local append may have advanced the state meanwhile.
             Publish(latest =>
                 ReferenceEquals(latest, known) || latest.Term != next.Term || latest.Position <= next.Position ? next : latest);

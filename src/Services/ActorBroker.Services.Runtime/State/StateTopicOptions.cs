@@ -20,6 +20,9 @@ internal sealed record StateTopicOptions(string Name, string ClientId)
     /// <summary>Gets whether the records of aborted transactions are skipped.</summary>
     public bool ReadsCommitted { get; init; }
 
+    /// <summary>Gets whether the topic is read while its service is dormant.</summary>
+    public bool ReadsMirror { get; init; }
+
     /// <summary>
     /// Gets the function that has another node call <see cref="StateTopic{TState}.ServeAppendAsync"/>. It returns that
     /// result, or null if the node is unavailable.

@@ -37,8 +37,7 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
     public async Task SeedAsync(string group, SqlLogEntry entry, CancellationToken cancellation)
     {
         // Deleting a topic also deletes its committed offsets, so the query then looks as if it had never started.
-        var starts = entry.StartOffsets.Where(start =>
-            context.FindTopic(start.Key) is not { } topic || entry.StartTopicIds.Contains(topic.TopicId)).ToList();
+        var starts = entry.StartOffsets.Where(start => HasOriginalTopic(entry, start.Key)).ToList();
         if (starts.Count == 0 || (await ReadCommittedAsync(group, cancellation)).Count > 0)
         {
             return;
@@ -56,6 +55,11 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
             KafkaException.ThrowIf(result.Error, $"failed to set the start of {result.Item}");
         }
     }
+
+    /// <summary>Returns whether a query's start offsets apply to a topic. A mirror has the offsets of its source, but another id.</summary>
+    public bool HasOriginalTopic(SqlLogEntry entry, string name) => context.FindTopic(name) is not { } topic
+        || entry.StartTopicIds.Contains(topic.TopicId)
+        || (context.Node.FindMirror(name) is { } mirror && entry.StartTopicIds.Contains(mirror.SourceId));
 
     public async Task<List<DnsEndPoint>> ListEndpointsAsync(string group, CancellationToken cancellation) =>
         [.. (await ListMembersAsync(group, cancellation)).Select(static member => member.Endpoint)];

@@ -1,0 +1,27 @@
+using ActorBroker.Metadata;
+
+namespace ActorBroker.Services;
+
+/// <summary>The mirrors of one cluster image, as the services see them.</summary>
+internal sealed class MirrorIndex(ClusterImage image)
+{
+    private readonly object source = image.Mirrors;
+
+    public Dictionary<string, MirroredTopic> ByName { get; } =
+        image.Mirrors.Values.Select(mirror => Describe(image, mirror)).ToDictionary(static topic => topic.Name);
+
+    public bool IsOf(ClusterImage other) => ReferenceEquals(other.Mirrors, source);
+
+    private static MirroredTopic Describe(ClusterImage image, MirrorTopic mirror) =>
+        new(image.TopicNames[mirror.Id], mirror.Id.Value, mirror.LinkId, mirror.SourceName, mirror.SourceId.Value)
+        {
+            Link = image.FindClusterLink(mirror.LinkId)?.Name ?? "",
+            IsRestore = RestoreLink.Owns(mirror),
+            IsReadOnly = mirror.IsReadOnly,
+            IsFailover = mirror.IsFailover,
+            SealEpoch = mirror.PartitionOf(0).SwitchOffset < 0 ? -1 : mirror.PartitionOf(0).SealEpoch,
+            SwitchOffsets = mirror.Partitions.Where(static entry => entry.Value.SwitchOffset >= 0)
+                .ToDictionary(static entry => entry.Key, static entry => entry.Value.SwitchOffset),
+            HasAbortedTransactions = mirror.Partitions.Values.Any(static partition => partition.AbortedTransactions > 0),
+        };
+}
