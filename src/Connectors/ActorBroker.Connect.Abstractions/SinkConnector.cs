@@ -34,6 +34,9 @@ public abstract class SinkConnector : Connector
     /// <exception cref="ArgumentException">The connector cannot use these offsets.</exception>
     public virtual Task<bool> AlterOffsetsAsync(IReadOnlyDictionary<SinkPartition, long?> offsets, CancellationToken cancellationToken) =>
         Task.FromResult(false);
+
+    /// <summary>Returns the metadata for an offset that the worker commits after <see cref="FlushAsync"/>.</summary>
+    internal virtual string DescribeOffset(SinkPartition partition, long offset) => "";
 }
 
 /// <summary>Copies data from Kafka to another system.</summary>

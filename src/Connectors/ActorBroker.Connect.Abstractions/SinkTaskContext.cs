@@ -58,6 +58,9 @@ public abstract class SinkTaskContext : ConnectorTaskContext
     /// </summary>
     public virtual ValueTask ConfirmLeaseAsync(CancellationToken cancellationToken) => default;
 
+    /// <summary>Returns the id of a topic, or null if it has none. A mirror or a restored copy has another id.</summary>
+    internal virtual ValueTask<string?> GetTopicIdAsync(string topic, CancellationToken cancellationToken) => default;
+
     /// <summary>Produces a report with a record's key and position. It is stored before the record's offset is committed.</summary>
     internal virtual Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>
         throw new NotSupportedException("Only a task that runs in a worker can write to a report topic.");

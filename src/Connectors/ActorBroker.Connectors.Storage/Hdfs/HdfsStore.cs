@@ -65,6 +65,19 @@ internal sealed class HdfsStore(WebHdfsClient hdfs, FileLayout layout, string lo
         return ends;
     }
 
+    public IAsyncEnumerable<string> ListPublishedAsync(string directory, CancellationToken cancellationToken) =>
+        ListFilesAsync(directory, cancellationToken).Select(static path => path.TrimStart('/'));
+
+    public async Task MoveAsync(string path, string destination, CancellationToken cancellationToken)
+    {
+        await hdfs.CallAsync(HttpMethod.Put, Parent(destination), "MKDIRS", cancellationToken);
+        await hdfs.CallAsync(HttpMethod.Put, path, $"RENAME&destination={hdfs.Escape(destination)}", cancellationToken);
+        if (await LengthAsync(path, cancellationToken) is not null)
+        {
+            throw new IOException($"Failed to rename {path} to {destination}. If that file exists, move it away.");
+        }
+    }
+
     public Task WriteManifestAsync(string name, byte[] content, CancellationToken cancellationToken) =>
         hdfs.TransferAsync(HttpMethod.Put, ManifestPath(name), "CREATE", content, cancellationToken);
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Storage.Writing;
@@ -122,6 +123,61 @@ internal sealed class S3Store : IStagingStore
     public Task<Dictionary<SinkPartition, long>> FindEndOffsetsAsync(string topic, CancellationToken cancellationToken) =>
         Task.FromResult(new Dictionary<SinkPartition, long>());
 
+    public async IAsyncEnumerable<string> ListPublishedAsync(string directory, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var request = new ListObjectsV2Request { BucketName = options.Bucket, Prefix = directory == "" ? null : directory + "/" };
+        ListObjectsV2Response page;
+        do
+        {
+            page = await CallAsync("list files", token => client.ListObjectsV2Async(request, token), cancellationToken);
+            foreach (var file in page.S3Objects ?? [])
+            {
+                yield return file.Key;
+            }
+
+            request.ContinuationToken = page.NextContinuationToken;
+        }
+        while (page.IsTruncated == true);
+    }
+
+    /// <summary>Copies through the worker, because CopyObject is limited to 5 GiB and not all servers have it.</summary>
+    public async Task MoveAsync(string path, string destination, CancellationToken cancellationToken)
+    {
+        var lookup = CallAsync($"find {path}", token => client.GetObjectMetadataAsync(options.Bucket, path, token), cancellationToken);
+        if ((await UnlessMissingAsync(lookup))?.ContentLength is not { } length)
+        {
+            return;
+        }
+
+        var copy = await BeginAsync(default, destination, cancellationToken);
+        var buffer = new byte[Math.Min(length, Math.Max(FileLayout.MinPartBytes, length / 9_000))];
+        do
+        {
+            var part = new ArraySegment<byte>(buffer, 0, (int)Math.Min(buffer.Length, length - copy.Length));
+            var request = new GetObjectRequest
+            {
+                BucketName = options.Bucket,
+                Key = path,
+                ByteRange = length == 0 ? null : new ByteRange(copy.Length, copy.Length + part.Count - 1),
+            };
+            await CallAsync($"read {path}", async token =>
+            {
+                using var response = await client.GetObjectAsync(request, token);
+                await response.ResponseStream.ReadExactlyAsync(part, token);
+                return true;
+            }, cancellationToken);
+            copy = await UploadAsync(copy, part, cancellationToken);
+        }
+        while (copy.Length < length);
+
+        if (!await PublishAsync(copy, cancellationToken))
+        {
+            throw new IOException($"Failed to copy {path} to {destination}: the upload was deleted.");
+        }
+
+        await CallAsync($"delete {path}", token => client.DeleteObjectAsync(options.Bucket, path, token), cancellationToken);
+    }
+
     public Task WriteManifestAsync(string name, byte[] content, CancellationToken cancellationToken) =>
         CallAsync("write a manifest", token => client.PutObjectAsync(new()
         {
@@ -135,14 +191,14 @@ internal sealed class S3Store : IStagingStore
             ServerSideEncryptionKeyManagementServiceKeyId = KmsKey,
         }, token), cancellationToken);
 
-    public Task<byte[]> ReadManifestAsync(string name, CancellationToken cancellationToken) =>
-        CallAsync($"read {ManifestKey(name)}", async token =>
+    public async Task<byte[]> ReadManifestAsync(string name, CancellationToken cancellationToken) =>
+        await UnlessMissingAsync(CallAsync($"read {ManifestKey(name)}", async token =>
         {
             using var response = await client.GetObjectAsync(options.Bucket, ManifestKey(name), token);
             using var content = new StreamContent(response.ResponseStream);
             await content.LoadIntoBufferAsync(IStagingStore.MaxResponseBytes, token);
             return await content.ReadAsByteArrayAsync(token);
-        }, cancellationToken);
+        }, cancellationToken)) ?? throw new FileNotFoundException($"{ManifestKey(name)} is missing from bucket {options.Bucket}.");
 
     public Task DeleteManifestAsync(string name, CancellationToken cancellationToken) =>
         CallAsync("delete a manifest", token => client.DeleteObjectAsync(options.Bucket, ManifestKey(name), token), cancellationToken);

@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorBroker.Connect;
 using Microsoft.Extensions.Logging;
 
@@ -16,6 +18,7 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
 
     private const string InlinePrefix = "files:";
     private const string ManifestPrefix = "manifest:";
+    private const string TopicPrefix = "topic:";
 
     // Brokers allow 4,096 characters by default.
     private const int MaxInlineLength = 4000;
@@ -25,13 +28,22 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     private List<StagedFile> abandoned = [];
     private Intent? intent;
     private string? manifest;
+    private string? topicId;
     private bool published;
 
+    /// <summary>Gets whether the recovery has moved the consumer back, so that the current batch must not be written.</summary>
+    public bool HasRewound { get; private set; }
+
+    /// <summary>Returns the metadata of an offset below which all records are stored.</summary>
+    public string Describe(long offset) => topicId is null ? "" : Describe(topicId, offset);
+
     /// <summary>Finishes the previous owner's commit, and returns the first offset that is not stored.</summary>
-    public async Task<long> RecoverAsync(CancellationToken cancellationToken)
+    public async Task<long> RecoverAsync(string? currentTopicId, PublishedFiles files, CancellationToken cancellationToken)
     {
         var (offset, metadata) = await task.GetCheckpointAsync(partition, cancellationToken) ?? new(0, "");
         Reset();
+        (topicId, HasRewound) = (currentTopicId, false);
+        var (writtenFor, writtenAt) = (topicId, offset);
         if (metadata.StartsWith(InlinePrefix, StringComparison.Ordinal))
         {
             this.intent = JsonSerializer.Deserialize<Intent>(metadata[InlinePrefix.Length..], Json);
@@ -39,10 +51,28 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
         else if (metadata.StartsWith(ManifestPrefix, StringComparison.Ordinal))
         {
             manifest = Guid.Parse(metadata[ManifestPrefix.Length..]).ToString("N");
-            this.intent = JsonSerializer.Deserialize<Intent>(await store.ReadManifestAsync(manifest, cancellationToken), Json);
+            try
+            {
+                this.intent = JsonSerializer.Deserialize<Intent>(await store.ReadManifestAsync(manifest, cancellationToken), Json);
+            }
+            catch (FileNotFoundException) when (topicId is not null)
+            {
+                // The cluster from which this offset was copied has finished the commit.
+                writtenFor = "unknown";
+            }
+        }
+        else if (metadata.StartsWith(TopicPrefix, StringComparison.Ordinal) && metadata[TopicPrefix.Length..].Split('@') is [var id, var at]
+            && long.TryParse(at, CultureInfo.InvariantCulture, out var described))
+        {
+            (writtenFor, writtenAt) = (id, described);
         }
 
-        if (this.intent is { } intent)
+        (writtenFor, writtenAt) = (this.intent?.Topic ?? writtenFor, this.intent?.First ?? writtenAt);
+        if (topicId is not null && writtenFor != topicId)
+        {
+            offset = await SupersedeAsync(files, writtenFor!, offset, isInsideFile: offset < writtenAt, cancellationToken);
+        }
+        else if (this.intent is { } intent)
         {
             var stored = await PublishAsync(intent, cancellationToken);
             offset = stored ? intent.Next : offset;
@@ -57,7 +87,7 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     /// <summary>After a retriable failure, call it again with the same arguments.</summary>
     public async Task CommitAsync(long first, long next, StagedFile[] files, CancellationToken cancellationToken)
     {
-        intent ??= await RecordAsync(first, new Intent(next, files), cancellationToken);
+        intent ??= await RecordAsync(first, new Intent(next, files, topicId, topicId is null ? null : first), cancellationToken);
         published = published || await PublishAsync(intent, cancellationToken);
         if (!published)
         {
@@ -84,6 +114,41 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
             items,
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentRequests, CancellationToken = cancellationToken },
             (item, _) => call(item, cancellationToken));
+
+    private static string Describe(string topicId, long offset) => $"{TopicPrefix}{topicId}@{offset}";
+
+    /// <summary>
+    /// Moves away the files that another cluster wrote after this offset was copied. Their offsets may be reused for other
+    /// records, and they may be the only copy of their own.
+    /// </summary>
+    /// <param name="isInsideFile">Whether the offset was lowered to the end of the copied log.</param>
+    private async Task<long> SupersedeAsync(
+        PublishedFiles all, string writtenFor, long offset, bool isInsideFile, CancellationToken cancellationToken)
+    {
+        var files = await all.OfAsync(partition, cancellationToken);
+        if (isInsideFile && files.Max(file => file.First <= offset ? file.First : default(long?)) is { } first && first < offset)
+        {
+            (offset, HasRewound) = (first, true);
+            task.Seek(partition, offset);
+        }
+
+        // This fences a replaced task, and lets a successor continue the move.
+        await task.CommitAsync(partition, new(offset, Describe(writtenFor, offset)), cancellationToken);
+        var (later, directory) = (files.FindAll(file => file.First >= offset), all.SupersededDirectory(topicId!));
+        foreach (var (_, path) in later)
+        {
+            await task.ConfirmLeaseAsync(cancellationToken);
+            await store.MoveAsync(path, StoragePath.Join(directory, path[layout.Root.Length..]), cancellationToken);
+        }
+
+        if (later.Count > 0)
+        {
+            StorageSinkTrace.Superseded(logger, partition, later.Count, offset, directory);
+        }
+
+        await ConcludeAsync(offset, cancellationToken);
+        return offset;
+    }
 
     private async Task<Intent> RecordAsync(long first, Intent intent, CancellationToken cancellationToken)
     {
@@ -120,7 +185,7 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
 
     private async Task ConcludeAsync(long next, CancellationToken cancellationToken)
     {
-        await task.CommitAsync(partition, new(next, ""), cancellationToken);
+        await task.CommitAsync(partition, new(next, Describe(next)), cancellationToken);
         if (manifest is not null)
         {
             await CleanUpAsync(store.DeleteManifestAsync(manifest, cancellationToken));
@@ -143,5 +208,9 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
         }
     }
 
-    private sealed record Intent(long Next, StagedFile[] Files);
+    private sealed record Intent(
+        long Next,
+        StagedFile[] Files,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Topic = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? First = null);
 }

@@ -71,11 +71,17 @@ internal sealed class FileLayout(StorageSinkOptions options, OutputFormat values
         new[] { values, Keys, Headers }.Any(format => format is not null && path.EndsWith(format.Extension, StringComparison.Ordinal));
 
     /// <summary>Returns the partition and the last offset in a name, or null if it is not a file of the topic.</summary>
-    public (SinkPartition Partition, long Offset)? ParseName(string name, string topic)
+    public (SinkPartition Partition, long Offset)? ParseName(string name, string topic) => ParseName(name, topic, ^1);
+
+    /// <summary>Returns the partition and the first offset in a name, or null if it is not a file of the topic.</summary>
+    public (SinkPartition Partition, long Offset)? ParseFirstOffset(string name, string topic) => ParseName(name, topic, 0);
+
+    private (SinkPartition Partition, long Offset)? ParseName(string name, string topic, Index which)
     {
         var number = $"{Regex.Escape(delimiter)}([0-9]+)";
         var match = Regex.Match(name, $"^{Regex.Escape(Stem(topic))}([0-9]+)(?:{number}){{{(NamesLastOffset ? 2 : 1)}}}(?:[.]|$)");
-        return int.TryParse(match.Groups[1].ValueSpan, out var partition) && long.TryParse(match.Groups[2].ValueSpan, out var offset)
+        return int.TryParse(match.Groups[1].ValueSpan, out var partition)
+            && long.TryParse(match.Groups[2].Captures[which].ValueSpan, out var offset)
             ? (new(topic, partition), offset)
             : null;
     }

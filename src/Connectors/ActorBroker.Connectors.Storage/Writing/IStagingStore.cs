@@ -33,8 +33,15 @@ internal interface IStagingStore : IDisposable
     /// <summary>Returns the offset after each partition's published files, as far as their names reveal it.</summary>
     Task<Dictionary<SinkPartition, long>> FindEndOffsetsAsync(string topic, CancellationToken cancellationToken);
 
+    /// <summary>Lists the paths of the published files below a directory, which may be missing.</summary>
+    IAsyncEnumerable<string> ListPublishedAsync(string directory, CancellationToken cancellationToken);
+
+    /// <summary>Moves a published file. It does nothing if the file is missing.</summary>
+    Task MoveAsync(string path, string destination, CancellationToken cancellationToken);
+
     Task WriteManifestAsync(string name, byte[] content, CancellationToken cancellationToken);
 
+    /// <exception cref="FileNotFoundException">The manifest does not exist.</exception>
     Task<byte[]> ReadManifestAsync(string name, CancellationToken cancellationToken);
 
     Task DeleteManifestAsync(string name, CancellationToken cancellationToken);

@@ -36,7 +36,7 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
     {
         try
         {
-            await RecoverAsync(records, cancellationToken);
+            records = await RecoverAsync(records, cancellationToken);
             var now = Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
             foreach (var writer in writers.Values.Where(writer => writer.IsDue(now)))
             {
@@ -87,6 +87,8 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
         store?.Dispose();
         return base.DisposeAsync();
     }
+
+    internal override string DescribeOffset(SinkPartition partition, long offset) => writers[partition].Committer.Describe(offset);
 
     protected override void Configure()
     {
@@ -139,14 +141,19 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
     }
 
     /// <summary>Runs as part of a write, where the worker retries while the store is unavailable.</summary>
-    private async Task RecoverAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    /// <returns>The records to write.</returns>
+    private async Task<IReadOnlyList<SinkRecord>> RecoverAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         foreach (var topic in writers.Where(static pair => !pair.Value.IsRecovered).GroupBy(static pair => pair.Key.Topic))
         {
+            var topicId = await task.GetTopicIdAsync(topic.Key, cancellationToken);
+            var hasTransforms = !string.IsNullOrWhiteSpace(Context.ConnectorSettings.GetValueOrDefault("transforms"));
+            var files = new PublishedFiles(topic.Key, layout, store!, hasTransforms);
             var committed = new Dictionary<SinkPartition, long>();
             foreach (var (partition, writer) in topic)
             {
-                committed[partition] = await writer.Committer.RecoverAsync(cancellationToken);
+                committed[partition] = await writer.Committer.RecoverAsync(topicId, files, cancellationToken);
+                records = writer.Committer.HasRewound ? [.. records.Where(record => record.Origin != partition)] : records;
             }
 
             var stored = await store!.FindEndOffsetsAsync(topic.Key, cancellationToken);
@@ -164,5 +171,7 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
                 }
             }
         }
+
+        return records;
     }
 }

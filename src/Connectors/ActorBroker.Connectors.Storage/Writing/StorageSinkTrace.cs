@@ -17,4 +17,8 @@ internal static partial class StorageSinkTrace
 
     [LoggerMessage(7583, LogLevel.Warning, "Skipping {Partition} up to offset {Offset}, because files with the earlier offsets exist")]
     public static partial void SkippingStored(ILogger logger, SinkPartition partition, long offset);
+
+    [LoggerMessage(7584, LogLevel.Warning,
+        "The offset of {Partition} is from another cluster. Moved {Files} files from offset {Offset} on to {Directory}, and writing again")]
+    public static partial void Superseded(ILogger logger, SinkPartition partition, int files, long offset, string directory);
 }

@@ -27,6 +27,9 @@ public sealed class HdfsSinkTests(HdfsFixture hdfs) : IClassFixture<HdfsFixture>
     public Task ExpiredUploadsAreWrittenAgain() => Scenarios.ExpiredUploadsAreWrittenAgainAsync();
 
     [HdfsFact]
+    public Task FilesAheadOfARecoveredTopicAreMovedAway() => Scenarios.FilesAheadOfARecoveredTopicAreMovedAwayAsync(true, "MoveAsync");
+
+    [HdfsFact]
     public Task FieldValuesStayInOneDirectoryName() => Scenarios.FieldValuesStayInOneDirectoryNameAsync();
 
     [HdfsFact]

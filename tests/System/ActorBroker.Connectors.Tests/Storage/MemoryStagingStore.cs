@@ -55,10 +55,17 @@ internal sealed class MemoryStagingStore : IStagingStore
     public Task<Dictionary<SinkPartition, long>> FindEndOffsetsAsync(string topic, CancellationToken cancellationToken) =>
         Task.FromResult(new Dictionary<SinkPartition, long>());
 
+    public IAsyncEnumerable<string> ListPublishedAsync(string directory, CancellationToken cancellationToken) =>
+        Files.Keys.Where(path => path.StartsWith(directory + "/", StringComparison.Ordinal)).ToList().ToAsyncEnumerable();
+
+    public Task MoveAsync(string path, string destination, CancellationToken cancellationToken) =>
+        Task.FromResult(Files.Remove(path, out var content) && Files.TryAdd(destination, content));
+
     public Task WriteManifestAsync(string name, byte[] content, CancellationToken cancellationToken) =>
         Task.FromResult(manifests[name] = content);
 
-    public Task<byte[]> ReadManifestAsync(string name, CancellationToken cancellationToken) => Task.FromResult(manifests[name]);
+    public Task<byte[]> ReadManifestAsync(string name, CancellationToken cancellationToken) =>
+        Task.FromResult(manifests.GetValueOrDefault(name) ?? throw new FileNotFoundException(name));
 
     public Task DeleteManifestAsync(string name, CancellationToken cancellationToken) => Task.FromResult(manifests.Remove(name));
 

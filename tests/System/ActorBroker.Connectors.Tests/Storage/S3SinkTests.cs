@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using ActorBroker.Connect;
 using ActorBroker.Harness.Servers;
 using static ActorBroker.Connectors.Tests.Storage.SinkGroup;
@@ -33,6 +34,29 @@ public sealed class S3SinkTests(S3Fixture fixture) : IClassFixture<S3Fixture>
 
     [Fact]
     public Task ExpiredUploadsAreWrittenAgain() => Scenarios.ExpiredUploadsAreWrittenAgainAsync();
+
+    [Theory]
+    [InlineData(false, "MoveAsync")]
+    [InlineData(true, "GetCheckpointAsync")]
+    [InlineData(true, "CommitAsync")]
+    [InlineData(true, "MoveAsync")]
+    public Task FilesAheadOfARecoveredTopicAreMovedAway(bool isLowered, string killedAfter) =>
+        Scenarios.FilesAheadOfARecoveredTopicAreMovedAwayAsync(isLowered, killedAfter);
+
+    [Fact]
+    public async Task AFileOfSeveralPartsIsMovedWhole()
+    {
+        var (site, content) = (Site(), RandomNumberGenerator.GetBytes(6 << 20));
+        await using var task = await site.Group.JoinAsync();
+        var file = await task.Store.BeginAsync(Origin, $"{site.Group.Root}/t/a", default);
+        await task.Store.PublishAsync(await task.Store.UploadAsync(file, content, default), default);
+
+        await task.Store.MoveAsync(file.Path, $"{site.Group.Root}/t/b", default);
+
+        var (path, moved) = Assert.Single(await site.ReadAsync());
+        Assert.EndsWith("b", path);
+        Assert.True(content.AsSpan().SequenceEqual(moved));
+    }
 
     [Fact]
     public Task FieldValuesStayInOneDirectoryName() => Scenarios.FieldValuesStayInOneDirectoryNameAsync();

@@ -19,10 +19,15 @@ internal sealed class SinkGroup(Dictionary<string, string?> settings) : TimeProv
 
     public DateTimeOffset Now { get; set; } = new(2026, 1, 31, 9, 0, 0, TimeSpan.Zero);
 
+    public string Root => settings.GetValueOrDefault("topics.dir") ?? "topics";
+
     public long BudgetBytes { get; init; } = 64 << 20;
 
     /// <summary>Replaces the connector's own store.</summary>
     public IStagingStore? Store { get; init; }
+
+    /// <summary>Changing it simulates a failover or a restore.</summary>
+    public string? TopicId { get; set; }
 
     public Dictionary<SinkPartition, SinkCheckpoint> Committed { get; } = [];
 
@@ -97,6 +102,8 @@ internal sealed class SinkGroup(Dictionary<string, string?> settings) : TimeProv
                 return Task.CompletedTask;
             }));
 
+        internal override ValueTask<string?> GetTopicIdAsync(string topic, CancellationToken cancellationToken) => new(group.TopicId);
+
         public async Task<T> StepAsync<T>(string name, Func<Task> call)
         {
             await oneStep.WaitAsync();
@@ -139,6 +146,11 @@ public class SteppedStore : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         var method = targetMethod!;
+        if (method.Name == nameof(IStagingStore.ListPublishedAsync))
+        {
+            return method.Invoke(Member.Store, args);
+        }
+
         var call = () => (Task)method.Invoke(Member.Store, BindingFlags.DoNotWrapExceptions, null, args, null)!;
         return method.ReturnType == typeof(void)
             ? call()

@@ -65,6 +65,35 @@ internal sealed class StoreScenarios(Func<string[], StoreSite> create)
         Assert.Equal(["0", "1"], await site.LinesAsync());
     }
 
+    /// <summary>The copy has the offset of the first commit, or that of the second, lowered to the end of its log.</summary>
+    public async Task FilesAheadOfARecoveredTopicAreMovedAwayAsync(bool isLowered, string killedAfter)
+    {
+        var site = create(["flush.size=2"]);
+        site.Group.TopicId = "east";
+        await using var east = await site.Group.JoinAsync();
+        await east.WriteAsync(Numbers(0, isLowered ? 4 : 2));
+        var copied = site.Group.Committed[Origin] with { Offset = isLowered ? 3 : 2 };
+        await east.WriteAsync(Numbers(0, 6)[(isLowered ? 4 : 2)..]);
+        (site.Group.TopicId, site.Group.Committed[Origin]) = ("west", copied);
+        SinkRecord[] log = [.. Numbers(0, 3), Entry(3, new(null, 13L))];
+
+        await using var killed = await site.Group.JoinAsync();
+        killed.AfterStep = step => Task.FromResult(killed.IsKilled = step == killedAfter);
+        await Assert.ThrowsAsync<IOException>(() => killed.WriteAsync(log[(int)copied.Offset..]));
+        await using var west = await site.Group.JoinAsync();
+        await west.WriteAsync(log[(int)site.Group.Committed[Origin].Offset..]);
+        if (west.Sought is { } sought)
+        {
+            await west.WriteAsync(log[(int)sought..]);
+        }
+
+        Assert.Equal(["0", "1", "13", "2"], await site.LinesAsync());
+        var root = site.Group.Root;
+        var moved = await west.Store.ListPublishedAsync($"{root}/_superseded/west", default).ToListAsync();
+        Assert.Equal([2, 4], moved.Select(static path => int.Parse(path.Split('/')[^1].Split('+', '.')[2])).Order());
+        Assert.Equal(new SinkCheckpoint(4, "topic:west@4"), site.Group.Committed[Origin]);
+    }
+
     public async Task AFileLargerThanTheBudgetIsUploadedInPartsAsync()
     {
         var site = create(["flush.size=14"]);

@@ -7,10 +7,11 @@ namespace ActorBroker.Connect.Runtime;
 /// Tracks and commits how far a sink task has come in each partition, and serves the task's calls. A task may make these
 /// calls concurrently, but only during a call from the worker.
 /// </summary>
-internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsumer consumer, SinkDeadLetters deadLetters) : SinkTaskContext
+internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaConsumer consumer, SinkDeadLetters deadLetters)
+    : SinkTaskContext
 {
     private readonly Dictionary<SinkPartition, PartitionProgress> partitions = [];
-    private readonly RecordErrorPolicy errors = new(run, spec.Common);
+    private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
 
     public bool IsCommitRequested { get; set; }
 
@@ -94,7 +95,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
             if (partitions.GetValueOrDefault(partition) is { Next: { } next } progress
                 && Math.Min(allowed, progress.SeekTo ?? next) is >= 0 and var offset && offset != progress.Committed)
             {
-                changes[ToKafka(partition)] = new OffsetAndMetadata(offset);
+                changes[ToKafka(partition)] = new OffsetAndMetadata(offset, Metadata: sink.DescribeOffset(partition, offset));
             }
         }
 
@@ -124,7 +125,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
     {
         var consumed = record.Consumed as ConsumeResult
             ?? throw new ArgumentException("Only a record that the worker delivered can be reported.", nameof(record));
-        var stage = new ErrorStage(ErrorStage.TaskPut, spec.Plugin.Entry.Name);
+        var stage = new ErrorStage(ErrorStage.TaskPut, clients.Spec.Plugin.Entry.Name);
         errors.Skip(stage, cause, consumed);
         await deadLetters.SendAsync(consumed, stage, cause);
 
@@ -164,6 +165,20 @@ internal sealed class SinkProgress(TaskRun run, ConnectorSpec spec, KafkaConsume
 
         progress.Committed = checkpoint.Offset;
         run.Statistics.AddCommit(started);
+    }
+
+    internal override async ValueTask<string?> GetTopicIdAsync(string topic, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var description = (await clients.Admin.DescribeTopicsAsync([topic], cancellationToken))[0];
+            KafkaException.ThrowIf(description.Error, $"failed to describe topic {topic}");
+            return description.TopicId == Guid.Empty ? null : description.TopicId.ToString("N");
+        }
+        catch (KafkaException error) when (TaskRun.IsTransient(error))
+        {
+            throw new RetriableConnectException(error.Message, error);
+        }
     }
 
     internal override Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>

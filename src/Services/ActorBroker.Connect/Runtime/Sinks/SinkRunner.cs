@@ -46,7 +46,7 @@ internal sealed class SinkRunner : IRebalanceListener
         consumer = new KafkaConsumer(options);
         subscription = new SinkSubscription(run, clients, consumer, options, this);
         deadLetters = new SinkDeadLetters(run, clients);
-        progress = new SinkProgress(run, clients.Spec, consumer, deadLetters) { TaskId = run.Setup.Id, Assignment = run.Setup.Assignment };
+        progress = new SinkProgress(run, clients, consumer, deadLetters) { TaskId = run.Setup.Id, Assignment = run.Setup.Assignment };
         commitAtMs = NowMs + run.Runtime.Options.OffsetFlushIntervalMs;
     }
 
