@@ -42,6 +42,15 @@ public sealed class SourceBatch(IReadOnlyList<ConnectRecord> records, params IRe
     /// </summary>
     public Func<CancellationToken, ValueTask>? OnDelivered { get; init; }
 
+    /// <summary>
+    /// Gets each record's place in the source's history, or 0 for a record without one. The numbers ascend, and a record has
+    /// the same number whenever it is read. The worker stores them in a header.
+    /// </summary>
+    internal IReadOnlyList<UInt128>? Sequences { get; init; }
+
+    /// <summary>Gets whether the topics may have some of the records, which the worker then skips by <see cref="Sequences"/>.</summary>
+    internal bool IsReplay { get; init; }
+
     /// <summary>At the commit it would be too late: the records are sent by then, and every restart would repeat them.</summary>
     private static IReadOnlyList<SourcePosition> Check(IReadOnlyList<SourcePosition> positions)
     {

@@ -13,6 +13,9 @@ public abstract class SourceConnector : Connector
     /// <summary>Whether batches set <see cref="SourceBatch.Transaction"/>, as <c>transaction.boundary=connector</c> requires.</summary>
     public virtual bool DefinesTransactions => false;
 
+    /// <summary>Gets whether a task resumes exactly after a failover by itself. See <see cref="SourceBatch.IsReplay"/>.</summary>
+    internal virtual bool FiltersReplays => false;
+
     /// <summary>
     /// Reads until cancelled. The worker stops asking for batches while the task is paused or Kafka is slow. If the stream
     /// ends, the offsets are committed and the task stays idle. An exception fails the task, which restarts with backoff.
@@ -50,6 +53,9 @@ public abstract class SourceTaskContext : ConnectorTaskContext
 
     /// <summary>Whether records and offsets are written in transactions.</summary>
     public bool IsExactlyOnce { get; internal init; }
+
+    /// <summary>Gets the id of the topic that stores the offsets, or null. A mirror or a restored copy has another id.</summary>
+    internal string? OffsetTopicId { get; init; }
 
     /// <summary>Returns a partition's stored offset, or null. Integers are <see cref="long"/>, fractions <see cref="double"/>.</summary>
     public abstract ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(

@@ -28,6 +28,8 @@ internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
 
     public override bool DefinesTransactions => true;
 
+    internal override bool FiltersReplays => Options.FlushDelay > TimeSpan.Zero;
+
     public override async Task ValidateAsync(CancellationToken cancellationToken)
     {
         try

@@ -29,6 +29,7 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
         await using var session = await PgSession.OpenAsync(settings, cancellationToken);
         var catalog = await PgCatalog.LoadAsync(session, settings);
         var mode = await PrepareAsync(session);
+        state.Offset.TopicId = options.FlushDelay > TimeSpan.Zero ? task.OffsetTopicId : null;
         if (mode != StartMode.Stream && options.SnapshotMode is not ("no_data" or "never"))
         {
             await foreach (var batch in SnapshotAsync(catalog, mode))
@@ -67,7 +68,8 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
             return needsSnapshot ? StartMode.Snapshot : StartMode.Stream;
         }
 
-        if (FindGap(await session.CurrentLsnAsync()) is { } gap)
+        var endOfWal = await session.CurrentLsnAsync();
+        if (FindGap(endOfWal) is { } gap)
         {
             needsSnapshot |= options.SnapshotMode is "when_needed" or "always";
             if (stored is not null)
@@ -83,6 +85,13 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
 
             state.Offset = new() { Commit = slot?.Confirmed ?? 0, Snapshot = stored is null ? null : SnapshotCursor.Unknown };
             return needsSnapshot ? StartMode.Snapshot : StartMode.Stream;
+        }
+
+        if (options.FlushDelay > TimeSpan.Zero && offset is { Snapshot: null, TopicId: { } writtenTo } && writtenTo != task.OffsetTopicId)
+        {
+            // The offset was mirrored or restored, so each partition of the topics may end before it or after it.
+            (offset.Commit, offset.Partial, offset.ReplayUntil) = (slot!.Confirmed, null, endOfWal);
+            settings.Logger.Replaying(options.SlotName, PgSlot.FormatLsn(slot.Confirmed));
         }
 
         storedCommit = isReconnection ? 0 : offset.Commit;
@@ -113,7 +122,8 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
         if (!takesSnapshot && !options.DropSlotOnStop && options.MismatchStrategy == OffsetMismatchStrategy.TrustOffset)
         {
             throw new InvalidOperationException($"{reason} Changes may be missing. Set snapshot.mode=when_needed to read the tables "
-                + "again, or offset.mismatch.strategy=trust_slot to accept the gap.");
+                + "again, or offset.mismatch.strategy=trust_slot to accept the gap. "
+                + "If this cluster is a standby or was restored, lsn.flush.delay.ms was shorter than the age of its copy.");
         }
 
         if (isReconnection)

@@ -36,6 +36,12 @@ internal sealed class CaptureOffset
 
     public IncrementalQueue Incremental { get; } = new();
 
+    /// <summary>Gets or sets the id of the topic to which the offset was written, if the slot retains delivered changes.</summary>
+    public string? TopicId { get; set; }
+
+    /// <summary>Gets or sets the LSN before which the topics may have changes that follow this offset, or 0.</summary>
+    public long ReplayUntil { get; set; }
+
     /// <summary>Gets the highest LSN that may have been confirmed to the slot. Debezium also confirms the LSNs of changes.</summary>
     public long Furthest => Math.Max(Commit, Partial?.Lsn ?? 0);
 
@@ -45,6 +51,7 @@ internal sealed class CaptureOffset
         var commit = Number("lsn_commit");
         var lsn = Number("lsn_proc") ?? Number("lsn") ?? commit ?? throw new ArgumentException("The offset needs a number named lsn.");
         var offset = new CaptureOffset { Commit = commit ?? lsn, TimeMicros = Number("ts_usec") ?? 0 };
+        (offset.TopicId, offset.ReplayUntil) = (Get("offset_topic_id") as string, Number("replay_until") ?? 0);
         offset.Incremental.Load(stored);
         if (Get("snapshot") is true or "true" or "INITIAL"
             && Get("snapshot_completed") is not true && Get("last_snapshot_record") is not true)
@@ -112,6 +119,16 @@ internal sealed class CaptureOffset
             stored["snapshot_tables_done"] = (long)cursor.Table;
             stored["snapshot_last_key"] = JsonSerializer.Serialize(cursor.LastKey);
             stored["snapshot_exact"] = cursor.IsExact;
+        }
+
+        if (TopicId is not null)
+        {
+            stored["offset_topic_id"] = TopicId;
+        }
+
+        if (ReplayUntil > Commit)
+        {
+            stored["replay_until"] = ReplayUntil;
         }
 
         Incremental.Store(stored);

@@ -8,6 +8,8 @@ namespace ActorBroker.Connectors.Postgres.Capture;
 internal sealed class CaptureState(CdcSettings settings, bool isExactlyOnce)
 {
     private readonly Lock gate = new();
+    private readonly SlotDelay delay = new(settings.Options.FlushDelay);
+    private readonly long createdAt = settings.Context.Time.GetTimestamp();
     private WalStream? stream;
     private long confirmed;
 
@@ -34,8 +36,12 @@ internal sealed class CaptureState(CdcSettings settings, bool isExactlyOnce)
     {
         Yielded = Offset.ToStored();
         IsMidTransaction = isMidTable || Offset.Partial is not null;
+        var (sequences, isReplay) = (Records.CopySequences(), Offset.ReplayUntil > 0);
+        Offset.ReplayUntil = Offset.ReplayUntil > Offset.Commit ? Offset.ReplayUntil : 0;
         return new(Records.Take(), new SourcePosition(Partition, Yielded))
         {
+            Sequences = sequences,
+            IsReplay = isReplay,
             Transaction = IsMidTransaction ? SourceTransactionAction.Continue : SourceTransactionAction.Commit,
         };
     }
@@ -49,8 +55,11 @@ internal sealed class CaptureState(CdcSettings settings, bool isExactlyOnce)
             (confirmed, stream) = (Math.Max(confirmed, lsn), newStream ?? stream);
             if (settings.Options.FlushMode != "manual")
             {
-                stream?.Confirm(confirmed);
+                stream?.Confirm(delay.LsnToReport(confirmed, settings.Context.Time.GetElapsedTime(createdAt)));
             }
         }
     }
+
+    /// <summary>Confirms the LSNs whose delay has elapsed.</summary>
+    public void ConfirmDue() => Confirm(0);
 }

@@ -50,11 +50,13 @@ internal sealed class ChangeDecoder(CaptureState state, StreamedTables tables, I
 
     private DecodeOutcome Begin(ref PgOutputReader reader, long lsn)
     {
-        if (reader.Lsn() >= endLsn)
+        var commit = reader.Lsn();
+        if (commit >= endLsn)
         {
             return DecodeOutcome.ReachedEnd;
         }
 
+        records.StartSequence(commit);
         offset.TimeMicros = reader.UnixMicros();
         Advance(new(reader.Id(), lsn, 0, "BEGIN"));
         transaction = new(progress.Id, offset.TimeMicros, offset.Commit);
@@ -123,6 +125,9 @@ internal sealed class ChangeDecoder(CaptureState state, StreamedTables tables, I
 
         // Such a message is ordered like a commit, but Debezium does not advance lsn_commit for it.
         records.IsReplaying = lsn <= delivered?.Lsn;
+
+        // The LSN is the message's end, at which the next commit can start.
+        records.StartSequence(lsn - 1);
         records.AddMessage(new(null, records.NowMicros, offset.Commit), lsn, reader.Name(), reader.Content());
         offset.Commit = lsn;
         return DecodeOutcome.Done;

@@ -44,6 +44,7 @@ internal sealed class ChangeStream : IAsyncDisposable
         while (state.Offset.Commit < endLsn)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            state.ConfirmDue();
             var isDrained = await DrainAsync();
             if (isDrained && !state.Records.IsEmpty)
             {

@@ -25,7 +25,9 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
         new("__debezium.context.runId", Guid.CreateVersion7().ToString()),
     ];
 
+    private readonly List<UInt128>? sequences = settings.Options.FlushDelay > TimeSpan.Zero ? [] : null;
     private EnvelopeTime? processed;
+    private UInt128 sequence;
 
     public bool IsEmpty => records.Count == 0;
 
@@ -39,10 +41,17 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
 
     public long NowMicros => (settings.Context.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
+    /// <summary>Returns the numbers of the records that <see cref="Take"/> will return, or null if they are never replayed.</summary>
+    public UInt128[]? CopySequences() => sequences?.ToArray();
+
+    /// <summary>Numbers the next changes from the LSN of their commit.</summary>
+    public void StartSequence(long lsn) => sequence = new((ulong)lsn, 0);
+
     public ConnectRecord[] Take()
     {
         var batch = records.ToArray();
         records.Clear();
+        sequences?.Clear();
         (Bytes, processed) = (0, null);
         return batch;
     }
@@ -59,7 +68,7 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
     public void AddSnapshotRow(CapturedTable table, object?[] row, ConnectStruct source)
     {
         table.AllowNullsOf(row);
-        Add(table.Topic, table.Key(row), Envelope(table, new("r", null, row), source, null), contextHeaders);
+        Add(table.Topic, table.Key(row), Envelope(table, new("r", null, row), source, null), contextHeaders, isFromWal: false);
     }
 
     /// <returns>False if the settings skip the change.</returns>
@@ -132,7 +141,8 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
         settings.Topic(options.HeartbeatPrefix, options.TopicPrefix),
         new(EnvelopeSchemas.HeartbeatKey, [options.TopicPrefix]),
         new(EnvelopeSchemas.HeartbeatValue, [NowMicros / 1000]),
-        []);
+        [],
+        isFromWal: false);
 
     private ConnectStruct? Order(CapturedTransaction transaction, string table, long lsn) =>
         options.TransactionMetadata && transaction.Id is not null ? transaction.CountEvent(table, lsn) : null;
@@ -145,11 +155,13 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
             [table.Value(change.Before), table.Value(change.After), source, order, change.Operation, now.Millis, now.Micros, now.Nanos]);
     }
 
-    private void Add(string topic, ConnectStruct? key, ConnectStruct? value, ConnectHeader[] headers)
+    private void Add(string topic, ConnectStruct? key, ConnectStruct? value, ConnectHeader[] headers, bool isFromWal = true)
     {
+        var number = isFromWal ? ++sequence : UInt128.Zero;
         if (!IsReplaying)
         {
             records.Add(new() { Topic = topic, Key = key, Value = value, Headers = headers });
+            sequences?.Add(number);
         }
     }
 }

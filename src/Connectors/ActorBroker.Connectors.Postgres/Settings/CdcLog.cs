@@ -10,6 +10,10 @@ internal static partial class CdcLog
     [LoggerMessage(7521, LogLevel.Information, "Streaming changes from slot {Slot} at {Lsn}")]
     public static partial void StreamingChanges(this ILogger logger, string slot, string lsn);
 
+    [LoggerMessage(7519, LogLevel.Information,
+        "The offset is from another cluster. Replaying slot {Slot} from {Lsn}, and skipping the changes that the topics have")]
+    public static partial void Replaying(this ILogger logger, string slot, string lsn);
+
     [LoggerMessage(7522, LogLevel.Information, "Snapshot of {Table} ({Number} of {Tables}): read {Rows} rows")]
     public static partial void SnapshotProgress(this ILogger logger, string table, int number, int tables, long rows);
 

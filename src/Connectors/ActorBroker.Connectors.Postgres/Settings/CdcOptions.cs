@@ -163,6 +163,10 @@ internal sealed class CdcOptions
         Group = "Replication", OneOf = ["connector", "connector_and_driver", "manual"])]
     public string FlushMode { get; init; } = "connector";
 
+    [Setting("lsn.flush.delay.ms", "How long the slot retains delivered changes, so that a standby or a restored cluster can read them.",
+        Group = "Replication", Min = 0)]
+    public TimeSpan FlushDelay { get; init; }
+
     [Setting("status.update.interval.ms", "The longest time between status updates to the server.", Group = "Replication", Min = 1)]
     public TimeSpan StatusInterval { get; init; } = TimeSpan.FromSeconds(10);
 

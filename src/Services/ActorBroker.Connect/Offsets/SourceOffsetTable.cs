@@ -17,6 +17,8 @@ internal sealed class SourceOffsetTable(string connector, string topic, ISourceO
     public IEnumerable<IReadOnlyDictionary<string, object?>> Partitions =>
         partitions.OrderBy(static entry => entry.Key, StringComparer.Ordinal).Select(static entry => entry.Value.Partition);
 
+    public string? TopicId => (own ?? shared).TopicId;
+
     public async Task LoadAsync(CancellationToken cancellation)
     {
         var records = await shared.ReadAsync(cancellation);

@@ -17,6 +17,8 @@ internal sealed class TopicOffsetStore(string topic, ConsumerOptions reading, Pr
     private readonly Dictionary<TopicPartition, long> positions = [];
     private Guid topicId;
 
+    public string? TopicId => topicId == Guid.Empty ? null : topicId.ToString("N");
+
     /// <summary>Reads to the end of the log. An open transaction delays it, because committed offsets may follow (KIP-618).</summary>
     public Task<IReadOnlyList<OffsetRecord>> ReadAsync(CancellationToken cancellation) => ReadAsync(stableOnly: false, cancellation);
 

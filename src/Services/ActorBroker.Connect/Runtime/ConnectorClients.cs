@@ -66,6 +66,19 @@ internal sealed class ConnectorClients : IDisposable
         return setup.Access.CreateProducerOptions(settings, !Spec.IsExactlyOnce && Spec.Common.Tolerance == ErrorTolerance.All);
     }
 
+    /// <summary>Creates a consumer with which a source reads the committed records of its own topics.</summary>
+    public KafkaConsumer CreateOutputConsumer()
+    {
+        var settings = new Dictionary<string, string>(
+            Spec.Clients.Consumer($"connector-replay-{Spec.Name}").Where(static one => !ClientPropertyNames.Records.Contains(one.Key)))
+        {
+            ["isolation.level"] = "read_committed",
+            ["auto.offset.reset"] = "earliest",
+            ["fetch.max.wait.ms"] = "100",
+        };
+        return new(setup.Access.CreateConsumerOptions(settings));
+    }
+
     public KafkaProducer CreateDeadLetterProducer(int task) =>
         new(setup.Access.CreateProducerOptions(Spec.Clients.Producer($"connector-dlq-producer-{Spec.Name}-{task}")));
 

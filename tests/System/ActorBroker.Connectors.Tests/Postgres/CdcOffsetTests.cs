@@ -35,6 +35,22 @@ public sealed class CdcOffsetTests(CdcServer server) : CdcTestBase(server)
     }
 
     [Fact]
+    public async Task A_delayed_slot_advances_after_the_delay()
+    {
+        Set("lsn.flush.delay.ms=200");
+        await SnapshotAsync();
+        await ChangesAsync("INSERT INTO t VALUES (1)");
+        await Source.CommitAsync();
+        var stored = Source.GetOffset(Partition)!["lsn_commit"];
+
+        await Eventually.Holds(async () =>
+        {
+            await ChangesAsync();
+            return await SqlAsync($"SELECT {Confirmed} = {stored}") is true;
+        });
+    }
+
+    [Fact]
     public async Task Offsets_in_the_shapes_that_Debezium_stores_resume()
     {
         Set("lsn.flush.mode=manual");

@@ -1,5 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Connectors.Tests.Postgres;
@@ -37,7 +39,51 @@ public sealed class CdcWorkerTests(CdcServer server) : CdcTestBase(server)
         Assert.Equal(Enumerable.Range(1, (2 * Rows) + 1), (await kafka.RecordsAsync(Topic, committed: true)).Select(Id));
 
         Task ExpectAsync(int id) => kafka.ExpectAsync(Topic, record => Id(record) == id, Eventually.Deadline, committed: true);
-
-        static int Id(Client.ConsumeResult record) => JsonSerializer.Deserialize<int>(record.Value!.Value.Span);
     }
+
+    [Fact]
+    public async Task After_a_failover_each_partition_gets_the_changes_that_it_is_missing()
+    {
+        await using var kafka = await TestKafka.StartAsync(options => options.Topic(Topic, partitions: 3).Topic("west", partitions: 3)
+            .Config("connect.exactly-once-sources", "true").Config("connect.offset-partitions", "1")
+            .Config("connect.status-partitions", "1").Config("connect.restart-backoff", "50ms").Http = true);
+        Set("connector.class=io.debezium.connector.postgresql.PostgresConnector", "lsn.flush.delay.ms=3600000",
+            "transforms=unwrap,id", "transforms.unwrap.type=io.debezium.transforms.ExtractNewRecordState",
+            "transforms.id.type=org.apache.kafka.connect.transforms.ExtractField$Value", "transforms.id.field=id",
+            "value.converter=JsonConverter", "value.converter.schemas.enable=false");
+        using var http = new HttpClient { BaseAddress = new(kafka.Nodes[0].HttpAddress!, "connect/connectors/cdc/") };
+        await SqlAsync("INSERT INTO t VALUES (0)");
+        (await http.PutAsJsonAsync("config", Settings)).EnsureSuccessStatusCode();
+        await ExpectAsync(Topic, 1);
+        await SqlAsync("INSERT INTO t SELECT generate_series(1, 20)");
+        await ExpectAsync(Topic, 21);
+        var offsets = (await http.GetFromJsonAsync<JsonNode>("offsets"))!;
+        await SqlAsync("INSERT INTO t SELECT generate_series(21, 40)");
+        await ExpectAsync(Topic, 41);
+        (await http.PutAsync("stop", null)).EnsureSuccessStatusCode();
+
+        // One partition of the copy is ahead of the offset, one ends inside an earlier transaction, and one has no changes.
+        int[] lastIds = [40, 10, 0];
+        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = kafka.BootstrapServers });
+        foreach (var record in (await kafka.RecordsAsync(Topic, committed: true)).Where(one => Id(one) <= lastIds[one.Partition.Partition]))
+        {
+            await producer.ProduceAsync(new("west", record.Key, record.Value, record.Partition.Partition, Headers: [.. record.Headers]));
+        }
+
+        offsets["offsets"]![0]!["offset"]!["offset_topic_id"] = "east";
+        await Eventually.Holds(async () => (await http.PatchAsJsonAsync("offsets", offsets)).IsSuccessStatusCode);
+        Set("transforms=unwrap,id,route", "transforms.route.type=org.apache.kafka.connect.transforms.RegexRouter",
+            "transforms.route.regex=.*", "transforms.route.replacement=west");
+        (await http.PutAsJsonAsync("config", Settings)).EnsureSuccessStatusCode();
+        await SqlAsync("INSERT INTO t VALUES (41)");
+        (await http.PutAsync("resume", null)).EnsureSuccessStatusCode();
+        await ExpectAsync("west", 42);
+
+        Assert.Equal(Enumerable.Range(0, 42), (await kafka.RecordsAsync("west", committed: true)).Select(Id).Order());
+
+        Task ExpectAsync(string topic, int count) =>
+            Eventually.Holds(async () => (await kafka.RecordsAsync(topic, committed: true)).DistinctBy(Id).Count() == count);
+    }
+
+    private static int Id(ConsumeResult record) => JsonSerializer.Deserialize<int>(record.Value!.Value.Span);
 }

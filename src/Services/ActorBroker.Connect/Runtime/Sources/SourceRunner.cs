@@ -26,7 +26,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
             }
 
             await offsets.LoadAsync(run.Stopping);
-            var writer = new SourceWriter(run, clients, pipeline, producer, options.MaxRequestBytes);
+            var writer = new SourceWriter(run, clients, pipeline, producer, options);
             SourceCommitter committer = clients.Spec.IsExactlyOnce
                 ? new ExactlyOnceCommitter(run, source, writer, offsets, producer, clients.Spec.Source.Boundary)
                 : new AtLeastOnceCommitter(run, source, writer, offsets, producer);
@@ -60,6 +60,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
             TaskId = run.Setup.Id,
             Assignment = run.Setup.Assignment,
             IsExactlyOnce = clients.Spec.IsExactlyOnce,
+            OffsetTopicId = offsets.TopicId,
         };
         await WaitWhilePausedAsync(committer);
         await using var batches = source.ReadAsync(context, cancellation).GetAsyncEnumerator(cancellation);

@@ -9,9 +9,11 @@ namespace ActorBroker.Connect.Runtime;
 /// allows, so that a task which keeps failing at one record does not repeat the earlier records at each restart.
 /// </summary>
 internal sealed class SourceWriter(
-    TaskRun run, ConnectorClients clients, RecordPipeline pipeline, KafkaProducer producer, int maxRequestBytes)
+    TaskRun run, ConnectorClients clients, RecordPipeline pipeline, KafkaProducer producer, ProducerOptions options)
 {
     private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
+    private readonly ReplayFilter replay = new(clients, options.Partitioner);
+    private readonly int maxRequestBytes = options.MaxRequestBytes;
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly List<ProducerRecord> staged = [];
     private readonly HashSet<string> readyTopics = [];
@@ -72,6 +74,15 @@ internal sealed class SourceWriter(
                 }
 
                 errors.Skip(pipeline.Stage, error, record, batch.Positions);
+            }
+
+            if (staged.Count > before && batch.Sequences?[next] is { } sequence && sequence != UInt128.Zero)
+            {
+                staged[before] = ReplayFilter.Stamp(staged[before], sequence);
+                if (batch.IsReplay && await replay.IsStoredAsync(staged[before], sequence, run.Stopping))
+                {
+                    staged.RemoveAt(before);
+                }
             }
 
             if (staged.Count > before && Check(staged[before]) is { } problem)
