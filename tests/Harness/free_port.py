@@ -3,9 +3,10 @@
 
 For programs that have to know theirs before they start. Like FreePorts.cs it looks below the ports that Linux gives to outgoing connections: clients that
 run at the same time make thousands of those, and one of theirs may be taken between the look and the start."""
-import random, socket, sys
+import os, random, socket, sys
 
-FIRST, END = 10_000, 32_000
+# TEST_PORTS=FIRST-END narrows the range, for runs that share a machine.
+FIRST, END = map(int, os.environ.get("TEST_PORTS", "10000-32000").split("-"))
 
 
 def is_free(port: int) -> bool:
