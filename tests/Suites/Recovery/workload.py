@@ -58,9 +58,9 @@ TRANSACTION = """
 # A change that is missing or counted twice alters both columns.
 STATEMENTS = [
     f"CREATE STREAM changes WITH (KAFKA_TOPIC='{ORDERS}', VALUE_FORMAT='AVRO');",
-    "CREATE TABLE totals AS SELECT COALESCE(after->region, before->region) AS region, COUNT(*) AS changes, "
-    "SUM(COALESCE(after->amount, 0) - COALESCE(before->amount, 0)) AS amount "
-    "FROM changes GROUP BY COALESCE(after->region, before->region);",
+    ("CREATE TABLE totals AS SELECT COALESCE(after->region, before->region) AS region, COUNT(*) AS changes, "
+     "SUM(COALESCE(after->amount, 0) - COALESCE(before->amount, 0)) AS amount "
+     "FROM changes GROUP BY COALESCE(after->region, before->region);"),
 ]
 
 
