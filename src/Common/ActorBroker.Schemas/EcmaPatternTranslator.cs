@@ -29,8 +29,7 @@ internal static partial class EcmaPatternTranslator
     private static partial Regex Flags { get; }
 
     /// <returns>The translation, and an outline of it in which each translated class is one letter.</returns>
-    /// <exception cref="ArgumentException">The translation is too long.</exception>
-    /// <exception cref="NotSupportedException">The pattern has one of Java's escapes, or a property with unknown members.</exception>
+    /// <exception cref="ArgumentException">The translation is too long, or the pattern has one of Java's escapes.</exception>
     public static (string Pattern, string Outline) Translate(string text)
     {
         var (pattern, outline) = (new StringBuilder(), new StringBuilder());
@@ -107,7 +106,7 @@ internal static partial class EcmaPatternTranslator
         @"\s" => Spaces,
 
         // .NET would match the letter itself.
-        @"\Q" or @"\h" or @"\H" or @"\R" or @"\V" or @"\X" => throw new NotSupportedException($"Java's {token} is not supported"),
+        @"\Q" or @"\h" or @"\H" or @"\R" or @"\V" or @"\X" => throw new ArgumentException($"Java's {token} is not supported"),
         ['\\', 'p', '{', .. var name, '}'] => UnicodeProperties.Find(name),
         ['\\', 'D' or 'W' or 'S' or 'P', .. var rest] => MemberOf($"\\{char.ToLowerInvariant(token[1])}{rest}")?.Complement(),
         _ => CodePointOf(token) is { } point and (< 0xD800 or > 0xDFFF) and <= CodePointSet.MaxCodePoint ? new((point, point)) : null,

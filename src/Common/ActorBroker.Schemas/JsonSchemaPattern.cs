@@ -20,7 +20,6 @@ internal sealed partial class JsonSchemaPattern
 
     private readonly string source;
     private readonly double statesPerCharacter;
-    private readonly string? failure;
 
     public JsonSchemaPattern(string text, int timeoutMs)
     {
@@ -36,15 +35,14 @@ internal sealed partial class JsonSchemaPattern
             statesPerCharacter = Weigh(outline);
             Regex = new Regex(label + pattern, RegexOptions.ECMAScript, TimeSpan.FromMilliseconds(timeoutMs));
         }
-        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        catch (ArgumentException error)
         {
-            failure = error is RegexParseException syntax ? $"it is not valid ECMA-262 ({syntax.Error})" : error.Message;
-            SyntaxError = error is ArgumentException ? failure : null;
+            SyntaxError = error is RegexParseException syntax ? $"it is not valid ECMA-262 ({syntax.Error})" : error.Message;
             Regex = new Regex(label + "(?!)");
         }
     }
 
-    /// <summary>Gets why a new schema must not have the pattern; null if it may.</summary>
+    /// <summary>Gets why the pattern cannot be matched, and a new schema must not have it; null if it is usable.</summary>
     public string? SyntaxError { get; }
 
     /// <summary>Safe only for text that has passed <see cref="IsMatch(string)"/>.</summary>
@@ -57,7 +55,7 @@ internal sealed partial class JsonSchemaPattern
 
     /// <exception cref="FormatException">The pattern is unusable, or the text is too long for it.</exception>
     public bool IsMatch(string text) =>
-        failure is not null ? throw new FormatException($"the pattern '{this}' cannot be matched, because {failure}")
+        SyntaxError is not null ? throw new FormatException($"the pattern '{this}' cannot be matched, because {SyntaxError}")
         : statesPerCharacter * (text.Length + 1) <= MaxStates ? Regex.IsMatch(text)
         : throw new FormatException(
             $"a string of {text.Length} characters is too long for the pattern '{this}'; simplify its repeated groups");

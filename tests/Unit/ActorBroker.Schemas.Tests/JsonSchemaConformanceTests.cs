@@ -80,6 +80,12 @@ public sealed class JsonSchemaConformanceTests
     [InlineData(@"^[^\p{Lu}\s]{2}$", "a😀", "a𐐀")]
     [InlineData(@"^\p{Script=Greek}+$", "αΩ", "αa")]
     [InlineData(@"^\p{sc=Han}\p{ASCII}\p{Lowercase}$", "𠀀~ª", "あ~a")]
+    [InlineData(@"^\p{Emoji}\p{ExtPict}\P{Emoji_Presentation}$", "#😀a", "#😀😀")]
+    [InlineData(@"^\p{Alphabetic}+$", "aⅣि𐐀", "a1")]
+    [InlineData(@"^\p{ID_Start}[\p{XIDC}$]*$", "é1_$", "1é")]
+    [InlineData(@"^\p{Script=Ethiopic}\p{sc=Adlm}\p{sc=Qaac}$", "ሀ𞤀Ⲁ", "ሀ𞤀α")]
+    [InlineData(@"^\p{Script_Extensions=Hiragana}\P{sc=Hira}\p{scx=Zyyy}$", "ーー!", "ーーー")]
+    [InlineData(@"^\p{LC}\p{punct}\p{Assigned}\p{Any}$", "a!😀\uFFFF", "a!\uFFFFa")]
     [InlineData(@"^\u{1F600}{2}$", "😀😀", "😀")]
     [InlineData("^[😀-😎]+$", "😁😎", "😏")]
     [InlineData("^.{2}$", "😀a", "😀")]
@@ -108,6 +114,10 @@ public sealed class JsonSchemaConformanceTests
     [Theory]
     [InlineData(@"^\\p{Alnum}+$")]
     [InlineData("a*+")]
+    [InlineData(@"\\Qa.b\\E")]
+    [InlineData(@"[a\\h]")]
+    [InlineData(@"\\p{Script=Klingon}")]
+    [InlineData(@"\\p{RGI_Emoji}")]
     [InlineData("(?x) a")]
     public void A_pattern_of_another_dialect_can_be_stored_but_not_matched(string pattern)
     {
@@ -118,13 +128,6 @@ public sealed class JsonSchemaConformanceTests
         Rejects("cannot be matched", () => schema.ToHex("'a'"));
         Rejects("cannot be matched", () => schema.ToHex("{'a':1}"));
     }
-
-    [Theory]
-    [InlineData(@"\\p{Emoji}")]
-    [InlineData(@"\\Qa.b\\E")]
-    [InlineData(@"[a\\h]")]
-    public void An_unsupported_escape_can_be_registered_but_not_matched(string pattern) =>
-        Rejects("is not supported", () => Register($"{{'pattern':'{pattern}'}}").ToHex("'a'"));
 
     private static JsonValueSchema Register(string text)
     {
