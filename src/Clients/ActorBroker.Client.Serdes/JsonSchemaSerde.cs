@@ -18,13 +18,12 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
+    private readonly bool isKey;
     private LocalSchema? local;
 
     /// <summary>Creates a serde. It does not dispose the registry client.</summary>
     public JsonSchemaSerde(SchemaRegistryClient registry, SerdeOptions? options = null)
-        : base(registry, options, SchemaType.Json)
-    {
-    }
+        : base(registry, options, SchemaType.Json) => isKey = options?.IsKey ?? false;
 
     /// <summary>
     /// Gets the schema to register or look up. The default, null, derives it from <typeparamref name="T"/> and forbids
@@ -52,6 +51,11 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
     private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest) => value =>
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(value, JsonOptions);
+
+        // The relaxed encoder still escapes emoji. A key keeps those escapes, because its bytes select its partition.
+        json = !isKey && JsonOptions == Defaults && json.AsSpan().IndexOf(@"\u"u8) >= 0
+            ? CompactJson.Rewrite(json, keepsEscapes: false).ToArray()
+            : json;
         return ValidateOnSerialize && registered.Parsed.Validate(json) is { } violation
             ? throw new FormatException(violation)
             : ConfluentFraming.Frame(registered.Id, json);

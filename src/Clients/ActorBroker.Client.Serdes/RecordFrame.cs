@@ -52,7 +52,7 @@ internal readonly record struct RecordFrame(ReadOnlyMemory<byte> Data, ReadOnlyM
         return (Header is null ? rest : Data, indexes);
     }
 
-    /// <summary>Decodes the data to the format's standard JSON.</summary>
+    /// <summary>Decodes the data to the format's standard JSON, with Protobuf's unknown fields by number.</summary>
     public ReadOnlyMemory<byte> ToJson(RegistrySchema schema)
     {
         var (payload, indexes) = Open(schema.Format);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
@@ -67,8 +68,9 @@ internal sealed class JsonValueSchema : ParsedSchema
         });
     }
 
+    /// <remarks>A preview is the stored text, so it keeps its escapes. In other JSON, a library has chosen them.</remarks>
     public override byte[] Encode(JsonElement value, int[]? messageIndexes = null, bool isPreview = false) =>
-        Decode(JsonSink.Complete(Subject, output => value.WriteTo(output.Json))).ToArray();
+        Decode(WorkBudget.Run(Subject, _ => CompactJson.Rewrite(JsonMarshal.GetRawUtf8Value(value), keepsEscapes: isPreview))).ToArray();
 
     private JsonSchema Compile(WorkBudget budget)
     {

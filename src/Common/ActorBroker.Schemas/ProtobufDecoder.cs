@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Globalization;
+using System.Text.Json;
 using Google.Protobuf;
 using FieldKind = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 using WireType = Google.Protobuf.WireFormat.WireType;
@@ -11,8 +13,14 @@ internal sealed class ProtobufDecoder(JsonSink output)
     /// <summary>The library builds a Struct in memory, at many times its encoded size.</summary>
     public const int MaxWellKnownBytes = 1024 * 1024;
 
+    /// <summary>Deeper bytes are not shown as a message, so that a guess cannot exceed the limit on nesting.</summary>
+    private const int MaxGuessedDepth = WorkBudget.MaxDepth / 2;
+
     /// <summary>Gets whether absent fields that have no presence are written, as zero, false, empty or the first enum value.</summary>
     public bool WritesDefaults { get; init; }
+
+    /// <summary>Gets whether unknown fields are written in a form that <see cref="ProtobufUnknownFields"/> encodes again.</summary>
+    public bool RoundTrips { get; init; }
 
     public void WriteMessage(ProtobufType? type, ArraySegment<byte> bytes)
     {
@@ -32,9 +40,7 @@ internal sealed class ProtobufDecoder(JsonSink output)
         }
 
         output.Json.WriteStartObject();
-        var numbers = WritesDefaults
-            ? type!.Fields.Values.Where(field => fields.Contains(field.Number) || HasDefault(field)).Select(field => field.Number).Order()
-            : fields.Select(static group => group.Key);
+        var numbers = WritesDefaults ? WithDefaults(type!, values, fields) : fields.Select(static group => group.Key);
         foreach (var number in numbers.TakeWhile(_ => output.HasRoom()))
         {
             var field = type?.Fields.GetValueOrDefault(number);
@@ -69,19 +75,30 @@ internal sealed class ProtobufDecoder(JsonSink output)
         return values;
     }
 
-    /// <summary>Drops unknown fields, and oneof members that a later member replaces.</summary>
-    private static IEnumerable<Occurrence> Effective(ProtobufType? type, List<Occurrence> values)
+    /// <summary>Returns the fields to write, in order of their numbers. Unknown fields that end the message stay at its end.</summary>
+    private static IEnumerable<int> WithDefaults(ProtobufType type, List<Occurrence> values, ILookup<int, Occurrence> fields)
+    {
+        var numbers = fields.Select(static group => group.Key).Union(type.Fields.Values.Where(HasDefault).Select(static one => one.Number));
+        var trailing = values.Skip(values.FindLastIndex(value => type.Fields.ContainsKey(value.Number)) + 1)
+            .Select(static value => value.Number).Where(fields.Contains).Distinct().ToList();
+        return trailing is [] ? numbers.Order() : numbers.Except(trailing).Order().Concat(trailing);
+    }
+
+    /// <summary>Drops oneof members that a later member replaces, and unknown fields unless the result must round-trip.</summary>
+    private IEnumerable<Occurrence> Effective(ProtobufType? type, List<Occurrence> values)
     {
         var kept = new Stack<Occurrence>(values.Count);
         var winners = new Dictionary<int, int>();
         for (var i = values.Count - 1; i >= 0; i--)
         {
-            if (type?.Fields.GetValueOrDefault(values[i].Number)?.Descriptor is not { } field)
+            var field = type?.Fields.GetValueOrDefault(values[i].Number)?.Descriptor;
+            if (field is null && !RoundTrips)
             {
                 continue;
             }
 
-            if (!field.HasOneofIndex || winners.TryAdd(field.OneofIndex, field.Number) || winners[field.OneofIndex] == field.Number)
+            if (field is not { HasOneofIndex: true }
+                || winners.TryAdd(field.OneofIndex, field.Number) || winners[field.OneofIndex] == field.Number)
             {
                 kept.Push(values[i]);
             }
@@ -100,7 +117,7 @@ internal sealed class ProtobufDecoder(JsonSink output)
         {
             WriteMap(field.Type!.Fields[1], field.Type.Fields[2], values);
         }
-        else if (field is { IsRepeated: true } || (output.IsPreview && values.Count() > 1))
+        else if (field is { IsRepeated: true } || ((output.IsPreview || field is null) && values.Count() > 1))
         {
             output.Json.WriteStartArray();
             foreach (var value in values.TakeWhile(_ => output.HasRoom()))
@@ -161,6 +178,10 @@ internal sealed class ProtobufDecoder(JsonSink output)
             {
                 WriteScalar(field, input);
             }
+        }
+        else if (field is null && RoundTrips)
+        {
+            WriteExactly(value);
         }
         else if (field is null or { Kind: FieldKind.Message, Type: null } || value.Wire != field.Wire)
         {
@@ -263,6 +284,89 @@ internal sealed class ProtobufDecoder(JsonSink output)
                 output.Json.WriteStringValue(output.HexOf(value.Bytes));
                 break;
         }
+    }
+
+    /// <summary>Writes an unknown field with its wire type. A preview omits the wire type if the value implies it.</summary>
+    private void WriteExactly(Occurrence value)
+    {
+        using var input = Open(value.Bytes);
+        var bytes = value.Bytes.AsSpan();
+        switch (value.Wire, output.IsPreview)
+        {
+            case (WireType.Varint, true):
+                output.Json.WriteNumberValue(input.ReadInt64());
+                return;
+            case (WireType.Fixed64, true) when BinaryPrimitives.ReadDoubleLittleEndian(bytes) is var real && double.IsFinite(real):
+                // Without ".0" it would be read as a varint. The writer would not indent it as a raw value.
+                var digits = real.ToString(CultureInfo.InvariantCulture);
+                JsonElement.Parse(digits.AsSpan().ContainsAny('.', 'E') ? digits : $"{digits}.0").WriteTo(output.Json);
+                return;
+            case (WireType.LengthDelimited, true) when PayloadBytes.IsText(bytes) && !bytes.StartsWith("0x"u8):
+                output.Json.WriteStringValue(output.TextOf(bytes));
+                return;
+            case (WireType.LengthDelimited, true):
+                WriteFieldsOrBytes(value.Bytes);
+                return;
+        }
+
+        output.Json.WriteStartObject();
+        switch (value.Wire)
+        {
+            case WireType.Varint:
+                output.Json.WriteString("varint", Format(input.ReadInt64()));
+                break;
+            case WireType.Fixed64:
+                output.Json.WriteString("fixed64", Format(input.ReadFixed64()));
+                break;
+            case WireType.Fixed32 when output.IsPreview && float.IsFinite(BinaryPrimitives.ReadSingleLittleEndian(bytes)):
+                output.Json.WriteNumber("float", input.ReadFloat());
+                break;
+            case WireType.Fixed32:
+                output.Json.WriteNumber("fixed32", input.ReadFixed32());
+                break;
+            default:
+                output.Json.WritePropertyName(value.Wire == WireType.StartGroup ? "group" : "bytes");
+                WriteFieldsOrBytes(value.Bytes);
+                break;
+        }
+
+        output.Json.WriteEndObject();
+    }
+
+    private void WriteFieldsOrBytes(ArraySegment<byte> bytes)
+    {
+        if (!output.IsPreview)
+        {
+            output.Json.WriteBase64StringValue(bytes);
+        }
+        else if (output.Json.CurrentDepth < MaxGuessedDepth && IsMessage(bytes) && IsCanonical(Split(bytes), bytes.Count))
+        {
+            WriteMessage(null, bytes);
+        }
+        else
+        {
+            output.Json.WriteStringValue(output.HexOf(bytes));
+        }
+    }
+
+    /// <summary>Returns whether the fields encode to the same bytes: no number is padded, and repetitions are adjacent.</summary>
+    private static bool IsCanonical(List<Occurrence> values, int length)
+    {
+        var (seen, previous) = (new HashSet<int>(), 0);
+        foreach (var (number, wire, bytes) in values)
+        {
+            var isPadded = wire == WireType.Varint && bytes.AsSpan() is [_, .., 0] or { Length: 10 } and [.., > 1];
+            if (isPadded || (number != previous && !seen.Add(number)))
+            {
+                return false;
+            }
+
+            previous = number;
+            length -= (CodedOutputStream.ComputeTagSize(number) * (wire == WireType.StartGroup ? 2 : 1)) + bytes.Count
+                + (wire == WireType.LengthDelimited ? CodedOutputStream.ComputeLengthSize(bytes.Count) : 0);
+        }
+
+        return length == 0;
     }
 
     private bool IsMessage(ArraySegment<byte> bytes)

@@ -8,9 +8,12 @@ namespace ActorBroker.Schemas;
 /// <summary>Encodes ProtoJSON as generated code would: in field order, packed, and without proto3 defaults.</summary>
 internal sealed class ProtobufEncoder(WorkBudget budget)
 {
-    public byte[] Encode(ProtobufType type, JsonDatum value) => Buffer(output => WriteMessage(output, type, value));
+    public byte[] Encode(ProtobufType type, JsonDatum value) => Buffer(budget, output => WriteMessage(output, type, value));
 
-    private byte[] Buffer(Action<CodedOutputStream> write)
+    public static byte[] Bytes(JsonDatum value) => value.Hex()
+        ?? PayloadBytes.FindBase64(value.Text().Replace('-', '+').Replace('_', '/')) ?? throw value.Error("expected base64");
+
+    public static byte[] Buffer(WorkBudget budget, Action<CodedOutputStream> write)
     {
         using var stream = new MemoryStream();
         using var output = new CodedOutputStream(stream, bufferSize: 64, leaveOpen: true);
@@ -23,7 +26,7 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
     private void WriteDelimited(CodedOutputStream output, int number, Action<CodedOutputStream> write)
     {
         output.WriteTag(number, WireType.LengthDelimited);
-        output.WriteBytes(UnsafeByteOperations.UnsafeWrap(Buffer(write)));
+        output.WriteBytes(UnsafeByteOperations.UnsafeWrap(Buffer(budget, write)));
     }
 
     private void WriteMessage(CodedOutputStream output, ProtobufType type, JsonDatum value)
@@ -36,9 +39,17 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
 
         var given = new SortedDictionary<int, JsonDatum>();
         var oneofs = new HashSet<int>();
+        List<int> trailing = [];
         foreach (var property in value.Properties())
         {
-            var field = type.FieldsByName.GetValueOrDefault(property.Name) ?? throw property.Error($"{type.FullName} has no such field");
+            if (type.FieldsByName.GetValueOrDefault(property.Name) is not { } field)
+            {
+                var number = UnknownNumberOf(type, property);
+                trailing.Add(given.TryAdd(number, property) ? number : throw property.Error("this field is already set"));
+                continue;
+            }
+
+            trailing.Clear();
             var holdsNull = !field.IsRepeated && field.Type is { IsNullValue: true } or { FullName: ".google.protobuf.Value" };
             if (property.Kind == JsonValueKind.Null && !holdsNull)
             {
@@ -56,11 +67,27 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
             throw value.Error($"the required field '{missing.Name}' is missing");
         }
 
-        foreach (var (number, property) in given)
+        // A writer with a newer schema puts its fields in order, and a program that passes them on puts them last.
+        foreach (var number in trailing is [] ? given.Keys : given.Keys.Except(trailing).Concat(trailing))
         {
-            WriteField(output, type.Fields[number], property);
+            if (type.Fields.TryGetValue(number, out var field))
+            {
+                WriteField(output, field, given[number]);
+            }
+            else
+            {
+                ProtobufUnknownFields.Write(output, number, given[number], budget);
+            }
         }
     }
+
+    private static int UnknownNumberOf(ProtobufType type, JsonDatum property) => ProtobufUnknownFields.NumberOf(property) switch
+    {
+        null => throw property.Error($"{type.FullName} has no such field"),
+        { } number when type.Fields.TryGetValue(number, out var field) =>
+            throw property.Error($"this schema declares the field as '{field.Name}'; use that name, or the record's own schema version"),
+        { } number => number,
+    };
 
     /// <summary>A preview shows a well-known type by its fields, like any other message.</summary>
     private static bool IsPreviewOfFields(ProtobufType type, JsonDatum value) => value is { IsPreview: true, Kind: JsonValueKind.Object }
@@ -108,7 +135,7 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
                 WriteTagged(output, field, item);
             }
         }
-        else if (!field.OmitsDefault || Buffer(inner => WriteScalar(inner, field, value)).AsSpan().ContainsAnyExcept((byte)0))
+        else if (!field.OmitsDefault || Buffer(budget, inner => WriteScalar(inner, field, value)).AsSpan().ContainsAnyExcept((byte)0))
         {
             // Only a scalar's default value is encoded as all zeros.
             WriteTagged(output, field, value);
@@ -199,9 +226,6 @@ internal sealed class ProtobufEncoder(WorkBudget budget)
                 break;
         }
     }
-
-    private static byte[] Bytes(JsonDatum value) => value.Hex()
-        ?? PayloadBytes.FindBase64(value.Text().Replace('-', '+').Replace('_', '/')) ?? throw value.Error("expected base64");
 
     private static int EnumNumber(ProtobufType type, JsonDatum value) => value.Kind switch
     {

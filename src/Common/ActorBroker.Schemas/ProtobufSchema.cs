@@ -31,8 +31,8 @@ internal sealed class ProtobufSchema : ParsedSchema
         WorkBudget.Run(SchemaSubject, budget => new ProtobufSchema(source, budget));
 
     /// <summary>Shows what is on the wire. Fields that the type lacks, or all fields without a type, appear by number.</summary>
-    public static JsonPreview Preview(ProtobufType? type, ReadOnlyMemory<byte> payload, int maxBytes) =>
-        JsonSink.Preview(Subject, maxBytes, output => new ProtobufDecoder(output).WriteMessage(type, payload.AsSegment()));
+    public static JsonPreview Preview(ProtobufType? type, ReadOnlyMemory<byte> payload, int maxBytes) => JsonSink.Preview(
+        Subject, maxBytes, output => new ProtobufDecoder(output) { RoundTrips = type is not null }.WriteMessage(type, payload.AsSegment()));
 
     public ProtobufType? Find(int[]? messageIndexes)
     {

@@ -45,7 +45,8 @@ internal static class SerializerConventions
         schema switch
         {
             ProtobufSchema file => JsonSink.Complete("Protobuf message", output =>
-                new ProtobufDecoder(output) { WritesDefaults = true }.WriteMessage(file.At(messageIndexes), serialized.AsSegment())),
+                new ProtobufDecoder(output) { WritesDefaults = true, RoundTrips = true }
+                    .WriteMessage(file.At(messageIndexes), serialized.AsSegment())),
             AvroSchema => schema.Decode(schema.ToPayload(serialized)),
             _ => serialized,
         };

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -39,6 +40,44 @@ public sealed class ProtobufSchemaTests
     [InlineData("2a0208012a021002", "{'next':{'smallId':1,'big':'2'}}")]
     [InlineData("22002200", "{'flags':{'false':'A'}}")]
     public void Duplicate_fields_are_merged(string hex, string json) => Assert.Equal(json, Schema.ToJson(hex));
+
+    [Theory]
+    [InlineData("58ffffffffffffffffff01", "-1")]
+    [InlineData("590000000000000040", "2.0")]
+    [InlineData("590000000000000080", "-0.0")]
+    [InlineData("590100000000000000", "5E-324")]
+    [InlineData("59ffffffffffffffff", "{'fixed64':'18446744073709551615'}")]
+    [InlineData("5dffffffff", "{'fixed32':4294967295}")]
+    [InlineData("5a00", "''")]
+    [InlineData("5a0430783431", "'0x30783431'")]
+    [InlineData("5a03088000", "'0x088000'")]
+    [InlineData("5a06080110010801", "'0x080110010801'")]
+    [InlineData("5a0410010801", "{'2':1,'1':1}")]
+    [InlineData("5b08015c5b5c", "[{'group':{'1':1}},{'group':{}}]")]
+    public void Unknown_fields_round_trip(string hex, string shown)
+    {
+        Assert.Equal($"{{'11':{shown}}}", ProtobufSchema.Preview(Schema.Find([]), Convert.FromHexString(hex), 999).Compact());
+        AssertRoundTrip(Convert.FromHexString(hex));
+    }
+
+    [Fact]
+    public void Any_bytes_in_an_unknown_field_round_trip()
+    {
+        var random = new Random(1);
+        byte[] alphabet = [0, 1, 2, 4, 8, 9, 10, 11, 12, 13, 16, 18, 48, 120, 128, 255];
+        for (var i = 0; i < 5_000; i++)
+        {
+            var content = random.GetItems(alphabet, random.Next(12));
+            AssertRoundTrip([0x5a, (byte)content.Length, .. content]);
+        }
+    }
+
+    [Theory]
+    [InlineData("{'11':7}", "needs one of varint")]
+    [InlineData("{'1':{'varint':7}}", "declares the field as 'small_id'")]
+    [InlineData("{'11':{'group':'DA=='}}", "whole fields")]
+    [InlineData("{'0':{'varint':7}}", "no such field")]
+    public void An_invalid_unknown_field_is_rejected(string json, string reason) => Rejects(reason, () => Schema.ToHex(json));
 
     [Fact]
     public void A_base64_descriptor_agrees_with_generated_code()
@@ -103,5 +142,15 @@ public sealed class ProtobufSchemaTests
         Rejects("wire type", () => Schema.ToJson("7f"));
         Rejects("nested", () => ProtobufSchema.Parse(new(Repeat("message A {", 100_000))));
         Rejects("nested", () => ProtobufSchema.Parse(new("option (a) = " + Repeat("{a", 10_000))));
+    }
+
+    private static void AssertRoundTrip(byte[] stored)
+    {
+        var preview = JsonElement.Parse(ProtobufSchema.Preview(Schema.Find([]), stored, 9_999).Text);
+        var standard = JsonElement.Parse(Schema.Deserialize(stored, null).Span);
+
+        Assert.Equal(stored, Schema.Encode(preview, isPreview: true));
+        Assert.Equal(stored, Schema.Encode(standard));
+        Assert.Equal(stored, Schema.Encode(standard, isPreview: true));
     }
 }

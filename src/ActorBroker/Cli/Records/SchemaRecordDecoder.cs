@@ -40,9 +40,7 @@ internal sealed class SchemaRecordDecoder(CommandCodecs codecs, ConsolePropertie
         {
             var schema = (await codec.GetAsync(field, frame.RequirePointer(), cancellation)).Require(type);
             var json = frame.ToJson(schema);
-            return schema.Format == SchemaFormat.Json
-                ? JsonSerializer.SerializeToUtf8Bytes(JsonElement.Parse(json.Span), SchemaDto.Options)
-                : json;
+            return schema.Format == SchemaFormat.Json ? CompactJson.Rewrite(json.Span, keepsEscapes: true) : json;
         }
         catch (Exception error) when (error is FormatException or JsonException or InvalidOperationException)
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using ActorBroker.Client.Serdes;
 using Avro;
@@ -43,6 +44,10 @@ public sealed class TextFormTests(CodecNode node) : CodecTest(node)
     [InlineData("int64 a = 1; bool b = 2; E c = 3; enum E { OPEN = 0; }", "", "{}", """{"a":"0","b":false,"c":"OPEN"}""")]
     [InlineData("repeated int32 a = 1; map<string, M> b = 2; optional int32 c = 3; M d = 4;", "2200", """{"d":{}}""",
         """{"a":[],"b":{},"d":{"a":[],"b":{}}}""")]
+    [InlineData("int32 a = 1; int32 c = 3;", "080110071802", """{"a":1,"2":7,"c":2}""", """{"a":1,"2":{"varint":"7"},"c":2}""")]
+    [InlineData("int32 a = 1; int32 c = 3;", "18021007", """{"c":2,"2":7}""", """{"a":0,"c":2,"2":{"varint":"7"}}""")]
+    [InlineData("M a = 1;", "0A0812026869120208011D0000C03F", """{"a":{"2":["hi",{"1":1}]},"3":{"float":1.5}}""",
+        """{"a":{"2":[{"bytes":"aGk="},{"bytes":"CAE="}]},"3":{"fixed32":1069547520}}""")]
     public async Task Protobuf_round_trips_and_has_its_default_values(string fields, string hex, string shown, string standard)
     {
         var id = await CreateAsync(
@@ -55,6 +60,49 @@ public sealed class TextFormTests(CodecNode node) : CodecTest(node)
         await AssertRoundTripAsync("protobuf", Frame(id, Convert.FromHexString(hex), [0]), shown);
 
         Assert.Equal(standard, Compact((await PollAsync(await AssignAsync("protobuf")))[0].GetProperty("value")));
+    }
+
+    [Theory]
+    [InlineData("""{"😀":"𠀀é<+>"}""")]
+    [InlineData("""["\"\\\n\u001F",1.50,{},[null]]""")]
+    public async Task JSON_round_trips(string text) =>
+        await AssertRoundTripAsync("jsonschema", Frame(await CreateAsync("{}", "JSON"), Encoding.UTF8.GetBytes(text)), text);
+
+    [Fact]
+    public async Task The_console_and_the_commands_keep_the_escapes_of_stored_JSON()
+    {
+        var stored = Frame(await CreateAsync("{}", "JSON"), """["\uD83D\uDE00\u00e9\/"]"""u8);
+        await ProduceAsync(stored);
+        var printed = await RunAsync(
+            ["consume", "--topic", Topic, "--partition", "0", "--offset", "0", "--max-messages", "1", "--value-format", "auto"]);
+
+        await ProduceInConsoleAsync(new { value = (await ShownAsync())[0], valueSubject = $"{Topic}-value" });
+        await RunAsync(["produce", "--topic", Topic, "--value-format", "jsonschema"], printed[0]);
+
+        Assert.Equal(Enumerable.Repeat(Convert.ToHexString(stored), 3), await StoredAsync());
+    }
+
+    [Theory]
+    [InlineData(false, "\"😀\"")]
+    [InlineData(true, "\"\\uD83D\\uDE00\"")]
+    public async Task The_JSON_serde_writes_an_emoji_as_UTF_8_but_keeps_the_bytes_of_a_key(bool isKey, string expected)
+    {
+        using var client = new SchemaRegistryClient(Kafka.SchemaRegistryUrl);
+
+        var bytes = await new JsonSchemaSerde<string>(client, new() { IsKey = isKey }).SerializeAsync(Topic, "😀");
+
+        Assert.Equal(expected, Encoding.UTF8.GetString(bytes!.Value.Span[IdPrefixBytes..]));
+    }
+
+    [Fact]
+    public async Task A_pattern_with_a_Unicode_property_is_matched()
+    {
+        var id = await CreateAsync("""{"pattern":"^\\p{Emoji}\\p{Script=Ethiopic}$"}""", "JSON");
+
+        await ProduceV3Async(new { data = "😀ሀ" });
+
+        Assert.Contains("does not match", await ProduceV3Async(new { data = "aሀ" }));
+        Assert.Equal([Convert.ToHexString(Frame(id, "\"😀ሀ\""u8))], await StoredAsync());
     }
 
     [Theory]
