@@ -47,4 +47,37 @@ public sealed class RestQuotaTests
         kafka.Advance(throttled.Headers.RetryAfter!.Delta!.Value);
         await Eventually.Holds(async () => await rest.GetAsync(fetch + 1) is { Status: 200, Values: [['y', ..]] });
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_throttled_receive_keeps_its_timeout(bool hasTransactionMarker)
+    {
+        const string receive = "topics/t/queues/q/receive?max_records=5&timeout=";
+        await using var kafka = await TestKafka.StartAsync(static options => options.User("admin", "a").User("bob", "b").Http = true);
+        await kafka.Admin.Quotas.AlterAsync([QuotaSubject.User("bob")], [new("consumer_byte_rate", 1_000)]);
+        await kafka.Admin.CreateTopicsAsync([new NewTopic("t", 1)]);
+        using var rest = RestClusters.ClientOf(kafka, "bob:b");
+        if (hasTransactionMarker)
+        {
+            await using var producer = new KafkaProducer(
+                new() { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("admin"), TransactionalId = "t" });
+            await producer.InitTransactionsAsync();
+            producer.BeginTransaction();
+            await producer.ProduceAsync(new ProducerRecord("t", null, "first"));
+            await producer.CommitTransactionAsync();
+        }
+
+        await rest.PostAsync("topics/t/records", new string('x', 600_000));
+        await Eventually.Holds(async () => await rest.PostAsync(receive + 0) is { Status: 200, Values: [.., ['x', ..]] });
+        await rest.PostAsync("topics/t/records", "next");
+
+        using var throttled = await rest.OpenAsync("POST", receive + 100, null);
+        Assert.StartsWith("""{"records":[],""", await throttled.Content.ReadAsStringAsync());
+
+        // The locks expire meanwhile, so the large record is delivered again and must not be throttled again.
+        await kafka.Admin.Quotas.AlterAsync([QuotaSubject.User("bob")], [new("consumer_byte_rate", 1e9)]);
+        kafka.Advance(throttled.Headers.RetryAfter!.Delta!.Value);
+        await Eventually.Holds(async () => await rest.PostAsync(receive + 0) is { Status: 200, Values: [.., "next"] });
+    }
 }

@@ -24,7 +24,7 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
     private readonly IDisposable reservation = node.ReserveConsumer();
     private readonly ClusterClient cluster = new(options, autoCreateTopics: false);
     private readonly SemaphoreSlim fetching = new(1);
-    private readonly Dictionary<int, LeaderSession> sessions = [];
+    private readonly ConcurrentDictionary<int, LeaderSession> sessions = [];
     private readonly ConcurrentDictionary<(int Partition, long Offset), RecordLock> locks = new();
     private long nextSweep;
 
@@ -38,7 +38,11 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
     public QueueReceipt ReceiptOf(ConsumeResult record) =>
         new(node.Context.NodeId, Id, record.Partition.Partition, record.Offset, record.DeliveryCount ?? 1);
 
-    /// <summary>Fetches from each leader once, in random order, until the page is full.</summary>
+    /// <summary>Returns the milliseconds until a quota allows a fetch from any of the leaders.</summary>
+    public int ThrottleMs(TopicDescription current) =>
+        current.Partitions.Select(partition => sessions.GetValueOrDefault(partition.Leader)?.ThrottleMs ?? 0).DefaultIfEmpty().Min();
+
+    /// <summary>Fetches once from each leader that does not throttle the caller, in random order, until the page is full.</summary>
     /// <returns>The last retriable error, if any.</returns>
     public async Task<KafkaException?> FetchAsync(TopicDescription current, RecordPage page, bool waits, CancellationToken cancellation)
     {
@@ -61,7 +65,7 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
             {
                 try
                 {
-                    await FetchFromAsync(leader.Key, [.. leader], page, waits).ConfigureAwait(false);
+                    await FetchFromAsync(leader.Key, [.. leader], page, waits, timeout.Token).ConfigureAwait(false);
                 }
                 catch (KafkaException error) when (page.Records.Count > 0 || error.IsRetriable
                     || error.Error is ErrorCode.BrokerNotAvailable or ErrorCode.FencedStateEpoch or ErrorCode.GroupIdNotFound)
@@ -126,17 +130,21 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
     private RecordLock? LockOf(QueueReceipt receipt) =>
         locks.TryGetValue((receipt.Partition, receipt.Offset), out var held) && held.Delivery == receipt.Delivery ? held : null;
 
-    private async Task FetchFromAsync(int leader, int[] partitions, RecordPage page, bool waits)
+    private async Task FetchFromAsync(int leader, int[] partitions, RecordPage page, bool waits, CancellationToken timeout)
     {
         KafkaException.ThrowIf(leader < 0 ? ErrorCode.LeaderNotAvailable : ErrorCode.None);
         if (!sessions.TryGetValue(leader, out var session))
         {
             sessions[leader] = session =
-                new LeaderSession(cluster, leader, group, Base64Url.EncodeToString(Id.ToByteArray()), topic.TopicId);
+                new LeaderSession(cluster, leader, group, Base64Url.EncodeToString(Id.ToByteArray()), topic.TopicId, node.Time);
         }
 
         var waitMs = session.IsNew ? FirstFetchWaitMs : page.Records.Count > 0 || !waits ? 0 : FetchWaitMs;
-        var response = await session.FetchAsync(partitions, page, waitMs).ConfigureAwait(false);
+        if (await session.FetchAsync(partitions, page, waitMs, timeout).ConfigureAwait(false) is not { } response)
+        {
+            return;
+        }
+
         LockMs = response.AcquisitionLockTimeoutMs > 0 ? response.AcquisitionLockTimeoutMs : LockMs;
         var results = response.Responses.SelectMany(static result => result.Partitions).ToList();
         foreach (var data in results.Where(static data => data.AcquiredRecords.Count > 0))
@@ -165,7 +173,9 @@ internal sealed class QueueReader(RestNode node, ConsumerOptions options, string
 
         if (gaps.Count > 0)
         {
-            await session.AcknowledgeAsync(data.PartitionIndex, gaps, AcknowledgeType.Gap).ConfigureAwait(false);
+            // The response must not wait for the throttle. If this fails, the gaps are acquired and acknowledged again.
+            var acknowledged = session.AcknowledgeAsync(data.PartitionIndex, gaps, AcknowledgeType.Gap);
+            await (session.ThrottleMs > 0 ? Task.CompletedTask : acknowledged).ConfigureAwait(false);
         }
     }
 

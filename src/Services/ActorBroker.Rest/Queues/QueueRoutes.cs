@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using ActorBroker.Client;
@@ -81,9 +82,11 @@ internal sealed class QueueRoutes(RestNode node)
     {
         using var ended = request.CreateStreamCancellation();
         page.StartTimeout();
-        var failures = 0;
+        var (failures, throttleMs) = (0, 0);
         for (var waits = false; !waits || (page.Records.Count == 0 && page.RemainingMs > 0); waits = true)
         {
+            var delay = TimeSpan.FromMilliseconds(Math.Min(throttleMs, page.RemainingMs));
+            await Task.Delay(delay, node.Time, ended.Token).ConfigureAwait(false);
             var topic = await node.ClientsOf(request).GetTopicAsync(name, create: false, ended.Token).ConfigureAwait(false);
             if (await reader.FetchAsync(topic, page, waits, ended.Token).ConfigureAwait(false) is { } failure && page.Records.Count == 0)
             {
@@ -94,6 +97,13 @@ internal sealed class QueueRoutes(RestNode node)
                     throw RestErrors.Create(503, $"Failed to read all partitions of {name}; retry the request. {failure.Message}");
                 }
             }
+
+            throttleMs = reader.ThrottleMs(topic);
+        }
+
+        if (throttleMs > 0 && page.Records.Count == 0)
+        {
+            request.Http.Response.Headers.RetryAfter = ((throttleMs + 999L) / 1000).ToString(CultureInfo.InvariantCulture);
         }
 
         if (ended.IsCancellationRequested)
