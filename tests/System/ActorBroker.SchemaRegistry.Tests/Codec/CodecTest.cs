@@ -53,10 +53,10 @@ public abstract class CodecTest(CodecNode node)
     protected Task<string> ProduceV2Async(string format, object body) =>
         Calls.SendAsync(HttpMethod.Post, $"rest/topics/{Topic}", body, $"application/vnd.kafka.{format}.v2+json");
 
-    protected async Task<string> ProduceV3Async(object value)
+    protected async Task<string> ProduceV3Async(object value, object? key = null)
     {
         var cluster = (await Calls.GetAsync("rest/v3/clusters")).GetProperty("data")[0].GetProperty("cluster_id");
-        return await Calls.SendAsync(HttpMethod.Post, $"rest/v3/clusters/{cluster}/topics/{Topic}/records", new { value });
+        return await Calls.SendAsync(HttpMethod.Post, $"rest/v3/clusters/{cluster}/topics/{Topic}/records", new { key, value });
     }
 
     protected async Task<string> ProduceInConsoleAsync(object message)
@@ -69,11 +69,11 @@ public abstract class CodecTest(CodecNode node)
         return await response.Content.ReadAsStringAsync();
     }
 
-    protected async Task<string[]> ShownAsync(string field = "value")
+    protected async Task<string[]> ShownAsync(string field = "value", string filter = "")
     {
+        var path = $"api/v1/topics/{Topic}/messages?from=beginning&filter={Uri.EscapeDataString(filter)}";
         JsonElement page = default;
-        await Eventually.Holds(async () =>
-            $"{(page = await Calls.GetAsync($"api/v1/topics/{Topic}/messages?from=beginning")).GetProperty("stopped")}" == "end");
+        await Eventually.Holds(async () => $"{(page = await Calls.GetAsync(path)).GetProperty("stopped")}" == "end");
         return [.. page.GetProperty("records").EnumerateArray().Select(record => $"{record.GetProperty(field).GetProperty("text")}")];
     }
 

@@ -3,14 +3,17 @@ using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
 
-/// <summary>The JSON in a key, value or header, which may follow a schema id.</summary>
+/// <summary>The JSON in a key, value or header, which may follow a schema id or be in Connect's envelope.</summary>
 internal static class RecordJson
 {
     /// <returns>Absent where the text is no JSON, is damaged before the place, or has nothing there.</returns>
     public static FilterValue Find(ReadOnlySpan<byte> text, JsonQuery path)
     {
         text = WithoutPrefix(text);
-        text = MayBeStructure(text) ? path.Find(text) : default;
+        text = !MayBeStructure(text) ? default
+            : path.Find(text) is { IsEmpty: false } found ? found
+            : ConnectEnvelope.PayloadOf(text) is var payload && MayBeStructure(payload) ? path.Find(payload)
+            : default;
         if (text.IsEmpty)
         {
             return default;

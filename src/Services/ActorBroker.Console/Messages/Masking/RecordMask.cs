@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.WebConsole.Messages.Filters;
 using ActorBroker.Model.Options;
 using ActorBroker.Records;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.WebConsole.Messages.Masking;
 
@@ -46,6 +47,11 @@ public sealed class RecordMask
 
         var json = RecordJson.WithoutPrefix(text.Span);
         var paths = concerned.ConvertAll(static rule => rule.Path);
+        if (!ConnectEnvelope.PayloadOf(json).IsEmpty)
+        {
+            concerned.ForEach(rule => paths.Add([ConnectEnvelope.PayloadName.ToArray(), .. rule.Path]));
+        }
+
         return paths.TrueForAll(static path => path.Count > 0) && JsonMask.TryApply(text[^json.Length..], paths, isProtobuf, out var masked)
             ? masked
             : MaskBytes;
