@@ -16,4 +16,7 @@ internal interface ISchemaStore
     /// <summary>Registers a schema, or only looks it up and fails with status 404 if the subject does not have it.</summary>
     Task<RegistrySchema> SubmitAsync(
         string subject, SchemaDefinition schema, bool register, bool normalize, CancellationToken cancellation);
+
+    /// <summary>Returns whether a new version would get rules for writers, from the latest version or the configuration.</summary>
+    Task<bool> InheritsWriteRulesAsync(string subject, CancellationToken cancellation);
 }

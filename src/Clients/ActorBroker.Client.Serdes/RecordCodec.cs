@@ -58,18 +58,46 @@ internal sealed class RecordCodec
             : store.GetVersionAsync(subject, choice.Version, cancellation)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the chosen schema unless it has rules for writers.</summary>
+    /// <summary>Returns the chosen schema unless it has rules for writers. A rejected schema is not registered.</summary>
     public async Task<RegistrySchema> ChooseForWritingAsync(TopicField field, SchemaChoice choice, CancellationToken cancellation) =>
-        RequireNoRules(await ChooseAsync(field, choice, cancellation).ConfigureAwait(false));
+        await CheckForWritingAsync(field, choice, cancellation).ConfigureAwait(false)
+        ?? RequireNoRules(await ChooseAsync(field, choice, cancellation).ConfigureAwait(false));
+
+    /// <summary>Rejects a choice with rules for writers, and registers nothing. Returns null if the choice is to be registered.</summary>
+    public async Task<RegistrySchema?> CheckForWritingAsync(TopicField field, SchemaChoice choice, CancellationToken cancellation)
+    {
+        if (choice is not { Id: null, Schema: not null, Registers: true })
+        {
+            return RequireNoRules(await ChooseAsync(field, choice, cancellation).ConfigureAwait(false));
+        }
+
+        var subject = await SubjectAsync(field, choice).ConfigureAwait(false);
+        try
+        {
+            // The subject may have the schema in a version from before the rules.
+            return await store.InheritsWriteRulesAsync(subject, cancellation).ConfigureAwait(false)
+                ? await CheckForWritingAsync(field, choice with { Registers = false }, cancellation).ConfigureAwait(false)
+                : null;
+        }
+        catch (SchemaRegistryException error) when (error.IsNotFound)
+        {
+            throw new FormatException($"subject {subject} has data contract rules, which only Confluent's serializers can run");
+        }
+    }
 
     /// <summary>Returns the subject of a choice, in the topic's context unless it names another.</summary>
     public async ValueTask<string> SubjectAsync(TopicField field, SchemaChoice choice)
     {
         var (prefix, required) = await ValidationOfAsync(field).ConfigureAwait(false);
-        var strategy = choice.Strategy ?? (choice is { Schema: null, RecordName: null } ? SubjectNameStrategy.Topic : required);
-        var name = choice is { Subject: null, RecordName: null, Schema: { } schema } && strategy != SubjectNameStrategy.Topic
-            ? ParsedSchema.Parse(schema.Format, new(schema.Text)).RecordName()
-            : choice.RecordName;
+        var strategy = choice.Strategy
+            ?? (choice is { Schema: null, RecordName: null, Message: null } ? SubjectNameStrategy.Topic : required);
+
+        // Parsing also rejects an unknown message before its schema is registered.
+        var name = choice is { RecordName: null, Schema: { } schema }
+            && (choice.Message is not null || (choice.Subject is null && strategy != SubjectNameStrategy.Topic))
+            && ParsedSchema.Parse(schema.Format, new(schema.Text)) is var parsed
+                ? parsed.RecordName(parsed.FindMessage(choice.Message))
+                : choice.RecordName ?? choice.Message;
         return Qualify(prefix, choice.Subject ?? field.SubjectOf(strategy, name));
     }
 

@@ -37,7 +37,7 @@ internal sealed class RemoteSchemaStore(Func<CancellationToken, ValueTask<Schema
 
         // Older registries return a schema without its subject and version.
         var uses = found.Version is null && pointer.Guid is null
-            ? await FindUsesAsync(client, $"{path}/versions{scope}", cancellation).ConfigureAwait(false)
+            ? await GetOptionalAsync<SchemaDto[]>(client, $"{path}/versions{scope}", cancellation).ConfigureAwait(false) ?? []
             : [found];
         var use = uses.MaxBy(one => one.Subject == subject);
         var registered = new RegisteredSchema(use?.Subject ?? subject, use?.Version ?? 0, found.Id ?? pointer.Id, found.ToDefinition());
@@ -54,15 +54,27 @@ internal sealed class RemoteSchemaStore(Func<CancellationToken, ValueTask<Schema
             : client.LookupAsync(subject, schema, normalize, cancellation),
         cancellation);
 
-    private static async Task<SchemaDto[]> FindUsesAsync(SchemaRegistryClient client, string path, CancellationToken cancellation)
+    public async Task<bool> InheritsWriteRulesAsync(string subject, CancellationToken cancellation)
+    {
+        var client = await connect(cancellation).ConfigureAwait(false);
+        var configPath = $"{RegistryHttpClient.PathOf("config", subject)}?defaultToGlobal=true";
+        var latestPath = SchemaRegistryClient.PathOf(subject, -1);
+        var config = await GetOptionalAsync<SchemaDto>(client, configPath, cancellation).ConfigureAwait(false);
+        var latest = await GetOptionalAsync<SchemaDto>(client, latestPath, cancellation).ConfigureAwait(false);
+        return SchemaDto.HasWriteRules(config?.DefaultRuleSet, latest?.RuleSet, config?.OverrideRuleSet);
+    }
+
+    /// <summary>Returns null if the registry does not have the resource or the route, or denies access to it.</summary>
+    private static async Task<T?> GetOptionalAsync<T>(SchemaRegistryClient client, string path, CancellationToken cancellation)
+        where T : class
     {
         try
         {
-            return await client.Http.GetAsync<SchemaDto[]>(path, cancellation).ConfigureAwait(false);
+            return await client.Http.GetAsync<T>(path, cancellation).ConfigureAwait(false);
         }
         catch (SchemaRegistryException error) when (!error.IsRetriable)
         {
-            return [];
+            return null;
         }
     }
 

@@ -23,4 +23,7 @@ internal sealed record SchemaChoice
 
     /// <summary>Gets the full name for a record name strategy. By default, it is that of <see cref="Schema"/>.</summary>
     public string? RecordName { get; init; }
+
+    /// <summary>Gets the name of the Protobuf message. Without <see cref="Schema"/>, a record name strategy needs its full name.</summary>
+    public string? Message { get; init; }
 }

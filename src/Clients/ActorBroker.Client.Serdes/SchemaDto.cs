@@ -35,6 +35,18 @@ internal sealed record SchemaDto
 
     public JsonObject? RuleSet { get; init; }
 
+    /// <summary>Gets the rules of a subject's configuration that a schema's own rules replace by name.</summary>
+    public JsonObject? DefaultRuleSet { get; init; }
+
+    /// <summary>Gets the rules of a subject's configuration that replace a schema's own rules by name.</summary>
+    public JsonObject? OverrideRuleSet { get; init; }
+
+    /// <summary>Returns whether rule sets have a rule that writers must run. A later rule replaces an earlier one with its name.</summary>
+    public static bool HasWriteRules(params JsonObject?[] layers) => layers
+        .SelectMany(static layer => layer ?? []).SelectMany(static list => list.Value as JsonArray ?? [])
+        .Reverse().DistinctBy(static rule => $"{rule?["name"]}")
+        .Any(static rule => $"{rule?["mode"]}" is "WRITE" or "WRITEREAD" or "" && $"{rule?["disabled"]}" != "true");
+
     public static SchemaDto From(SchemaDefinition schema) =>
         new() { SchemaType = schema.Type, Schema = schema.Text, References = schema.References };
 
@@ -53,8 +65,7 @@ internal sealed record SchemaDto
     public SchemaDefinition ToDefinition() => new(SchemaType, Schema)
     {
         References = References ?? [],
-        HasWriteRules = RuleSet?.SelectMany(static list => list.Value as JsonArray ?? [])
-            .Any(static rule => $"{rule?["mode"]}" is "WRITE" or "WRITEREAD" or "" && $"{rule?["disabled"]}" != "true") ?? false,
+        HasWriteRules = HasWriteRules(RuleSet),
     };
 
     public RegisteredSchema ToRegistered(string subject) => this is { Version: { } version, Id: { } id }

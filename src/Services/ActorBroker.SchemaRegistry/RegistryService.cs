@@ -123,11 +123,22 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
         return Expose((state, await TranslateAsync<StoredVersion?>(new(search)).ConfigureAwait(false)));
     }
 
+    public async Task<bool> InheritsWriteRulesAsync(Caller caller, string subject, CancellationToken cancellation)
+    {
+        var state = await ReadAsync(cancellation).ConfigureAwait(false);
+        var name = AccessOf(caller).Resolve(state, SubjectName.Parse(subject), AclOperation.Write);
+        var (config, latest) = (state.ConfigOf(name), state.Find(name.Full, -1, false));
+        return HasWriteRules(SchemaRuleSet.Merge(config.DefaultRuleSet, latest?.Content.RuleSet, config.OverrideRuleSet));
+    }
+
     public ValueTask DisposeAsync()
     {
         store?.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    private static bool HasWriteRules(SchemaRuleSet? rules) =>
+        rules is not null && rules.AllRules().Any(static rule => rule is { Mode: "WRITE" or "WRITEREAD", Disabled: not true });
 
     private static async ValueTask<T> TranslateAsync<T>(ValueTask<T> operation)
     {
@@ -151,8 +162,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
     private RegistrySchema? Expose((RegistryState State, StoredVersion? Version) found) => found is (var state, { } version)
         ? new(version.Id, version.Subject, version.Version, version.Content.Format, () => store.Parser.Parse(state, version))
         {
-            HasWriteRules = version.Content.RuleSet is { } rules
-                && rules.AllRules().Any(static rule => rule is { Mode: "WRITE" or "WRITEREAD", Disabled: not true }),
+            HasWriteRules = HasWriteRules(version.Content.RuleSet),
         }
         : null;
 }

@@ -40,6 +40,9 @@ internal interface ISchemaRegistry
     /// <summary>Returns the live version of a subject that has a schema without references, or null if there is none.</summary>
     Task<RegistrySchema?> LookUpAsync(
         Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation);
+
+    /// <summary>Returns whether a new version would get rules for writers. The caller must be allowed to register one.</summary>
+    Task<bool> InheritsWriteRulesAsync(Caller caller, string subject, CancellationToken cancellation);
 }
 
 internal sealed record ListedVersion(string Subject, int Version, int Id, Guid Guid, SchemaFormat Format, bool Deleted);

@@ -41,9 +41,12 @@ internal sealed class NodeSchemaStore(ServiceContext context, Caller caller, int
             cancellation).ConfigureAwait(false)
         ?? throw NotFound($"The record's schema was not found in subject '{subject}'. Register it, or set auto.register.schemas=true.");
 
+    public Task<bool> InheritsWriteRulesAsync(string subject, CancellationToken cancellation) =>
+        CallAsync(registry => new ValueTask<bool>(registry.InheritsWriteRulesAsync(caller, subject, cancellation)), cancellation);
+
     private static SchemaRegistryException NotFound(string message) => new(message) { StatusCode = HttpStatusCode.NotFound };
 
-    private async Task<RegistrySchema?> CallAsync(Func<ISchemaRegistry, ValueTask<RegistrySchema?>> call, CancellationToken cancellation)
+    private async Task<T> CallAsync<T>(Func<ISchemaRegistry, ValueTask<T>> call, CancellationToken cancellation)
     {
         for (var failures = 1; ; failures++)
         {

@@ -17,9 +17,19 @@ internal sealed class SchemaLineEncoder(Func<JsonElement, byte[]>? keys, Func<Js
     {
         using var codecs = await SchemaOptions.ConnectAsync(context, settings, properties, cancellation);
         var codec = codecs.Create();
-        return await RegistryConnection.ReportErrorsAsync(async () => new SchemaLineEncoder(
-            await LoadAsync(codec, properties, new(topic, IsKey: true), cancellation),
-            await LoadAsync(codec, properties, new(topic, IsKey: false), cancellation)));
+        var (key, value) = (ChoiceOf(properties, "key"), ChoiceOf(properties, "value"));
+        return await RegistryConnection.ReportErrorsAsync(async () =>
+        {
+            // A value with rules must not leave the key's schema registered.
+            if (key?.Schema is not null && value is not null)
+            {
+                await UseAsync(codec, new(topic, IsKey: false), value, codec.CheckForWritingAsync, cancellation);
+            }
+
+            return new SchemaLineEncoder(
+                await LoadAsync(codec, properties, new(topic, IsKey: true), key, cancellation),
+                await LoadAsync(codec, properties, new(topic, IsKey: false), value, cancellation));
+        });
     }
 
     public ProducerRecord Encode(ProducerRecord record, int line) => record with
@@ -52,17 +62,46 @@ internal sealed class SchemaLineEncoder(Func<JsonElement, byte[]>? keys, Func<Js
     }
 
     private static async Task<Func<JsonElement, byte[]>?> LoadAsync(
-        RecordCodec codec, ConsoleProperties properties, TopicField field, CancellationToken cancellation)
+        RecordCodec codec, ConsoleProperties properties, TopicField field, SchemaChoice? choice, CancellationToken cancellation)
     {
-        var part = field.Name;
+        if (choice is null)
+        {
+            return null;
+        }
+
+        var type = (SchemaFormat?)SchemaFile.TypeOf(properties.Optional($"{field.Name}.format"));
+        var schema = (await UseAsync(codec, field, choice, codec.ChooseForWritingAsync, cancellation)).Require(type);
+        var indexes = schema.Parsed.FindMessage(choice.Message);
+
+        // consume prints JSON as it is stored, like a preview.
+        return json => schema.Parsed.Serialize(schema.Id, json, indexes, isPreview: schema.Format == SchemaFormat.Json);
+    }
+
+    private static async Task<T> UseAsync<T>(
+        RecordCodec codec, TopicField field, SchemaChoice choice, Func<TopicField, SchemaChoice, CancellationToken, Task<T>> use,
+        CancellationToken cancellation)
+    {
+        try
+        {
+            return await use(field, choice, cancellation);
+        }
+        catch (SchemaRegistryException error) when (error.ErrorCode / 100 == 404 && choice is { Schema: null, Id: null })
+        {
+            throw new CommandException(
+                $"{await codec.SubjectAsync(field, choice)} has no schema. Register one with --{field.Name}-schema-file.");
+        }
+    }
+
+    private static SchemaChoice? ChoiceOf(ConsoleProperties properties, string part)
+    {
         if (!SchemaOptions.IsSet(properties, part))
         {
             return null;
         }
 
         var type = SchemaFile.TypeOf(Get("format"));
-        var choice = new SchemaChoice { Subject = Get("subject"), RecordName = Get("message") };
-        choice = (Get("schema"), Get("schema.file"), Get("schema.id")) switch
+        var choice = new SchemaChoice { Subject = Get("subject"), Message = Get("message") };
+        return (Get("schema"), Get("schema.file"), Get("schema.id")) switch
         {
             (null, null, null) => choice,
             ({ } text, null, null) => choice with
@@ -76,16 +115,6 @@ internal sealed class SchemaLineEncoder(Func<JsonElement, byte[]>? keys, Func<Js
                 : throw CommandException.Usage($"--{part}-schema-id: expected a number, found \"{text}\"."),
             _ => throw CommandException.Usage($"specify only one of --{part}-schema-file, --{part}-schema-id and {part}.schema."),
         };
-        try
-        {
-            var schema = (await codec.ChooseForWritingAsync(field, choice, cancellation)).Require((SchemaFormat?)type);
-            var indexes = schema.Parsed.FindMessage(Get("message"));
-            return json => schema.Parsed.Serialize(schema.Id, json, indexes);
-        }
-        catch (SchemaRegistryException error) when (error.ErrorCode / 100 == 404 && choice is { Schema: null, Id: null })
-        {
-            throw new CommandException($"{await codec.SubjectAsync(field, choice)} has no schema. Register one with --{part}-schema-file.");
-        }
 
         string? Get(string name) => properties.Optional($"{part}.{name}");
     }

@@ -11,10 +11,10 @@ internal sealed record V3Header(string Name, string? Value = null);
 
 internal sealed record V3Data(
     string? Type = null, JsonElement? Data = null, string? Schema = null, int? SchemaId = null, int? SchemaVersion = null,
-    string? Subject = null, string? SubjectNameStrategy = null)
+    string? Subject = null, string? SubjectNameStrategy = null, string? MessageType = null)
 {
     public bool SelectsSchema() =>
-        this is not { Schema: null, SchemaId: null, SchemaVersion: null, Subject: null, SubjectNameStrategy: null };
+        this is not { Schema: null, SchemaId: null, SchemaVersion: null, Subject: null, SubjectNameStrategy: null, MessageType: null };
 }
 
 internal sealed record V3Record(

@@ -62,6 +62,14 @@ internal sealed class PageSchemas(RestNode node, ServiceRequest request)
         }
     }
 
+    /// <summary>Returns the Protobuf message of a key or value that has been written, or null if it is its schema's first.</summary>
+    public string? MessageTypeOf(ConsumeResult record, bool isKey)
+    {
+        var frame = RecordFrame.Of(record, isKey)!.Value;
+        var schema = schemas[(new(record.Partition.Topic, isKey), frame.RequirePointer())].Schema!;
+        return frame.Open(schema.Format).Indexes is not (null or [0]) and var indexes ? schema.Parsed.RecordName(indexes) : null;
+    }
+
     /// <summary>Only a failure that a retry can fix fails the response. Any other would block the consumer at this record.</summary>
     private async Task<(RegistrySchema? Schema, string? Error)> FindAsync(TopicField field, SchemaPointer pointer)
     {

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Rest.Formats;
 
 /// <summary>Writes consumed records. A field that does not fit its format is null, and its bytes are reported next to it.</summary>
-/// <param name="Headers">The format of header values, or null to omit headers and the timestamp, as Confluent does.</param>
+/// <param name="Headers">The format of header values, or null to omit what Confluent omits, such as headers and the timestamp.</param>
 internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value, EmbeddedFormat? Headers)
 {
     /// <summary>Gets whether a field that does not fit its format throws <see cref="UndecodableRecordException"/> instead.</summary>
@@ -115,6 +115,10 @@ internal sealed record RecordJsonWriter(EmbeddedFormat Key, EmbeddedFormat Value
             json.WriteNullValue();
             json.WriteString(name + "_error", error);
             json.WriteBase64String(name + "_base64", bytes.Span);
+        }
+        else if (format == EmbeddedFormat.Protobuf && Headers is not null && Schemas!.MessageTypeOf(record, name == "key") is { } message)
+        {
+            json.WriteString(name + "_message_type", message);
         }
     }
 }

@@ -16,17 +16,19 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
     private const int ConversionFailed = 42203;
     private const int InvalidSchema = 42205;
 
-    private Dictionary<(string Field, V3Data Selection), Task<RegistrySchema>>? selected;
+    private Dictionary<(string Field, V3Data Selection), Task<Target>>? selected;
+    private Dictionary<V3Data, Task>? checkedValues;
     private long encodedBytes;
 
     /// <summary>Starts the next round of a stream, which sees new schema versions and ACLs.</summary>
-    public void Reset() => (selected, encodedBytes) = (null, 0);
+    public void Reset() => (selected, checkedValues, encodedBytes) = (null, null, 0);
 
     /// <summary>Replaces the JSON in v2 records with its serialized form, and returns the schema ids.</summary>
     public async Task<(int? Key, int? Value)> EncodeAsync(List<ProducerRecord> records, V3Data? key, V3Data? value)
     {
         RequireSchema(key, "key", KeySchemaMissing, records.Exists(static record => record.Key is not null));
         RequireSchema(value, "value", ValueSchemaMissing, records.Exists(static record => record.Value is not null));
+        await CheckValueAsync(key, value, InvalidSchema).ConfigureAwait(false);
         var keys = key is not null ? await SelectAsync(isKey: true, key, InvalidSchema).ConfigureAwait(false) : null;
         var values = value is not null ? await SelectAsync(isKey: false, value, InvalidSchema).ConfigureAwait(false) : null;
         for (var index = 0; index < records.Count; index++)
@@ -38,7 +40,7 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
             };
         }
 
-        return (keys?.Id, values?.Id);
+        return (keys?.Schema.Id, values?.Schema.Id);
     }
 
     /// <summary>Serializes a v3 record's fields that use a schema, and parses the rest.</summary>
@@ -49,6 +51,7 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
         var parsed = V3ParsedRecord.From(rest, description);
         if (hasKey)
         {
+            await CheckValueAsync(source.Key, hasValue ? source.Value! with { Data = null } : null, 400).ConfigureAwait(false);
             var (bytes, report) = await EncodeAsync("key", source.Key!).ConfigureAwait(false);
             parsed = parsed with { Record = parsed.Record with { Key = bytes }, Key = report };
         }
@@ -85,8 +88,8 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
             selected[(field, selection)] = selecting = SelectAsync(field == "key", selection, 400);
         }
 
-        var schema = await selecting.ConfigureAwait(false);
-        var bytes = Encode(schema, data.Data!.Value, $"{field}.data", 400);
+        var target = await selecting.ConfigureAwait(false);
+        var (schema, bytes) = (target.Schema, Encode(target, data.Data!.Value, $"{field}.data", 400));
         return (bytes, new(schema.Format.ToEmbedded().Name.ToUpperInvariant(), bytes.Length, schema.Subject, schema.Id, schema.Version));
     }
 
@@ -102,6 +105,7 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
                 : new(format?.ToSchemaType() ?? throw new FormatException("A schema needs a type: AVRO, PROTOBUF or JSONSCHEMA."), text),
             Version = selection.SchemaVersion ?? -1,
             Subject = selection.Subject,
+            Message = selection.MessageType,
             Strategy = selection.SubjectNameStrategy?.ToUpperInvariant() switch
             {
                 null => null,
@@ -113,19 +117,39 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
         },
     };
 
-    private async Task<RegistrySchema> SelectAsync(bool isKey, V3Data selection, int errorCode)
+    /// <summary>Rejects a value's schema for its rules before the key's schema is registered.</summary>
+    private Task CheckValueAsync(V3Data? key, V3Data? value, int errorCode) =>
+        key?.Schema is null || value is null ? Task.CompletedTask
+        : (checkedValues ??= []).TryGetValue(value, out var check) ? check
+        : checkedValues[value] = UseCodecAsync(
+            isKey: false, value, errorCode, (codec, field, choice, _) => codec.CheckForWritingAsync(field, choice, request.Cancellation));
+
+    private Task<Target> SelectAsync(bool isKey, V3Data selection, int errorCode) =>
+        UseCodecAsync(isKey, selection, errorCode, async (codec, field, choice, format) =>
+        {
+            var schema = await codec.ChooseForWritingAsync(field, choice, request.Cancellation).ConfigureAwait(false);
+            var parsed = (format ?? schema.Format.ToEmbedded()) == schema.Format.ToEmbedded() ? schema.Parsed
+                : throw new FormatException($"The schema with id {schema.Id} is {schema.Format.ToEmbedded().Name}, not {format!.Name}.");
+            var indexes = parsed.FindMessage(choice.Message);
+            if (choice is { Id: not null } and not { Subject: null, Strategy: null })
+            {
+                var named = choice with { RecordName = parsed.RecordName(indexes) };
+                var subject = await codec.SubjectAsync(field, named).ConfigureAwait(false);
+                schema = await RequireInSubjectAsync(subject, schema.Id).ConfigureAwait(false);
+            }
+
+            return new Target(schema, indexes);
+        });
+
+    /// <summary>Runs an operation on a selection, and converts its failures to the REST API's errors.</summary>
+    private async Task<T> UseCodecAsync<T>(
+        bool isKey, V3Data selection, int errorCode, Func<RecordCodec, TopicField, SchemaChoice, EmbeddedFormat?, Task<T>> operation)
     {
         var (codec, field) = (node.CreateCodec(request), new TopicField(topic, isKey));
         try
         {
             var format = selection.Type is { } type ? EmbeddedFormat.Resolve(type, 400, hasSchema: true) : null;
-            var choice = ChoiceOf(selection, format);
-            var schema = await codec.ChooseForWritingAsync(field, choice, request.Cancellation).ConfigureAwait(false);
-            var parsed = (format ?? schema.Format.ToEmbedded()) == schema.Format.ToEmbedded() ? schema.Parsed
-                : throw new FormatException($"The schema with id {schema.Id} is {schema.Format.ToEmbedded().Name}, not {format!.Name}.");
-            return choice is { Id: null } or { Subject: null, Strategy: null } ? schema : await RequireInSubjectAsync(
-                await codec.SubjectAsync(field, choice with { RecordName = parsed.RecordName() }).ConfigureAwait(false), schema.Id)
-                .ConfigureAwait(false);
+            return await operation(codec, field, ChoiceOf(selection, format), format).ConfigureAwait(false);
         }
         catch (Exception error) when (error is SchemaRegistryException { IsRetriable: true } or ServiceException { Status: >= 500 })
         {
@@ -157,7 +181,7 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
             registry.FindLoaded(subject, new(id)) ?? throw new FormatException($"Subject {subject} has no schema with id {id}."));
     }
 
-    private ReadOnlyMemory<byte>? Encode(RegistrySchema? schema, ReadOnlyMemory<byte>? json, string path)
+    private ReadOnlyMemory<byte>? Encode(Target? target, ReadOnlyMemory<byte>? json, string path)
     {
         if (json is null)
         {
@@ -165,11 +189,12 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
         }
 
         using var document = JsonDocument.Parse(json.Value, new JsonDocumentOptions { MaxDepth = node.MaxJsonDepth });
-        return Encode(schema!, document.RootElement, path, ConversionFailed);
+        return Encode(target!, document.RootElement, path, ConversionFailed);
     }
 
-    private byte[] Encode(RegistrySchema schema, JsonElement data, string path, int errorCode)
+    private byte[] Encode(Target target, JsonElement data, string path, int errorCode)
     {
+        var schema = target.Schema;
         request.Cancellation.ThrowIfCancellationRequested();
         if (encodedBytes > 2L * node.Context.Options.Http.MaxBodyBytes)
         {
@@ -179,7 +204,7 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
 
         try
         {
-            var bytes = schema.Parsed.Serialize(schema.Id, data);
+            var bytes = schema.Parsed.Serialize(schema.Id, data, target.MessageIndexes);
             encodedBytes += bytes.Length;
             return bytes;
         }
@@ -188,4 +213,6 @@ internal sealed class SchemaEncoder(RestNode node, ServiceRequest request, strin
             throw RestErrors.Create(errorCode, $"{path} does not match the schema with id {schema.Id}: {error.Message}.");
         }
     }
+
+    private sealed record Target(RegistrySchema Schema, int[]? MessageIndexes);
 }

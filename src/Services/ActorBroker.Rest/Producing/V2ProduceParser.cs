@@ -31,6 +31,7 @@ internal ref struct V2ProduceParser
     public List<ProducerRecord> Parse(ProducerRecord defaults, string formatName, int maxRecords)
     {
         List<ProducerRecord> records = [];
+        string? keyMessage = null, valueMessage = null;
         Require(!body.IsEmpty && Next() == JsonTokenType.StartObject, "The body must be an object with a \"records\" array.");
         while (Next() == JsonTokenType.PropertyName)
         {
@@ -50,6 +51,14 @@ internal ref struct V2ProduceParser
             {
                 ValueSchema = ReadSchema(ValueSchema, formatName);
             }
+            else if (IsProperty("key_message_type"u8))
+            {
+                keyMessage = ReadMessageType();
+            }
+            else if (IsProperty("value_message_type"u8))
+            {
+                valueMessage = ReadMessageType();
+            }
             else
             {
                 throw UnknownField("records");
@@ -57,6 +66,7 @@ internal ref struct V2ProduceParser
         }
 
         reader.Read(); // Throws if anything follows the object.
+        (KeySchema, ValueSchema) = (WithMessage(KeySchema, keyMessage, "key"), WithMessage(ValueSchema, valueMessage, "value"));
         var format = EmbeddedFormat.Resolve(formatName, 415, hasSchema: (KeySchema ?? ValueSchema) is not null);
         Require(records.Count > 0, "\"records\" must have at least one record.");
         var index = 0;
@@ -82,6 +92,10 @@ internal ref struct V2ProduceParser
                 $"records[{index}].{field} {error.Message} ({format.Name}). For JSON data, send Content-Type: {MediaTypes.Of("json")}.");
         }
     }
+
+    private static V3Data? WithMessage(V3Data? schema, string? message, string field) => message is null ? schema
+        : schema is not null ? schema with { MessageType = message }
+        : throw RestErrors.Create(422, $"{field}_message_type needs {field}_schema or {field}_schema_id.");
 
     private static void Require(bool condition, string message)
     {
@@ -142,6 +156,18 @@ internal ref struct V2ProduceParser
         catch (FormatException error)
         {
             throw RestErrors.Create(422, $"The schema {error.Message}.");
+        }
+    }
+
+    private string? ReadMessageType()
+    {
+        try
+        {
+            return ReadValue() is { } json ? JsonBytes.ReadString(json.Span) : null;
+        }
+        catch (FormatException error)
+        {
+            throw RestErrors.Create(422, $"The message type {error.Message}.");
         }
     }
 

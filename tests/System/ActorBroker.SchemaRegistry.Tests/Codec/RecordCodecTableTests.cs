@@ -105,6 +105,52 @@ public sealed class RecordCodecTableTests(CodecNode node) : CodecTest(node)
         Assert.Empty(await StoredAsync());
     }
 
+    [Theory]
+    [InlineData("AVRO", "ruleSet")]
+    [InlineData("PROTOBUF", "defaultRuleSet")]
+    [InlineData("JSON", "overrideRuleSet")]
+    public async Task No_path_registers_a_schema_that_would_inherit_rules(string type, string source)
+    {
+        format = Formats[type];
+        await CreateTopicAsync();
+        await File.WriteAllTextAsync(PathOf("schema"), format.Schema);
+        await Calls.SendAsync(HttpMethod.Put, $"registry/config/{Subject}", new { compatibility = "NONE" });
+        var rules = $$"""{"{{source}}":{"domainRules":[{"name":"protect","kind":"TRANSFORM","type":"ENCRYPT"}]}""";
+        await (source == "ruleSet"
+            ? Calls.SendAsync(HttpMethod.Post, $"registry/subjects/{Subject}/versions", rules + ""","schema":"\"long\""}""")
+            : Calls.SendAsync(HttpMethod.Put, $"registry/config/{Subject}", rules + "}"));
+        var before = await Calls.SendAsync(HttpMethod.Get, $"registry/schemas?subjectPrefix={Topic}");
+        var inline = new { type = format.Name, schema = format.Schema, data = Data };
+        var records = new[] { new { key = Data, value = Data } };
+        string[] produce = ["produce", "--topic", Topic, "--value-format", format.Name, "--value-schema-file", PathOf("schema")];
+
+        string[] responses =
+        [
+            await ProduceV2Async(format.Name, new { key_schema = format.Schema, value_schema = format.Schema, records }),
+            await ProduceV3Async(inline),
+            await ProduceV3Async(inline, key: inline),
+            string.Concat(await RunAsync(produce, Porto)),
+            string.Concat(await RunAsync([.. produce, "--key-format", format.Name, "--key-schema-file", PathOf("schema")], Porto)),
+            await WriteWithSerdeAsync(usesLatest: false),
+        ];
+
+        Assert.All(responses, static response => Assert.Contains("data contract rules", response));
+        Assert.Equal(before, await Calls.SendAsync(HttpMethod.Get, $"registry/schemas?subjectPrefix={Topic}"));
+    }
+
+    [Fact]
+    public async Task A_version_from_before_the_rules_can_still_be_given_as_text()
+    {
+        var first = await CreateAsync("\"int\"");
+        var ruleSet = new { domainRules = new[] { new { name = "protect", type = "ENCRYPT" } } };
+        var second = await Calls.PostAsync($"registry/subjects/{Subject}/versions", new { schema = "\"long\"", ruleSet });
+        Assert.Contains("ENCRYPT", $"{second}");
+
+        await ProduceV3Async(new { type = "AVRO", schema = "\"int\"", data = 7 });
+
+        Assert.Equal([Convert.ToHexString(Frame(first, [14]))], await StoredAsync());
+    }
+
     private async Task<Guid> SetUpAsync(string type, SubjectNameStrategy? validation, bool reference, object? ruleSet = null)
     {
         (format, strategy, hasReference) = (Formats[type], validation ?? SubjectNameStrategy.Topic, reference);
@@ -161,7 +207,7 @@ public sealed class RecordCodecTableTests(CodecNode node) : CodecTest(node)
         yield return ("produce by subject", async () => string.Concat(await RunAsync([.. produce, "--value-subject", Subject], Porto)));
         yield return ("SQL", async () => string.Concat(await SqlAsync($"INSERT INTO {Topic}_s (`name`) VALUES ('Porto');")));
         yield return ("Connect", WriteWithConnectorAsync);
-        yield return ("serde", WriteWithSerdeAsync);
+        yield return ("serde", () => WriteWithSerdeAsync(usesLatest: true));
         if (!hasReference)
         {
             yield return ("v2 by text", () => ProduceV2Async(format.Name, new { value_schema = format.Schema, records }));
@@ -241,10 +287,10 @@ public sealed class RecordCodecTableTests(CodecNode node) : CodecTest(node)
 
     private SchemaRegistryClient CreateClient() => new(Kafka.SchemaRegistryUrl + (context == "" ? "" : $"/contexts/.{Topic}"));
 
-    private async Task<string> WriteWithSerdeAsync()
+    private async Task<string> WriteWithSerdeAsync(bool usesLatest)
     {
         using var client = CreateClient();
-        var options = new SerdeOptions { SubjectNameStrategy = strategy, UseLatestVersion = true };
+        var options = new SerdeOptions { SubjectNameStrategy = strategy, UseLatestVersion = usesLatest };
         try
         {
             await ProduceAsync(new ProducerRecord(Topic, null, await (format.Name switch

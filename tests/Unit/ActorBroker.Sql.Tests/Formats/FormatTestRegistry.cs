@@ -37,6 +37,9 @@ internal sealed class FormatTestRegistry : ISchemaStore
     public Task<RegistrySchema?> FindAsync(SchemaPointer pointer, string subject, bool loadedOnly, CancellationToken cancellation) =>
         Respond(Schemas.ElementAtOrDefault(pointer.Id - 1));
 
+    public Task<bool> InheritsWriteRulesAsync(string subject, CancellationToken cancellation) =>
+        Respond(Latest(subject) is { HasWriteRules: true });
+
     private RegistrySchema? Latest(string subject) => Schemas.FindLast(one => one.Subject == subject);
 
     private Task<T> Respond<T>(T schema) => Failure is not null ? throw Failure : Task.FromResult(schema);
