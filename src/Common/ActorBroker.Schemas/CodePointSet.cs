@@ -45,8 +45,6 @@ internal sealed class CodePointSet
     public CodePointSet Complement() => new(ranges.Select(static range => range.Last + 1).Prepend(0)
         .Zip(ranges.Select(static range => range.First - 1).Append(MaxCodePoint)).Where(static gap => gap.First <= gap.Second));
 
-    public CodePointSet Except(CodePointSet other) => Union(Complement(), other).Complement();
-
     /// <summary>Returns a class of UTF-16 code units. It matches each half of a surrogate pair if the set has all pairs.</summary>
     public string ToUnitClass() => Class(HasAllPairs ? [.. Within(0, 0xD7FF), (0xD800, 0xDFFF), .. Within(0xE000, 0xFFFF)] : Units());
 
