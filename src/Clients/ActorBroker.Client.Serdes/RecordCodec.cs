@@ -1,5 +1,6 @@
 using ActorBroker.Schemas;
 using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
+using SubjectSource = ActorBroker.Model.Configs.SubjectSource;
 
 namespace ActorBroker.Client.Serdes;
 
@@ -116,10 +117,16 @@ internal sealed class RecordCodec
             ?? (validated == subject ? null : await store.FindAsync(pointer, subject, loadedOnly, cancellation).ConfigureAwait(false));
     }
 
-    /// <returns>The prefix of the context, which is null if the field is not validated.</returns>
-    private async ValueTask<(string? Prefix, SubjectNameStrategy Strategy)> ValidationOfAsync(TopicField field) =>
-        SettingsOf is not null && await SettingsOf(field.Topic).ConfigureAwait(false) is { Count: > 0 } settings
-        && SchemaValidation.From(settings, settings) is { } rules && (field.IsKey ? rules.Key : rules.Value) is { } naming
+    /// <returns>The prefix of the context, which is null if the field is neither validated nor from another cluster.</returns>
+    private async ValueTask<(string? Prefix, SubjectNameStrategy Strategy)> ValidationOfAsync(TopicField field)
+    {
+        if (SettingsOf is null || await SettingsOf(field.Topic).ConfigureAwait(false) is not { Count: > 0 } settings)
+        {
+            return default;
+        }
+
+        return SchemaValidation.From(settings, settings) is { } rules && (field.IsKey ? rules.Key : rules.Value) is { } naming
             ? (rules.SubjectPrefix, (SubjectNameStrategy)naming)
-            : default;
+            : (SubjectSource.Of(settings) is { Context: not "" } source ? source.SubjectPrefix : null, default);
+    }
 }

@@ -38,14 +38,14 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
         return Task.CompletedTask;
     }
 
-    public Task RunAsync(CancellationToken stopping) => store.Reader.RunAsync();
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAny(store.Reader.RunAsync(), store.Mirrors.RunAsync()).Unwrap();
 
     public Task WriteErrorAsync(HttpContext http, ServiceException problem) => RegistryResponses.WriteErrorAsync(http, problem);
 
     public RegistrySchema? FindLoaded(string subject, SchemaPointer pointer, bool inContext = false)
     {
         var state = store.Reader.State;
-        var name = inContext ? SubjectName.Parse(subject) : state.Unalias(SubjectName.Parse(subject));
+        var name = inContext ? SubjectName.Parse(subject) : state.Unalias(Locate(subject));
         var only = inContext ? null : name.Full;
         var versions = pointer.Guid is { } guid ? state.WithGuid(guid, only) : state.WithId(pointer.Id, name.Context, only);
         return Expose((state, versions.FirstOrDefault(version => version.Name.Context == name.Context)));
@@ -68,7 +68,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
     public async ValueTask<RegistrySchema?> FindVersionAsync(Caller? caller, string subject, int version, CancellationToken cancellation)
     {
         var state = await ReadAsync(cancellation).ConfigureAwait(false);
-        return Expose((state, As(caller, cancellation).FindVersion(state, SubjectName.Parse(subject), version, deleted: false)));
+        return Expose((state, As(caller, cancellation).FindVersion(state, Locate(subject), version, deleted: false)));
     }
 
     public async ValueTask<IReadOnlyList<ListedVersion>> ListVersionsAsync(Caller caller, string? subject, CancellationToken cancellation)
@@ -76,7 +76,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
         var (state, access) = (await ReadAsync(cancellation).ConfigureAwait(false), AccessOf(caller));
         var versions = subject is null
             ? state.BySubject.Where(access.CanRead)
-            : state.VersionsOf(access.Resolve(state, SubjectName.Parse(subject), AclOperation.Describe).Full, deleted: true);
+            : state.VersionsOf(access.Resolve(state, Locate(subject), AclOperation.Describe).Full, deleted: true);
         return [.. versions.Select(static one =>
             new ListedVersion(one.Subject, one.Version, one.Id, one.Guid, one.Content.Format, one.Deleted))];
     }
@@ -84,7 +84,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
     public async Task<RegistrySchema> RegisterAsync(
         Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation)
     {
-        var (name, request) = (SubjectName.Parse(subject), new SchemaSubmission(text, format.ToString().ToUpperInvariant()));
+        var (name, request) = (Locate(subject), new SchemaSubmission(text, format.ToString().ToUpperInvariant()));
         var path = $"/subjects/{Uri.EscapeDataString(subject)}/versions{(normalize ? "?normalize=true" : "")}";
         var call = new ServiceCall(caller, "POST", path, RegistryApiJson.Serialize(request));
         var write = new RegistryWrite(call, IsForwarded: false, state =>
@@ -115,7 +115,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
         Caller caller, string subject, SchemaFormat format, string text, bool normalize, CancellationToken cancellation)
     {
         var state = await ReadAsync(cancellation).ConfigureAwait(false);
-        var name = AccessOf(caller).Resolve(state, SubjectName.Parse(subject), AclOperation.Describe);
+        var name = AccessOf(caller).Resolve(state, Locate(subject), AclOperation.Describe);
         var request = new SchemaSubmission(text, format.ToString().ToUpperInvariant());
         var search = store.Work.ComputeAsync(
             () => As(caller, cancellation).Parse(state, name, request, normalize, allowDeleted: true).FindInSubject(false).FirstOrDefault(),
@@ -154,6 +154,8 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
 
     private ValueTask<RegistryState> ReadAsync(CancellationToken cancellation) =>
         TranslateAsync<RegistryState>(new(store.Reader.CatchUpAsync(cancellation)));
+
+    private SubjectName Locate(string subject) => AccessOf(null).Locate(SubjectName.Parse(subject));
 
     private RegistryOperations As(Caller? caller, CancellationToken cancellation) => new(store, AccessOf(caller), cancellation);
 

@@ -35,6 +35,9 @@ internal interface IServiceNode
     /// <summary>Gets the topics that are or were mirrors.</summary>
     IEnumerable<MirroredTopic> Mirrors => [];
 
+    /// <summary>Gets the mirrors that have a <see cref="MirroredTopic.SchemaContext"/>.</summary>
+    IReadOnlyList<MirroredTopic> SchemaMirrors => [];
+
     /// <summary>Returns a topic that is or was a mirror, without I/O; null for any other.</summary>
     MirroredTopic? FindMirror(string topic) => null;
 

@@ -9,6 +9,9 @@ internal sealed record MirroredTopic(string Name, Guid Id, Guid LinkId, string S
     /// <summary>Gets the link's name; empty once the link is deleted.</summary>
     public string Link { get; init; } = "";
 
+    /// <summary>Gets the registry context for the topic's schemas, if it mirrors another cluster's schemas topic.</summary>
+    public string? SchemaContext { get; init; }
+
     public bool IsRestore { get; init; }
 
     public bool IsReadOnly { get; init; }

@@ -1,21 +1,27 @@
 using ActorBroker.Metadata;
+using ActorBroker.Model.Configs;
 
 namespace ActorBroker.Services;
 
 /// <summary>The mirrors of one cluster image, as the services see them.</summary>
-internal sealed class MirrorIndex(ClusterImage image)
+internal sealed class MirrorIndex(ClusterImage image, string registryTopic)
 {
     private readonly object source = image.Mirrors;
 
     public Dictionary<string, MirroredTopic> ByName { get; } =
-        image.Mirrors.Values.Select(mirror => Describe(image, mirror)).ToDictionary(static topic => topic.Name);
+        image.Mirrors.Values.Select(mirror => Describe(image, mirror, registryTopic)).ToDictionary(static topic => topic.Name);
+
+    public MirroredTopic[] OfSchemas => field ??= [.. ByName.Values.Where(static topic => topic.SchemaContext is not null)];
 
     public bool IsOf(ClusterImage other) => ReferenceEquals(other.Mirrors, source);
 
-    private static MirroredTopic Describe(ClusterImage image, MirrorTopic mirror) =>
+    private static MirroredTopic Describe(ClusterImage image, MirrorTopic mirror, string registryTopic) =>
         new(image.TopicNames[mirror.Id], mirror.Id.Value, mirror.LinkId, mirror.SourceName, mirror.SourceId.Value)
         {
             Link = image.FindClusterLink(mirror.LinkId)?.Name ?? "",
+            SchemaContext = RestoreLink.Owns(mirror)
+                ? null
+                : SubjectSource.ContextOfMirror(image.TopicNames[mirror.Id], mirror.SourceName, registryTopic),
             IsRestore = RestoreLink.Owns(mirror),
             IsReadOnly = mirror.IsReadOnly,
             IsFailover = mirror.IsFailover,

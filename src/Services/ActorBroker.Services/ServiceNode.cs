@@ -11,7 +11,7 @@ namespace ActorBroker.Services;
 internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, Func<BrokerNode?> find)
     : IServiceNode
 {
-    private volatile MirrorIndex mirrors = new(ClusterImage.Empty);
+    private volatile MirrorIndex mirrors = new(ClusterImage.Empty, options.Registry.Topic);
 
     public BrokerOptions Options => options;
 
@@ -37,8 +37,10 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
 
     public IEnumerable<MirroredTopic> Mirrors => CurrentMirrors.ByName.Values;
 
+    public IReadOnlyList<MirroredTopic> SchemaMirrors => CurrentMirrors.OfSchemas;
+
     private MirrorIndex CurrentMirrors =>
-        find()?.Image is { } image && mirrors is var known && !known.IsOf(image) ? mirrors = new(image) : mirrors;
+        find()?.Image is { } image && mirrors is var known && !known.IsOf(image) ? mirrors = new(image, options.Registry.Topic) : mirrors;
 
     public MirroredTopic? FindMirror(string topic) => CurrentMirrors.ByName.GetValueOrDefault(topic);
 

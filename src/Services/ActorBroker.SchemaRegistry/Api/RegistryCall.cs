@@ -32,7 +32,7 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
     };
 
     /// <summary>Gets the subject in the path, or the context if the route has no subject.</summary>
-    public SubjectName Subject => SubjectName.Parse(RouteValue("subject") ?? "", Context);
+    public SubjectName Subject => Access.Locate(SubjectName.Parse(RouteValue("subject") ?? "", Context));
 
     public SubjectName SubjectHint => Operations.InContextOfTopic(SubjectName.Parse(Text("subject") ?? "", Context));
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActorBroker.Model.Services;
 using ActorBroker.SchemaRegistry.Store;
 
 namespace ActorBroker.SchemaRegistry.Api;
@@ -17,6 +18,7 @@ internal static class RegistryInfoRoutes
         Add(
             $"GET {RegistryWriter.MaxIdsPath}", "Returns the highest id that this node has seen in each context.",
             static store => store.Reader.State.MaxIds.ToDictionary());
+        table.Write($"POST {MirroredRegistries.ImportPath}", "Only for other nodes of the cluster.", ImportAsync, response: null);
 
         void Add<T>(string signature, string summary, Func<RegistryStore, T> read) => table.Read<T>(signature, summary, async call =>
         {
@@ -28,6 +30,17 @@ internal static class RegistryInfoRoutes
 
             return read(call.Store);
         });
+    }
+
+    private static async Task ImportAsync(RegistryCall call)
+    {
+        if (!call.Request.IsForwarded || call.Request.Caller.Principal != CallerIdentity.Node.Principal)
+        {
+            throw new ServiceException(403, "CLUSTER_AUTHORIZATION_FAILED", "Only other nodes of the cluster may call this route.");
+        }
+
+        var isDone = await call.Store.Mirrors.ImportAsync(isForwarded: true, call.Request.Cancellation).ConfigureAwait(false);
+        await RegistryResponses.WriteAsync(call.Request.Http, isDone ? "true"u8.ToArray() : "false"u8.ToArray()).ConfigureAwait(false);
     }
 
     private static RegistryRelease ReadRelease()

@@ -4,6 +4,7 @@ using ActorBroker.SchemaRegistry.Decisions;
 using ActorBroker.SchemaRegistry.State;
 using ActorBroker.SchemaRegistry.Store;
 using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
+using SubjectSource = ActorBroker.Model.Configs.SubjectSource;
 
 namespace ActorBroker.SchemaRegistry.Api;
 
@@ -14,10 +15,18 @@ internal readonly struct RegistryOperations(RegistryStore store, SubjectAccess a
     private const int KnownSchemaWaitMs = 2000;
 
     /// <summary>Returns a subject, followed by its namesakes in other contexts if it is unqualified.</summary>
-    public static IEnumerable<SubjectName> WithFallbacks(RegistryState state, SubjectName subject) => subject.IsQualified
-        ? [subject]
-        : state.MaxIds.Keys.Where(context => context != subject.Context).Order(StringComparer.Ordinal)
-            .Select(context => subject with { Context = context }).Prepend(subject);
+    /// <remarks>The contexts of another cluster's schemas fall back only to each other, because the same id means something else.</remarks>
+    public static IEnumerable<SubjectName> WithFallbacks(RegistryState state, SubjectName subject)
+    {
+        var isMirrored = IsMirrored(subject.Context);
+        return subject.IsQualified && !isMirrored
+            ? [subject]
+            : state.MaxIds.Keys.Where(context => context != subject.Context)
+                .Where(context => isMirrored ? SubjectSource.IsWithin(context, subject.Context) : !IsMirrored(context))
+                .Order(StringComparer.Ordinal).Select(context => subject with { Context = context }).Prepend(subject);
+
+        static bool IsMirrored(string context) => context.StartsWith(SubjectSource.MirrorContextPrefix, StringComparison.Ordinal);
+    }
 
     /// <summary>Returns the versions that have an id in the context that the hint selects, starting with the hint's own.</summary>
     public static IEnumerable<StoredVersion> HoldersOf(RegistryState state, int id, SubjectName hint)
@@ -36,12 +45,12 @@ internal readonly struct RegistryOperations(RegistryStore store, SubjectAccess a
         var settings = hint.IsQualified || dash <= 0 ? null : store.Context.Node.TopicOverridesOf(hint.Name[..dash]);
         if (settings?.ContainsKey(SchemaValidation.ContextSetting) != true)
         {
-            return hint;
+            return access.Locate(hint);
         }
 
         var rules = SchemaValidation.From(settings, ReadOnlyDictionary<string, string>.Empty);
         var naming = hint.Name[dash..] switch { "-key" => rules?.Key, "-value" => rules?.Value, _ => null };
-        return naming is null ? hint : hint with { Context = SubjectName.Parse(rules!.SubjectPrefix).Context };
+        return access.Locate(naming is null ? hint : hint with { Context = SubjectName.Parse(rules!.SubjectPrefix).Context });
     }
 
     public async ValueTask<(RegistryState State, StoredVersion? Version)> FindByIdAsync(int id, SubjectName hint)

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.SchemaRegistry.State;
 using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
+using SubjectSource = ActorBroker.Model.Configs.SubjectSource;
 
 namespace ActorBroker.SchemaRegistry.Api;
 
@@ -17,6 +18,22 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
     /// <summary>Requires a permission on a subject's topic, or on the cluster for a whole context.</summary>
     public void Demand(AclOperation operation, SubjectName scope) =>
         caller?.Demand(operation, scope.Name == "" ? AclResourceType.Cluster : AclResourceType.Topic, TopicOf(scope, operation));
+
+    /// <summary>Moves a subject of a topic that comes from another cluster to the context and the name that it has here.</summary>
+    public SubjectName Locate(SubjectName subject)
+    {
+        var (name, dash) = (subject.Name, subject.Name.LastIndexOf('-'));
+        var topic = dash <= 0 ? null : name.AsSpan(dash) is "-key" or "-value" ? name[..dash] : TopicsBefore(name).FirstOrDefault();
+        if (topic is null || SubjectSource.Of(node.TopicOverridesOf(topic)) is not { } source)
+        {
+            return subject;
+        }
+
+        var renamed = subject with { Name = source.Topic + name[topic.Length..] };
+        return source.Context == "" || SubjectSource.IsWithin(subject.Context, source.Context) ? renamed
+            : subject.IsQualified ? subject
+            : new(source.Context, renamed.Name);
+    }
 
     /// <summary>Follows a subject's alias, and requires the permission on both names.</summary>
     public SubjectName Resolve(RegistryState state, SubjectName subject, AclOperation operation)
@@ -101,7 +118,8 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
     /// <summary>Returns the topic whose ACLs decide a permission on a subject.</summary>
     private string TopicOf(SubjectName subject, AclOperation operation)
     {
-        var (name, dash) = (subject.Name, subject.Name.LastIndexOf('-'));
+        var name = LocalNameOf(subject);
+        var dash = name.LastIndexOf('-');
         if (dash <= 0 || name.AsSpan(dash) is "-key" or "-value")
         {
             return dash > 0 ? name[..dash] : name;
@@ -125,6 +143,27 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
 
         // Serializers can use TopicRecordNameStrategy without the topic's setting. A qualified record name suggests that they do.
         return name.AsSpan(dash).Contains('.') && AclOn(name[..dash], operation) == false ? name[..dash] : name;
+    }
+
+    /// <summary>Adds a link's prefix to an imported subject, so that the ACLs of the mirror apply instead of a namesake's.</summary>
+    private string LocalNameOf(SubjectName subject)
+    {
+        foreach (var schemas in node.SchemaMirrors)
+        {
+            if (SubjectSource.IsWithin(subject.Context, schemas.SchemaContext!))
+            {
+                var prefixed = schemas.Name[..^node.Options.Registry.Topic.Length] + subject.Name;
+                foreach (var topic in TopicsBefore(prefixed))
+                {
+                    if (node.FindMirror(topic)?.LinkId == schemas.LinkId)
+                    {
+                        return prefixed;
+                    }
+                }
+            }
+        }
+
+        return subject.Name;
     }
 
     private bool? AclOn(string topic, AclOperation operation) => caller!.FindAcl(operation, AclResourceType.Topic, topic);

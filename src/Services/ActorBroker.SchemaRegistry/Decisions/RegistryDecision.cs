@@ -40,6 +40,8 @@ internal sealed record RegistryBatch(LogTerm Term, long Offset, IReadOnlyList<Re
                 (RegistryRecord.ConfigKey, SubjectConfig config) => RegistryRecord.Of(SubjectName.Parse(setting.Key.Scope), config),
                 (RegistryRecord.ModeKey, string mode) => RegistryRecord.Of(SubjectName.Parse(setting.Key.Scope), new SubjectMode(mode)),
                 (RegistryRecord.NoopKey, int id) => RegistryRecord.OfMaxId(setting.Key.Scope, id),
+                (RegistryRecord.NoopKey, string position) =>
+                    RegistryRecord.OfImport(SubjectName.Parse(setting.Key.Scope).Context, position),
                 (_, DeletedId deleted) => RegistryRecord.Of(deleted),
                 _ => RegistryRecord.OfContext(setting.Key.Scope),
             });

@@ -54,6 +54,12 @@ internal sealed record RegistryRecord(RawKey Key, byte[]? Value, long Offset = -
         KeyOf(NoopKey, DeletedId.SubjectOf(deleted.Context, deleted.Id)),
         new(Id: deleted.Id, Md5: deleted.Hash.ToByteArray(bigEndian: true)), Json.SchemaRecordValue);
 
+    /// <summary>Returns the subject of the NOOP record that stores how far a mirrored registry is imported into a context.</summary>
+    public static SubjectName ImportOf(string context) => new(context, "__actorbroker_import");
+
+    public static RegistryRecord OfImport(string context, string position) =>
+        Create(KeyOf(NoopKey, ImportOf(context)), new(Schema: position), Json.SchemaRecordValue);
+
     public static RegistryRecord OfContext(string context)
     {
         var fields = new RegistryRecordKey(Tenant: DefaultTenant, Context: context);

@@ -227,6 +227,9 @@ internal sealed class RegistryStateBuilder(RegistryState start)
                 RaiseMaxId(subject.Context, id);
                 Set(subject.Context, () => id);
                 break;
+            case RegistryRecord.NoopKey when subject.Full == RegistryRecord.ImportOf(subject.Context).Full:
+                Set(subject.Full, () => Read(record.Value, Json.SchemaRecordValue).Schema);
+                break;
             case RegistryRecord.NoopKey when subject.Name.StartsWith(RegistryRecord.DeletedIdPrefix, StringComparison.Ordinal):
                 Set(subject.Full, () => Read(record.Value, Json.SchemaRecordValue) is { Id: { } deleted, Md5: { Length: 16 } hash }
                     ? new DeletedId(subject.Context, deleted, new Guid(hash, bigEndian: true))

@@ -27,6 +27,8 @@ internal sealed class RegistryReader : IDisposable
 
     public StateTopic<RegistryState> Topic { get; }
 
+    public MirroredRegistries? Mirrors { get; set; }
+
     public RegistryState State => Topic.State;
 
     /// <summary>Gets whether the last attempt to read the topic failed.</summary>
@@ -43,14 +45,27 @@ internal sealed class RegistryReader : IDisposable
         ({ HasRetention: true }, _, _) => $"retention can delete schemas from {Topic.Name}; set cleanup.policy=compact on it",
         (_, { Skipped: [var first, ..] } known, _) =>
             $"skipped {known.SkippedCount} invalid record(s) in {Topic.Name}, the first at offset {first.Offset}: {first.Reason}",
-        _ => null,
+        _ => context.Node.SchemaMirrors.Count > 0 ? Mirrors?.Problem : null,
     };
 
     private int TimeoutMs => context.Options.Registry.RequestTimeoutMs;
 
     /// <summary>Returns a state with every write that was acknowledged before the call.</summary>
     /// <exception cref="RegistryRejection">The topic was unavailable for the request timeout.</exception>
-    public async Task<RegistryState> CatchUpAsync(CancellationToken cancellation) =>
+    public async Task<RegistryState> CatchUpAsync(CancellationToken cancellation)
+    {
+        var state = await CatchUpOwnAsync(cancellation).ConfigureAwait(false);
+        if (Mirrors is null || context.Node.SchemaMirrors.Count == 0)
+        {
+            return state;
+        }
+
+        await Mirrors.CatchUpAsync(cancellation).ConfigureAwait(false);
+        return State;
+    }
+
+    /// <summary>Like <see cref="CatchUpAsync"/>, but imports nothing from other registries.</summary>
+    public async Task<RegistryState> CatchUpOwnAsync(CancellationToken cancellation) =>
         await TryCatchUpAsync(TimeoutMs, cancellation).ConfigureAwait(false) ? State : throw TimedOut(null);
 
     public async Task<bool> TryCatchUpAsync(int waitMs, CancellationToken cancellation)

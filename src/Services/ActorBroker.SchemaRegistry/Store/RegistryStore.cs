@@ -11,6 +11,7 @@ internal sealed class RegistryStore : IDisposable
         Context = context;
         Reader = new RegistryReader(context, logger, stopping);
         Writer = new RegistryWriter(context, Reader, Work, logger);
+        Reader.Mirrors = Mirrors = new MirroredRegistries(context, Reader, Writer, stopping);
 
         var meter = context.Meters.Create("ActorBroker.SchemaRegistry");
         meter.CreateObservableGauge(
@@ -31,6 +32,8 @@ internal sealed class RegistryStore : IDisposable
     public RegistryReader Reader { get; }
 
     public RegistryWriter Writer { get; }
+
+    public MirroredRegistries Mirrors { get; }
 
     public StoredSchemaParser Parser { get; } = new();
 

@@ -16,6 +16,9 @@ internal sealed record RegistryWrite(
 {
     /// <summary>Gets whether an unknown outcome may be retried. Deleting the latest version twice would delete two versions.</summary>
     public bool IsIdempotent => Call.Method != "DELETE";
+
+    /// <summary>Gets whether the records are copies from another cluster's registry, which has already accepted them.</summary>
+    public bool IsImport { get; init; }
 }
 
 /// <summary>Executes changes on the topic's leader. See docs/decisions/0031-the-registry-appends-conditionally.md.</summary>
@@ -111,7 +114,7 @@ internal sealed class RegistryWriter(ServiceContext context, RegistryReader read
     private async Task<WriteAttempt> WriteLocallyAsync(RegistryWrite write, CancellationToken cancellation)
     {
         // Deciding first keeps rejected and redundant requests from blocking other writes, or touching the topic.
-        var seen = await reader.CatchUpAsync(cancellation).ConfigureAwait(false);
+        var seen = await (write.IsImport ? reader.CatchUpOwnAsync(cancellation) : reader.CatchUpAsync(cancellation)).ConfigureAwait(false);
         var decision = await work.ComputeAsync(() => Decide(write, seen), cancellation).ConfigureAwait(false);
         return decision.Records is []
             ? new(null, decision.Result(seen))
@@ -143,6 +146,12 @@ internal sealed class RegistryWriter(ServiceContext context, RegistryReader read
     private RegistryDecision<Func<RegistryState, byte[]>> Decide(RegistryWrite write, RegistryState state)
     {
         var decision = write.Decide(state);
+        if (write.IsImport)
+        {
+            return decision;
+        }
+
+        reader.Mirrors?.RequireWritable(state, decision.Records);
 
         // A soft delete rewrites a schema, which may be older than the limit.
         if (write.Call.Method != "DELETE")
