@@ -87,8 +87,8 @@ internal sealed class ClusterLinkEditor(MirroringContext context, LinkFollowing 
 
     private async Task<ClusterLinkResult> PreviewAsync(ClusterLink link, SourceProbe source, CancellationToken cancellation)
     {
-        var (created, warnings) = await source.QueryAsync(token => following.PreviewAsync(link, token), cancellation).ConfigureAwait(false);
-        var scope = new LinkScope(link.Settings, context.BrokerOptions);
+        var plan = await source.QueryAsync(token => following.PreviewAsync(link, token), cancellation).ConfigureAwait(false);
+        var (created, warnings, scope) = (plan.Create, plan.Warnings, plan.Scope!);
         var existing = MirrorView.AllOf(context.Cluster.Image, link).FindAll(static topic => topic.Mirror.IsReadOnly);
         var names = existing.Select(static topic => topic.Name).Union(created.Select(static mirror => mirror.Topic.Name));
         var sources = existing.Select(static topic => topic.Mirror.SourceName).Concat(created.Select(static mirror => mirror.SourceName));
@@ -109,6 +109,6 @@ internal sealed class ClusterLinkEditor(MirroringContext context, LinkFollowing 
             warnings.Add($"Link '{link.Name}' was switched and mirrors no new topics. Create another link for them.");
         }
 
-        return new([.. names.Order(StringComparer.Ordinal)], [], [], warnings);
+        return new([.. names.Order(StringComparer.Ordinal)], [], [], [.. warnings, .. plan.Hints]);
     }
 }

@@ -172,6 +172,9 @@ internal sealed class ClusterLinkService(MirroringContext context, MirrorSurvey 
         }
     }
 
+    private async Task<ClusterLinkResult> SwitchAsync(Task<ClusterLinkResult> topics, ClusterLinkCall call) =>
+        await ServiceTakeoverReport.AddToAsync(await topics.ConfigureAwait(false), context, call).ConfigureAwait(false);
+
     private Task<ClusterLinkResult> DispatchAsync(ClusterLinkAction action, ClusterLinkCall call) => action switch
     {
         ClusterLinkAction.Create => editor.CreateAsync(call),
@@ -179,8 +182,8 @@ internal sealed class ClusterLinkService(MirroringContext context, MirrorSurvey 
         ClusterLinkAction.Delete => editor.DeleteAsync(call),
         ClusterLinkAction.Pause => new MirrorPausing(context, survey).PauseAsync(call),
         ClusterLinkAction.Resume => new MirrorPausing(context, survey).ResumeAsync(call),
-        ClusterLinkAction.Promote => new MirrorSwitchover(context, survey, following).PromoteAsync(call),
-        ClusterLinkAction.Failover => new MirrorSwitchover(context, survey, following).FailOverAsync(call),
+        ClusterLinkAction.Promote => SwitchAsync(new MirrorSwitchover(context, survey, following).PromoteAsync(call), call),
+        ClusterLinkAction.Failover => SwitchAsync(new MirrorSwitchover(context, survey, following).FailOverAsync(call), call),
         ClusterLinkAction.Reverse => new MirrorReversal(context, survey, editor, call).RunAsync(),
         _ => throw ClusterLinkCall.Rejected($"This broker does not know the cluster link action {action}. Upgrade it."),
     };

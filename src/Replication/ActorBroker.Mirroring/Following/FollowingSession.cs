@@ -17,7 +17,7 @@ internal sealed class FollowingSession : IDisposable
     {
         (Context, Link, Scope) = (context, link, new LinkScope(link.Settings, context.BrokerOptions));
         Source = new ClusterClient(SourceClientOptions.For(link.Name, link.Settings, context.Options), autoCreateTopics: false);
-        Catalog = new SourceCatalog(Source, link.SourceClusterId);
+        Catalog = new SourceCatalog(Source, link.SourceClusterId) { Adapt = Scope.Adapt };
         Local = new ClusterClient(context.LocalClientOptions(LinkOwner.Of(link)), autoCreateTopics: false);
         LocalAdmin = new KafkaAdmin(Local.Options);
     }
@@ -27,6 +27,8 @@ internal sealed class FollowingSession : IDisposable
     public ClusterLink Link { get; }
 
     public LinkScope Scope { get; }
+
+    public ServiceFollowing Services => field ??= new(this);
 
     public ClusterClient Source { get; }
 

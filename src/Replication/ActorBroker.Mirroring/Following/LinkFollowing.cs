@@ -26,7 +26,8 @@ internal sealed class LinkFollowing(MirroringContext context, MirrorFetchers fet
     {
         using var session = new FollowingSession(context, link);
         var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
-        return await new MirrorTopicSync(session).PlanAsync(source, cancellation).ConfigureAwait(false);
+        var plan = await new MirrorTopicSync(session).PlanAsync(source, cancellation).ConfigureAwait(false);
+        return plan with { Hints = session.Services.Hints, Scope = session.Scope };
     }
 
     /// <summary>Follows topics, partitions, settings and ACLs now, and returns the warnings.</summary>

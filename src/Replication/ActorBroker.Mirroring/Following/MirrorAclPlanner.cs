@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Mirroring.Following;
 
@@ -60,6 +61,7 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
         var others = source.Where(acl => acl.ResourceType switch
         {
             ResourceType.Group => scope.HasGroup(acl.ResourceName),
+            ResourceType.TransactionalId when scope.IsReserved(InventoryResourceType.TransactionalId, acl.ResourceName) => false,
             ResourceType.TransactionalId =>
                 writers.Contains(acl.Principal) || writers.Contains(Acl.Everybody) || (acl.Principal == Acl.Everybody && writers.Count > 0),
             _ => false,
@@ -83,7 +85,11 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
     /// <summary>Keeps a pattern that covers only the link's topics. Any other pattern becomes one ACL for each mirror.</summary>
     private IEnumerable<Acl> Narrow(Acl acl) => TopicsOf(acl.Pattern) is [_, ..] topics && topics.All(IsMirror)
         ? [acl]
-        : TopicsOf(acl.Pattern).Where(IsMirror).Select(topic => acl with { PatternType = AclPatternType.Literal, ResourceName = topic });
+        : TopicsOf(acl.Pattern).Where(topic => IsMirror(topic) && !GrantsByPattern(acl, topic))
+            .Select(topic => acl with { PatternType = AclPatternType.Literal, ResourceName = topic });
+
+    /// <summary>A pattern does not grant access to a topic with secrets, so it must not become a grant by that topic's name.</summary>
+    private bool GrantsByPattern(Acl acl, string topic) => IsAllow(acl) && acl.ResourceName != topic && scope.IsSensitive(topic);
 
     /// <summary>Returns false once a covered topic is switched, so that locking clients out of the source does not affect it.</summary>
     private bool IsFollowed(Acl acl) => acl.ResourceType != ResourceType.Topic
@@ -98,7 +104,8 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
         if (!coveredTopics.TryGetValue(pattern, out var topics))
         {
             var names = pattern.PatternType == AclPatternType.Prefixed || IsWildcard(pattern) ? image.Topics.Keys : [pattern.Name];
-            topics = [.. names.Where(name => Covers(pattern, name) && image.Topics.ContainsKey(name) && !TopicName.IsInternal(name))];
+            topics = [.. names.Where(name => Covers(pattern, name) && image.Topics.ContainsKey(name))
+                .Where(static name => !TopicName.IsInternal(name) && name != Inventory.StandbyTopic)];
             coveredTopics.Add(pattern, topics);
         }
 

@@ -21,9 +21,10 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
 
     public async Task<OffsetCopyReport> RunAsync(CancellationToken cancellation)
     {
+        (await session.Services.BeforeOffsetCopyAsync(IsFinal, cancellation).ConfigureAwait(false)).ForEach(skipped.Enqueue);
         if (session.Link.Settings.Groups == "")
         {
-            return new([]);
+            return new([.. skipped]);
         }
 
         var groups = await LoadGroupsAsync(cancellation).ConfigureAwait(false);

@@ -6,7 +6,14 @@ using ClusterSnapshot = ActorBroker.Client.ClusterSnapshot;
 namespace ActorBroker.Mirroring.Following;
 
 /// <summary>The mirrors that a link would create, and why it omits other topics that it selects.</summary>
-internal sealed record MirrorTopicPlan(List<NewMirrorTopic> Create, List<string> Warnings);
+internal sealed record MirrorTopicPlan(List<NewMirrorTopic> Create, List<string> Warnings)
+{
+    /// <inheritdoc cref="ServiceFollowing.Hints"/>
+    public IReadOnlyList<string> Hints { get; init; } = [];
+
+    /// <summary>Gets the scope from which a preview was planned.</summary>
+    public LinkScope? Scope { get; init; }
+}
 
 /// <summary>Creates a link's mirrors, and follows their partition counts and settings. The steps return their warnings.</summary>
 internal sealed class MirrorTopicSync(FollowingSession session)
@@ -18,7 +25,8 @@ internal sealed class MirrorTopicSync(FollowingSession session)
 
     public async Task<MirrorTopicPlan> PlanAsync(ClusterSnapshot source, CancellationToken cancellation)
     {
-        var (image, plan) = (session.Image, new MirrorTopicPlan([], []));
+        var plan = new MirrorTopicPlan([], await session.Services.SelectAsync(source, cancellation).ConfigureAwait(false));
+        var image = session.Image;
         var missing = MirrorTopicPlanner.Missing(image, link, session.Scope, source.Topics.Values).ToList();
         var echoes = missing is []
             ? []
@@ -52,6 +60,7 @@ internal sealed class MirrorTopicSync(FollowingSession session)
     {
         var existing = MirrorTopicPlanner.Existing(session.Image, link, source.Topics).Where(IsFollowed).ToList();
         var (create, warnings) = await PlanAsync(source, cancellation).ConfigureAwait(false);
+        await session.Services.PrepareAsync(cancellation).ConfigureAwait(false);
         create = await PinStartsAsync(create, warnings, cancellation).ConfigureAwait(false);
         await CreateAsync(create, warnings, cancellation).ConfigureAwait(false);
         foreach (var topics in existing.Chunk(TopicsPerRequest))

@@ -8,6 +8,9 @@ namespace ActorBroker.Mirroring.Following;
 /// <summary>Reads the topics and topic settings of a link's source cluster.</summary>
 internal sealed class SourceCatalog(ClusterClient source, string clusterId)
 {
+    /// <summary>Gets the function that changes a source topic's settings for its mirror.</summary>
+    public Func<FollowedTopic, SourceSetting[], SourceSetting[]> Adapt { get; init; } = static (_, settings) => settings;
+
     /// <summary>Returns the brokers and all topics that the link may describe.</summary>
     /// <exception cref="KafkaException">The source is unavailable, or is not the cluster that the link was created for.</exception>
     public async Task<ClusterSnapshot> LoadAsync(CancellationToken cancellation)
@@ -23,7 +26,7 @@ internal sealed class SourceCatalog(ClusterClient source, string clusterId)
 
     /// <summary>Returns the settings of each topic by source name, and adds a warning for each topic that it omits.</summary>
     public async Task<Dictionary<string, SourceSetting[]>> LoadSettingsAsync(
-        IEnumerable<FollowedTopic> topics, List<string> warnings, CancellationToken cancellation)
+        IReadOnlyCollection<FollowedTopic> topics, List<string> warnings, CancellationToken cancellation)
     {
         var request = new DescribeConfigsRequest
         {
@@ -36,21 +39,28 @@ internal sealed class SourceCatalog(ClusterClient source, string clusterId)
         warnings.AddRange(response.Results.Where(static result => result.ErrorCode != ErrorCode.None).Select(static result =>
             $"Failed to read the settings of the source topic {result.ResourceName}: {result.ErrorCode.Message()}. "
             + "The link needs DescribeConfigs on the topic to create or update its mirror."));
-        return response.Results.Where(static result => result.ErrorCode == ErrorCode.None).ToDictionary(
+        var settings = response.Results.Where(static result => result.ErrorCode == ErrorCode.None).ToDictionary(
             static result => result.ResourceName,
             static result => result.Configs.Where(static config => config.Value is not null)
                 .Select(static config => new SourceSetting(
                     config.Name, config.Value!, config.ConfigSource == (sbyte)ConfigSource.TopicConfig))
                 .ToArray());
+        return topics.Where(topic => settings.ContainsKey(topic.Source.Name)).DistinctBy(static topic => topic.Source.Name)
+            .ToDictionary(static topic => topic.Source.Name, topic => Adapt(topic, settings[topic.Source.Name]));
     }
 
     /// <summary>Returns the log start offsets of the partitions whose leaders respond in time.</summary>
-    public async Task<Dictionary<TopicPartition, long>> LoadStartsAsync(
-        IEnumerable<TopicPartition> partitions, int timeoutMs, CancellationToken cancellation)
+    public Task<Dictionary<TopicPartition, long>> LoadStartsAsync(
+        IEnumerable<TopicPartition> partitions, int timeoutMs, CancellationToken cancellation) =>
+        LoadOffsetsAsync(partitions, OffsetSpec.Earliest, timeoutMs, cancellation);
+
+    /// <summary>Returns an offset of each partition whose leader responds in time.</summary>
+    public async Task<Dictionary<TopicPartition, long>> LoadOffsetsAsync(
+        IEnumerable<TopicPartition> partitions, OffsetSpec spec, int timeoutMs, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(timeoutMs);
-        var specs = partitions.ToDictionary(static partition => partition, static _ => OffsetSpec.Earliest);
+        var specs = partitions.ToDictionary(static partition => partition, _ => spec);
         var found = new List<OffsetListing>();
         try
         {

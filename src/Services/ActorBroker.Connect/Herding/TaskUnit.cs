@@ -75,7 +75,8 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
         }
     }
 
-    protected override void OnStopping(bool isMoving) => handle?.KeepsMembership = isMoving && !Worker.Host.IsStandalone;
+    protected override void OnStopping(bool isMoving) =>
+        handle?.KeepsMembership = isMoving && !Worker.Host.IsStandalone && !Worker.Host.IsDormant();
 
     protected override async Task AttemptAsync(StoredConnector connector, CancellationToken cancellation)
     {

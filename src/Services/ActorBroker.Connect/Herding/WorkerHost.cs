@@ -20,6 +20,9 @@ internal sealed record WorkerHost(
 
     public bool IsStandalone => OffsetFile is not null;
 
+    /// <summary>Gets the test for whether the connectors now belong to another cluster, so that no worker continues them.</summary>
+    public Func<bool> IsDormant { get; init; } = static () => false;
+
     public Meter? Meter { get; init; }
 
     public Func<ConnectorOwner?, ClientAccess> AccessOf { get; init; } = _ => Access;

@@ -12,11 +12,12 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Services.Runtime.Access;
+using ActorBroker.Services.Runtime.Standby;
 
 namespace ActorBroker.Connect.Hosting;
 
 /// <summary>The distributed worker inside a node.</summary>
-internal sealed class ConnectService : ConnectApiService, IInventorySource
+internal sealed class ConnectService : ConnectApiService, IInventorySource, IStandbyService
 {
     private const string WorkerPrefix = "node-";
     private const string UnitsPath = "/internal/units";
@@ -30,6 +31,9 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource
         Internal(WorkerPeers.AppendPath, body => WorkerPeers.ServeAppendAsync(store!.Configs, body)),
         Internal(UnitsPath, body => Task.FromResult<JsonNode>(Worker.Execute(body))),
     ];
+
+    public Task<IReadOnlyList<string>> TakeOverAsync(Takeover takeover, CancellationToken cancellation) =>
+        new ConnectTakeover(Context, Worker, store!.Configs, takeover).RunAsync(cancellation);
 
     public override Task RunAsync(CancellationToken stopping)
     {
@@ -59,6 +63,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource
         var host = new WorkerHost(options, AccessOf(Context.Self), files, ProvidersOf(options, excluded), Context.Time)
         {
             Meter = Context.Meters.Create(WorkerLoggers.Category),
+            IsDormant = () => Context.Dormancy.IsDormant,
             AccessOf = owner => AccessOf(CallerOf(owner)),
             ServicesOf = owner => new NodePluginServices(Context, CallerOf(owner)),
             Join = Context.Node.JoinWorkers,

@@ -15,7 +15,7 @@ internal static class ConnectorInventory
         (await worker.Store.ReadAsync(cancellation).ConfigureAwait(false)).Connectors
             .Select(connector => new InventoryObject(InventoryObject.Connector, connector.Name, ResourcesOf(worker, connector)));
 
-    private static List<InventoryResource> ResourcesOf(ConnectWorker worker, StoredConnector connector)
+    public static List<InventoryResource> ResourcesOf(ConnectWorker worker, StoredConnector connector)
     {
         var (options, used) = (worker.Host.Options, worker.Store.Statuses.TopicsOf(connector.Name));
         if (worker.FindPlugin(connector) is { } plugin ? plugin.Kind == PluginKind.Sink : Values("topics", "topics.regex").Any())

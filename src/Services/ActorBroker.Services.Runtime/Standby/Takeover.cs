@@ -24,6 +24,10 @@ internal sealed class Takeover(IReadOnlyDictionary<string, MirroredTopic> mirror
 
     public bool Carries(string topic) => mirrors.ContainsKey(topic);
 
+    public bool IsEmpty(string topic) => mirrors.GetValueOrDefault(topic)?.SwitchOffsets.Values.All(static end => end == 0) != false;
+
+    public bool HasAborted(string topic) => mirrors.GetValueOrDefault(topic) is { HasAbortedTransactions: true };
+
     /// <summary>Returns the end of the mirrored records.</summary>
     public long EndOf(TopicPartition partition) =>
         mirrors.GetValueOrDefault(partition.Topic)?.SwitchOffsets.GetValueOrDefault(partition.Partition) ?? 0;
@@ -32,7 +36,7 @@ internal sealed class Takeover(IReadOnlyDictionary<string, MirroredTopic> mirror
     public bool EndsAt(SourceCheckpoint checkpoint, IReadOnlyCollection<string> topics) =>
         !topics.Any(HasAborted) && Covers(checkpoint, topics) && !AdditionsTo(checkpoint, topics).Any();
 
-    /// <summary>Returns the newest checkpoint for which the mirrors have everything that was written to the topics; null for none.</summary>
+    /// <summary>Returns the newest checkpoint up to which the topics are completely mirrored; null for none.</summary>
     public SourceCheckpoint? FindCovered(IReadOnlyCollection<string> topics, Func<SourceCheckpoint, bool>? isUsable = null) =>
         // A transaction that was complete at the last checkpoint may have had no marker yet, in which case the switch aborted it.
         checkpoints.Where(checkpoint => Covers(checkpoint, topics)).Skip(topics.Any(HasAborted) ? 1 : 0)
@@ -51,6 +55,4 @@ internal sealed class Takeover(IReadOnlyDictionary<string, MirroredTopic> mirror
 
     private bool Covers(SourceCheckpoint checkpoint, IEnumerable<string> topics) => topics.All(topic =>
         (checkpoint.Topics.GetValueOrDefault(topic)?.After ?? []).Index().All(end => end.Item <= EndOf(new(topic, end.Index))));
-
-    private bool HasAborted(string topic) => mirrors.GetValueOrDefault(topic) is { HasAbortedTransactions: true };
 }

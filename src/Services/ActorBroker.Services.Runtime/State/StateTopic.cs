@@ -240,8 +240,9 @@ internal sealed class StateTopic<TState>(
         {
             var next = await ReplayAsync(known, partition, stopping).ConfigureAwait(false);
 
-            // The service must not act on another cluster's state in the moment before it is stopped.
-            if (!options.ReadsMirror && context.Dormancy.Error is { } dormant)
+            // The service must not act on another cluster's state in the moment before it is stopped. Its tasks still confirm their leases.
+            if (!options.ReadsMirror && (known.Term.TopicId, known.Position) != (next.Term.TopicId, next.Position)
+                && context.Dormancy.Error is { } dormant)
             {
                 throw new KafkaException(Protocol.ErrorCode.PolicyViolation, dormant.Message);
             }

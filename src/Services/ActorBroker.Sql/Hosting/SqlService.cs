@@ -1,5 +1,6 @@
 using ActorBroker.Http;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Services.Runtime.Standby;
 using ActorBroker.Sql.Api;
 using ActorBroker.Sql.Runtime;
 using Microsoft.AspNetCore.Http;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Sql.Hosting;
 
 /// <summary>SQL inside a node. See docs/internals/sql.md.</summary>
-internal sealed class SqlService : IHttpService, IInventorySource
+internal sealed class SqlService : IHttpService, IInventorySource, IStandbyService
 {
     private SqlServer? server;
     private Task[] jobs = [];
@@ -24,6 +25,9 @@ internal sealed class SqlService : IHttpService, IInventorySource
             server.FailingQueries is > 0 and var count ? $"failing persistent queries: {count}; run SHOW QUERIES for their errors" : null);
         return Task.CompletedTask;
     }
+
+    public Task<IReadOnlyList<string>> TakeOverAsync(Takeover takeover, CancellationToken cancellation) =>
+        server!.TakeOverAsync(takeover, cancellation);
 
     public Task RunAsync(CancellationToken stopping) => Task.WhenAny(jobs = server!.StartJobs(stopping)).Unwrap();
 

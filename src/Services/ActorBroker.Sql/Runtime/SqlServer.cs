@@ -5,6 +5,7 @@ using ActorBroker.Connect.Data;
 using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Services.Runtime.Standby;
 using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
@@ -81,6 +82,10 @@ internal sealed class SqlServer : IDisposable
         Log.Topic.RunAsync(stopping), Log.Topic.FailWhenDeletedAsync(stopping), host.RunAsync(stopping),
         new SqlQueryCleaner(environment).RunAsync(stopping), environment.ProcessingLog.RunAsync(stopping),
     ];
+
+    /// <inheritdoc cref="IStandbyService.TakeOverAsync"/>
+    public Task<IReadOnlyList<string>> TakeOverAsync(Takeover takeover, CancellationToken cancellation) =>
+        new SqlTakeover(environment, takeover).RunAsync(cancellation);
 
     public RecordCodec? RegistryOf(Caller caller) => environment.RegistryOf(caller);
 

@@ -13,6 +13,9 @@ public sealed class FollowingRulesTests
     [InlineData(".*", "east.", "__consumer_offsets", null)]
     [InlineData(".*", "__", "consumer_offsets", null)]
     [InlineData(".*", "", "_actorbroker-connect-configs", null)]
+    [InlineData(".*", "east.", "_actorbroker-connect-configs", null)]
+    [InlineData(".*", "", "north._actorbroker-connect-configs", null)]
+    [InlineData(".*", "", "_confluent-ksql-actorbroker_query_CTAS_A_1-Aggregate-changelog", null)]
     public void Topics_are_selected_by_their_whole_name(string pattern, string prefix, string topic, string? expected) =>
         Assert.Equal(expected, new LinkScope(new("source.invalid:9092", pattern) { Prefix = prefix }, new()).LocalNameOf(topic));
 

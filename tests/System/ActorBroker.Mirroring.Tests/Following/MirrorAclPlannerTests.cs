@@ -59,6 +59,19 @@ public sealed class MirrorAclPlannerTests
         Assert.Equal(deleted, Plan(image, Link, "").Delete.Length);
     }
 
+    [Theory]
+    [InlineData("Allow Topic *, Allow Topic _actorbroker+", "Allow Topic _actorbroker+")]
+    [InlineData("Deny Topic *", "Deny Topic _actorbroker-connect-configs")]
+    [InlineData("Allow Topic _actorbroker-connect-configs", "Allow Topic _actorbroker-connect-configs")]
+    public void A_pattern_does_not_become_a_grant_on_the_secrets_of_connectors(string source, string copied)
+    {
+        var (id, name) = (TopicId.NewRandom(), "_actorbroker-connect-configs");
+        var image = ClusterImage.Empty.Apply(new TopicCreated(TopicId.NewRandom(), "payroll")).Apply(new TopicCreated(id, name))
+            .Apply(new MirrorTopicSet(id, Link.Id, name, TopicId.Zero, MirrorState.Mirroring, IsFailover: false));
+
+        Assert.Equal(Parse(copied), Plan(image, Link, source).Create.Select(entry => entry.Acl));
+    }
+
     private static (NewAcl[] Create, Acl[] Delete) Plan(ClusterImage image, ClusterLink link, string source) =>
         new MirrorAclPlanner(image, link, new LinkScope(link.Settings, new())).Plan(Parse(source));
 

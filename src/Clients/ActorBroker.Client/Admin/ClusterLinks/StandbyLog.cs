@@ -25,8 +25,8 @@ internal sealed class StandbyLog
     /// <summary>Returns the record that makes a link's services take over after its switch.</summary>
     public static (string Key, string Value) RecordOf(Guid link) => ($"link/{link:N}", "{}");
 
-    /// <summary>Returns a record whose slot is reused half as often as the one before, so compaction keeps checkpoints of all ages.</summary>
-    /// <param name="number">The number of checkpoints that the writer has stored, including this one.</param>
+    /// <summary>Returns a record in a slot. Each is reused half as often as the one before, so checkpoints of all ages remain.</summary>
+    /// <param name="number">The number of checkpoints that the writer has stored. Its first is kept longest.</param>
     public static (string Key, string Value) RecordOf(Guid link, long number, SourceCheckpoint checkpoint) => (
         $"checkpoint/{link:N}/{Math.Min(BitOperations.TrailingZeroCount(number), Slots - 1)}",
         JsonSerializer.Serialize(checkpoint, StandbyJson.Default.SourceCheckpoint));
