@@ -126,7 +126,7 @@ internal sealed class RegistryService : IHttpService, ISchemaRegistry
     public async Task<bool> InheritsWriteRulesAsync(Caller caller, string subject, CancellationToken cancellation)
     {
         var state = await ReadAsync(cancellation).ConfigureAwait(false);
-        var name = AccessOf(caller).Resolve(state, SubjectName.Parse(subject), AclOperation.Write);
+        var name = AccessOf(caller).Resolve(state, Locate(subject), AclOperation.Write);
         var (config, latest) = (state.ConfigOf(name), state.Find(name.Full, -1, false));
         return HasWriteRules(SchemaRuleSet.Merge(config.DefaultRuleSet, latest?.Content.RuleSet, config.OverrideRuleSet));
     }
