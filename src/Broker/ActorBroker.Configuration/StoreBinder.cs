@@ -28,7 +28,8 @@ internal static class StoreBinder
 
         if (!Array.TrueForAll($"{location.Bucket}/{location.Prefix}"[..^1].Split('/'), IsName))
         {
-            read.Add(storeKey, "expected s3://BUCKET or s3://BUCKET/PREFIX, with only letters, digits, '.', '_', '-' and '=' in each name.");
+            read.Add(
+                storeKey, "expected s3://BUCKET or s3://BUCKET/PREFIX, with only letters, digits, '.', '_', '-' and '=' in each name.");
         }
 
         foreach (var (_, key, problem) in ConnectionRules(s3, prefix).Concat(ObjectRules(s3, prefix)).Where(static rule => rule.IsBroken))

@@ -5,7 +5,7 @@ using Amazon.Runtime.Signing;
 
 namespace ActorBroker.S3;
 
-/// <summary>Follows redirects with the same method and body. A signature covers the host and the path, so each hop is signed again.</summary>
+/// <summary>Follows redirects with the same method and body. A signature covers the URL, so each hop is signed again.</summary>
 internal sealed class S3RedirectHandler(HttpMessageHandler inner, string region, Func<Task<AWSCredentials>> credentials)
     : DelegatingHandler(inner)
 {
@@ -85,7 +85,8 @@ internal sealed class S3RedirectHandler(HttpMessageHandler inner, string region,
             Region = RegionEndpoint.GetBySystemName(targetRegion),
             Service = "s3",
         };
-        foreach (var (name, value) in (await AWSSigV4Signer.SignAsync(signing, parameters, cancellationToken).ConfigureAwait(false)).Headers)
+        var signed = await AWSSigV4Signer.SignAsync(signing, parameters, cancellationToken).ConfigureAwait(false);
+        foreach (var (name, value) in signed.Headers)
         {
             request.Headers.Remove(name);
             request.Headers.TryAddWithoutValidation(name, value);

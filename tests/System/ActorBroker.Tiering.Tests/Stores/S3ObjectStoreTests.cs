@@ -43,6 +43,21 @@ public sealed class S3ObjectStoreTests(BucketFixture fixture) : ObjectStoreContr
     }
 
     [Fact]
+    public async Task The_server_accepts_the_signatures_of_redirected_requests()
+    {
+        using var front = new ScriptedS3 { Script = call => S3Reply.Redirect(fixture.Server.Url + call.Target) };
+        using var store = ObjectStores.Open(location, options with { Endpoint = front.Url, StorageClass = "STANDARD_IA" });
+        var content = ObjectContent.Of([1, 2, 3]);
+
+        await store.PutAsync("t/a+b c", content, default);
+        await store.CopyAsync("t/a+b c", "t/copy", content.Size, content.Crc, default);
+        await store.DeleteAsync("t/a+b c", default);
+
+        Assert.Equal(["t/copy"], (await store.ListAsync("t/", null, default)).Keys);
+        Assert.Equal([1, 2, 3], await store.GetAsync("t/copy", default));
+    }
+
+    [Fact]
     public async Task A_long_listing_has_pages()
     {
         using var store = Open();
