@@ -4,9 +4,6 @@ using ActorBroker.Connectors.Storage.Writing;
 namespace ActorBroker.Connectors.Storage.S3;
 
 [FixedSetting("storage.class", "io.confluent.connect.s3.storage.S3Storage")]
-[FixedSetting("s3.credentials.provider.class", "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
-    "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider", Advice = "Use access keys or the worker's own credentials.")]
-[FixedSetting("enable.conditional.writes", "false", Advice = "Remove it: every kind of rotation is exactly once without it.")]
 [FixedSetting("s3.elastic.buffer.enable", "true", Advice = "Remove it: buffers always grow on demand.")]
 [FixedSetting("s3.http.send.expect.continue", "true")]
 [FixedSetting("s3.object.tagging", "false")]
@@ -16,6 +13,10 @@ namespace ActorBroker.Connectors.Storage.S3;
 [FixedSetting("format.json.schema.enable", "false")]
 internal sealed class S3SinkOptions : StorageSinkOptions
 {
+    public const string RoleProvider = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
+    public const string Sts = "s3.credentials.provider.sts.";
+
+    private const string DefaultProvider = "com.amazonaws.auth.DefaultAWSCredentialsProviderChain";
     private const string Avro = "io.confluent.connect.s3.format.avro.AvroFormat";
     private const string Json = "io.confluent.connect.s3.format.json.JsonFormat";
     private const string Parquet = "io.confluent.connect.s3.format.parquet.ParquetFormat";
@@ -35,6 +36,41 @@ internal sealed class S3SinkOptions : StorageSinkOptions
 
     [Setting("aws.secret.access.key", "The secret access key.", Secret = true, Group = "Connection", Importance = SettingImportance.High)]
     public string SecretKey { get; init; } = "";
+
+    [Setting("aws.session.token", "The session token of a temporary access key.", Secret = true, Group = "Connection")]
+    public string SessionToken { get; init; } = "";
+
+    [Setting("s3.credentials.provider.class", "Where credentials come from if there are no keys, or whether a role is assumed.",
+        Group = "Role", OneOf =
+    [
+        DefaultProvider, "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider", RoleProvider,
+        "com.amazonaws.auth.WebIdentityTokenCredentialsProvider",
+        "software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider",
+    ])]
+    public string Provider { get; init; } = DefaultProvider;
+
+    [Setting(Sts + "role.arn", "The role to assume.", Group = "Role")]
+    public string RoleArn { get; init; } = "";
+
+    [Setting(Sts + "role.session.name", "The name of the role's session.", Group = "Role")]
+    public string RoleSessionName { get; init; } = "actorbroker";
+
+    [Setting(Sts + "role.external.id", "The external id that the role's trust policy requires.", Secret = true, Group = "Role")]
+    public string RoleExternalId { get; init; } = "";
+
+    [Setting(Sts + "web.identity.token.file", "A file with an OpenID Connect token, which assumes the role instead of keys.",
+        Group = "Role")]
+    public string TokenFile { get; init; } = "";
+
+    [Setting(Sts + "endpoint", "The URL of the Security Token Service. Empty for Amazon's.", Group = "Role")]
+    public string StsUrl { get; init; } = "";
+
+    [Setting("s3.ssl.truststore.location", "A PEM or PKCS#12 file of trusted certificates. The default is the OS trust store.",
+        Group = "TLS")]
+    public string TrustStore { get; init; } = "";
+
+    [Setting("s3.ssl.truststore.password", "The password of a PKCS#12 trust store.", Secret = true, Group = "TLS")]
+    public string TrustStorePassword { get; init; } = "";
 
     [Setting("s3.path.style.access.enabled", "Whether the bucket is in the URL's path instead of its host.", Group = "Connection")]
     public bool PathStyle { get; init; } = true;
@@ -61,11 +97,18 @@ internal sealed class S3SinkOptions : StorageSinkOptions
     [Setting("s3.part.size", "The bytes that a file buffers before a part is uploaded.", Min = FileLayout.MinPartBytes, Group = "Objects")]
     public int PartBytes { get; init; } = 25 << 20;
 
-    [Setting("s3.ssea.name", "The server-side encryption.", OneOf = ["", "AES256", "aws:kms"], Group = "Objects")]
+    [Setting("s3.ssea.name", "The server-side encryption.", OneOf = ["", "AES256", "aws:kms", "aws:kms:dsse"], Group = "Objects")]
     public string Encryption { get; init; } = "";
 
     [Setting("s3.sse.kms.key.id", "The KMS key for aws:kms.", Group = "Objects")]
     public string KmsKey { get; init; } = "";
+
+    [Setting("s3.storage.class", "The storage class of the files, such as STANDARD_IA. Empty for the bucket's default.", Group = "Objects")]
+    public string StorageClass { get; init; } = "";
+
+    [Setting("enable.conditional.writes", "Whether existing objects are kept if offsets repeat. With false, they are overwritten.",
+        Group = "Objects")]
+    public bool KeepsObjects { get; init; } = true;
 
     [Setting("s3.acl.canned", "The canned ACL of new objects.", Group = "Objects", OneOf =
     [

@@ -5,8 +5,9 @@ using System.Security.Cryptography;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Storage.Writing;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 using ActorBroker.Network.Outbound;
-using Amazon;
+using ActorBroker.S3;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -20,23 +21,28 @@ internal sealed class S3Store : IStagingStore
     private readonly S3SinkOptions options;
     private readonly FileLayout layout;
     private readonly ILogger logger;
-    private readonly HttpClient http;
+    private readonly S3Connection connection;
     private readonly AmazonS3Client client;
+    private volatile bool supportsConditions = true;
 
-    public S3Store(S3SinkOptions options, FileLayout layout, OutboundHttp outbound, ILogger logger)
+    public S3Store(S3SinkOptions options, S3Options clientOptions, FileLayout layout, OutboundHttp outbound, ILogger logger)
     {
         (this.options, this.layout, this.logger) = (options, layout, logger);
         var login = options.ProxyUser == "" ? null : new NetworkCredential(options.ProxyUser, options.ProxyPassword);
         var proxy = options.ProxyUrl == "" ? outbound.Proxy : new WebProxy(options.ProxyUrl) { Credentials = login };
-        http = (outbound with { Proxy = proxy }).CreateClient(Timeout.InfiniteTimeSpan);
-        client = CreateClient(options, http);
+        connection = new(clientOptions, outbound with { Proxy = proxy }, config =>
+        {
+            (config.ForcePathStyle, config.UseAccelerateEndpoint) = (options.PathStyle && !options.Accelerate, options.Accelerate);
+            config.MaxErrorRetry = 0;
+        });
+        client = connection.Client;
     }
 
-    private ServerSideEncryptionMethod? Encryption => options.Encryption == "" ? null : new(options.Encryption);
+    private ServerSideEncryptionMethod? Encryption => connection.Encryption;
 
     private S3CannedACL? Acl => options.Acl == "" ? null : new(options.Acl);
 
-    private string? KmsKey => options.KmsKey == "" ? null : options.KmsKey;
+    private string? KmsKey => connection.Options.KmsKeyId;
 
     public async Task<StagedFile> BeginAsync(SinkPartition partition, string path, CancellationToken cancellationToken)
     {
@@ -47,6 +53,7 @@ internal sealed class S3Store : IStagingStore
             CannedACL = Acl,
             ServerSideEncryptionMethod = Encryption,
             ServerSideEncryptionKeyManagementServiceKeyId = KmsKey,
+            StorageClass = connection.StorageClass,
         };
         var upload = await CallAsync("start an upload", token => client.InitiateMultipartUploadAsync(request, token), cancellationToken);
         return new(path, upload.UploadId, 0, []);
@@ -64,28 +71,33 @@ internal sealed class S3Store : IStagingStore
             PartNumber = earlier.Length + 1,
             InputStream = new MemoryStream(part.Array!, part.Offset, part.Count, writable: false),
             UseChunkEncoding = false,
+
+            // The signature covers the content. The SDK would compare its MD5 with the ETag, which encryption changes.
+            DisableDefaultChecksumValidation = true,
             MD5Digest = Digest(part),
         }, token), cancellationToken);
         return file with { Length = file.Length + part.Count, Parts = [.. earlier, response.ETag.Trim('"')] };
     }
 
-    public async Task<bool> PublishAsync(StagedFile file, CancellationToken cancellationToken)
-    {
-        var request = new CompleteMultipartUploadRequest
-        {
-            BucketName = options.Bucket,
-            Key = file.Path,
-            UploadId = file.Id,
-            PartETags = [.. file.Parts.Select(static (tag, index) => new PartETag(index + 1, $"\"{tag}\""))],
-        };
-        var completion = CallAsync("complete an upload", token => client.CompleteMultipartUploadAsync(request, token), cancellationToken);
-        if (await UnlessMissingAsync(completion) is not null)
-        {
-            return true;
-        }
+    public Task<bool> PublishAsync(StagedFile file, CancellationToken cancellationToken) =>
+        CompleteAsync(file, mayReplace: !options.KeepsObjects, cancellationToken);
 
-        var lookup = CallAsync("find a file", token => client.GetObjectMetadataAsync(options.Bucket, file.Path, token), cancellationToken);
-        return (await UnlessMissingAsync(lookup))?.ContentLength == file.Length;
+    public async Task<ExistingFile> CompareAsync(string path, ReadOnlyMemory<byte>? content, CancellationToken cancellationToken)
+    {
+        long? length = null;
+        try
+        {
+            length = options.KeepsObjects ? await LengthAsync(path, cancellationToken) : null;
+            return length is null ? ExistingFile.None
+                : content is { } bytes && bytes.Length == length && await HasContentAsync(path, bytes, cancellationToken)
+                    ? ExistingFile.Identical
+                    : ExistingFile.Different;
+        }
+        catch (IOException error) when (error.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.Forbidden })
+        {
+            // The keys can only write, or the object is archived. The conditional completion still protects an object.
+            return length is null ? ExistingFile.None : ExistingFile.Different;
+        }
     }
 
     public Task DiscardAsync(StagedFile file, CancellationToken cancellationToken) => UnlessMissingAsync(CallAsync(
@@ -170,7 +182,8 @@ internal sealed class S3Store : IStagingStore
         }
         while (copy.Length < length);
 
-        if (!await PublishAsync(copy, cancellationToken))
+        // An interrupted move may have written the destination already.
+        if (!await CompleteAsync(copy, mayReplace: true, cancellationToken))
         {
             throw new IOException($"Failed to copy {path} to {destination}: the upload was deleted.");
         }
@@ -185,6 +198,7 @@ internal sealed class S3Store : IStagingStore
             Key = ManifestKey(name),
             InputStream = new MemoryStream(content),
             UseChunkEncoding = false,
+            DisableDefaultChecksumValidation = true,
             MD5Digest = Digest(content),
             CannedACL = Acl,
             ServerSideEncryptionMethod = Encryption,
@@ -194,7 +208,7 @@ internal sealed class S3Store : IStagingStore
     public async Task<byte[]> ReadManifestAsync(string name, CancellationToken cancellationToken) =>
         await UnlessMissingAsync(CallAsync($"read {ManifestKey(name)}", async token =>
         {
-            using var response = await client.GetObjectAsync(options.Bucket, ManifestKey(name), token);
+            using var response = await client.GetObjectAsync(S3Connection.WholeObject(options.Bucket, ManifestKey(name)), token);
             using var content = new StreamContent(response.ResponseStream);
             await content.LoadIntoBufferAsync(IStagingStore.MaxResponseBytes, token);
             return await content.ReadAsByteArrayAsync(token);
@@ -203,33 +217,13 @@ internal sealed class S3Store : IStagingStore
     public Task DeleteManifestAsync(string name, CancellationToken cancellationToken) =>
         CallAsync("delete a manifest", token => client.DeleteObjectAsync(options.Bucket, ManifestKey(name), token), cancellationToken);
 
-    public void Dispose()
-    {
-        client.Dispose();
-        http.Dispose();
-    }
-
-    private static AmazonS3Client CreateClient(S3SinkOptions options, HttpClient http)
-    {
-        // Without an explicit region and mode, the SDK queries the instance metadata service.
-        var config = options.Url == ""
-            ? new AmazonS3Config { RegionEndpoint = RegionEndpoint.GetBySystemName(options.Region) }
-            : new AmazonS3Config { ServiceURL = options.Url, AuthenticationRegion = options.Region };
-        config.DefaultConfigurationMode = DefaultConfigurationMode.Standard;
-        (config.ForcePathStyle, config.UseAccelerateEndpoint) = (options.PathStyle && !options.Accelerate, options.Accelerate);
-        config.MaxErrorRetry = 0;
-
-        // Many compatible servers reject the newer checksums. The signature already covers the content.
-        config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
-        config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
-        config.HttpClientFactory = new SharedClientFactory(http);
-        return options.AccessKey == "" ? new(config) : new(new BasicAWSCredentials(options.AccessKey, options.SecretKey), config);
-    }
+    public void Dispose() => connection.Dispose();
 
     private static bool IsTransient(Exception error) => error switch
     {
         // A completion can fail after its 200 has been sent.
         AmazonServiceException { ErrorCode: "RequestTimeout" or "InternalError" or "SlowDown" or "OperationAborted" } => true,
+        AmazonServiceException { ErrorCode: "ConditionalRequestConflict" or "IDPCommunicationError" or "Throttling" } => true,
         AmazonServiceException { StatusCode: >= HttpStatusCode.Moved } failed =>
             (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501),
         HttpRequestException { InnerException: System.Security.Authentication.AuthenticationException or UnauthorizedAccessException } =>
@@ -250,6 +244,61 @@ internal sealed class S3Store : IStagingStore
             return default;
         }
     }
+
+    private async Task<bool> CompleteAsync(StagedFile file, bool mayReplace, CancellationToken cancellationToken)
+    {
+        var request = new CompleteMultipartUploadRequest
+        {
+            BucketName = options.Bucket,
+            Key = file.Path,
+            UploadId = file.Id,
+            PartETags = [.. file.Parts.Select(static (tag, index) => new PartETag(index + 1, $"\"{tag}\""))],
+            IfNoneMatch = !mayReplace && supportsConditions ? "*" : null,
+        };
+        try
+        {
+            var completion = CallAsync(
+                "complete an upload", token => client.CompleteMultipartUploadAsync(request, token), cancellationToken);
+            if (await UnlessMissingAsync(completion) is not null)
+            {
+                return true;
+            }
+        }
+        catch (IOException error) when (request.IfNoneMatch is not null
+            && error.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotImplemented or HttpStatusCode.BadRequest })
+        {
+            // The condition was the cause if the request succeeds without it. The name was free when the upload started.
+            var isPublished = await CompleteAsync(file, mayReplace: true, cancellationToken);
+            supportsConditions = false;
+            return isPublished;
+        }
+        catch (IOException error) when (error.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.PreconditionFailed })
+        {
+            // If the upload no longer exists, an earlier attempt has completed it.
+            var parts = CallAsync(
+                $"check why {file.Path} exists",
+                token => client.ListPartsAsync(options.Bucket, file.Path, file.Id, token), cancellationToken);
+            if (await UnlessMissingAsync(parts) is { Parts.Count: > 0 })
+            {
+                throw new IOException(
+                    $"Failed to publish {file.Path} in bucket {options.Bucket}: another object has that name. Stop any other connector "
+                    + "that writes there, move the object away, and restart the task.", error);
+            }
+        }
+
+        return await LengthAsync(file.Path, cancellationToken) == file.Length;
+    }
+
+    private async Task<long?> LengthAsync(string path, CancellationToken cancellationToken) => (await UnlessMissingAsync(
+        CallAsync("find a file", token => client.GetObjectMetadataAsync(options.Bucket, path, token), cancellationToken)))?.ContentLength;
+
+    private async Task<bool> HasContentAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+        content.IsEmpty || await CallAsync($"read {path}", async token =>
+        {
+            using var response = await client.GetObjectAsync(S3Connection.WholeObject(options.Bucket, path), token);
+            var stored = await SHA256.HashDataAsync(response.ResponseStream, token);
+            return stored.SequenceEqual(SHA256.HashData(content.Span));
+        }, cancellationToken);
 
     private string? Digest(ReadOnlySpan<byte> content) => options.SendDigest ? Convert.ToBase64String(MD5.HashData(content)) : null;
 
@@ -284,14 +333,5 @@ internal sealed class S3Store : IStagingStore
             var firstMs = (long)options.RequestBackoff.TotalMilliseconds;
             await Task.Delay(new Backoff(firstMs, 32 * firstMs).Delay(attempt + 1), cancellationToken);
         }
-    }
-
-    private sealed class SharedClientFactory(HttpClient http) : HttpClientFactory
-    {
-        public override HttpClient CreateHttpClient(IClientConfig clientConfig) => http;
-
-        public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
-
-        public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
     }
 }

@@ -25,6 +25,11 @@ internal interface IStagingStore : IDisposable
     /// <returns>True if this or an earlier call published the file, and false if its data is gone.</returns>
     Task<bool> PublishAsync(StagedFile file, CancellationToken cancellationToken);
 
+    /// <summary>Checks whether a path is taken. A store that overrides this method keeps both files if offsets repeat.</summary>
+    /// <param name="content">The whole new file; null if it cannot be compared.</param>
+    Task<ExistingFile> CompareAsync(string path, ReadOnlyMemory<byte>? content, CancellationToken cancellationToken) =>
+        Task.FromResult(ExistingFile.None);
+
     /// <summary>Deletes staged data. It does not affect a published file.</summary>
     Task DiscardAsync(StagedFile file, CancellationToken cancellationToken);
 

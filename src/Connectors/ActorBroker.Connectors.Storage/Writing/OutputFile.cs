@@ -11,6 +11,7 @@ internal sealed class OutputFile(FileLayout layout, string directory, SinkPartit
 
     private int? partBytes;
     private bool finished;
+    private int version = 1;
 
     public FileEncoder Encoder { get; } = format.CreateEncoder(schema);
 
@@ -18,8 +19,10 @@ internal sealed class OutputFile(FileLayout layout, string directory, SinkPartit
 
     public long LastOffset { get; set; }
 
-    public string Path => layout.PathOf(directory, origin, firstOffset, LastOffset, format);
+    public string Path => layout.PathOf(
+        directory, origin, firstOffset, LastOffset, version == 1 ? format : format with { Extension = $".v{version}{format.Extension}" });
 
+    /// <summary>Gets the upload. After <see cref="StageAsync"/>, it is null only if the store already has an identical file.</summary>
     public StagedFile? Staged { get; private set; }
 
     public int PendingBytes => Encoder.Output.Pending.Count;
@@ -49,6 +52,11 @@ internal sealed class OutputFile(FileLayout layout, string directory, SinkPartit
             finished = true;
         }
 
+        if (Staged is null && !await BeginAsync(store, cancellationToken))
+        {
+            return;
+        }
+
         if (Staged is not { Length: > 0 } && PendingBytes == 0)
         {
             await UploadAsync(store, 0, cancellationToken);
@@ -63,10 +71,31 @@ internal sealed class OutputFile(FileLayout layout, string directory, SinkPartit
         Staged = Staged! with { Path = Path };
     }
 
+    /// <summary>Starts the upload under the first free name. A name is taken if the topic's offsets have repeated.</summary>
+    /// <returns>False if an identical file exists.</returns>
+    private async Task<bool> BeginAsync(IStagingStore store, CancellationToken cancellationToken)
+    {
+        // The files of values, keys and headers get the same version, so none is left out.
+        ReadOnlyMemory<byte> pending = Encoder.Output.Pending;
+        var content = finished && layout is { Keys: null, Headers: null } ? pending : default(ReadOnlyMemory<byte>?);
+        ExistingFile existing;
+        while ((existing = await store.CompareAsync(Path, content, cancellationToken)) == ExistingFile.Different)
+        {
+            version++;
+        }
+
+        Staged = existing == ExistingFile.None ? await store.BeginAsync(origin, Path, cancellationToken) : null;
+        return Staged is not null;
+    }
+
     private async Task UploadAsync(IStagingStore store, int count, CancellationToken cancellationToken)
     {
-        Staged ??= await store.BeginAsync(origin, Path, cancellationToken);
-        Staged = await store.UploadAsync(Staged, Encoder.Output.Pending[..count], cancellationToken);
+        if (Staged is null)
+        {
+            await BeginAsync(store, cancellationToken);
+        }
+
+        Staged = await store.UploadAsync(Staged!, Encoder.Output.Pending[..count], cancellationToken);
         Encoder.Output.MarkUploaded(count);
     }
 }

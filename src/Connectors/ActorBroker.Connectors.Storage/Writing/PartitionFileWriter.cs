@@ -17,6 +17,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
     private long firstOffset;
     private long nextOffset;
     private long skipBelow;
+    private long? truncatedAt;
     private long startTime;
     private long previousTime = long.MinValue;
     private long deadline;
@@ -30,10 +31,12 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
 
     private IEnumerable<OutputFile> Files => directories.Values.SelectMany(static files => files);
 
+    private IEnumerable<StagedFile> Uploads => Files.Select(static file => file.Staged).OfType<StagedFile>();
+
     public void ResumeAt(long offset) => (nextOffset, skipBelow, IsRecovered) = (offset, offset, true);
 
     /// <summary>Prepares for a second delivery of the current batch.</summary>
-    public void ExpectRedelivery() => skipBelow = nextOffset;
+    public void ExpectRedelivery() => skipBelow = truncatedAt ?? nextOffset;
 
     /// <summary>Returns whether the worker may commit an offset, which is past filtered and skipped records.</summary>
     public bool CanCommit(long offset) => IsRecovered && records == 0 && offset >= nextOffset;
@@ -47,10 +50,14 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
             return;
         }
 
-        if (record.Offset < nextOffset && records > 0)
+        if (record.Offset < nextOffset)
         {
             // The log was truncated or recreated.
-            await CommitAsync(cancellationToken);
+            truncatedAt = record.Offset;
+            if (records > 0)
+            {
+                await CommitAsync(cancellationToken);
+            }
         }
 
         OutputFile[] files = [];
@@ -63,7 +70,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
             await task.ReportAsync(record, error, cancellationToken);
         }
 
-        (nextOffset, skipBelow) = (record.Offset + 1, 0);
+        (nextOffset, skipBelow, truncatedAt) = (record.Offset + 1, 0, null);
         foreach (var file in files)
         {
             if (file.HasPart(layout.PartBytes))
@@ -101,7 +108,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
     {
         committing = true;
         await FileCommitter.ForEachAsync(Files, (file, token) => file.StageAsync(store, token), cancellationToken);
-        await committer.CommitAsync(firstOffset, nextOffset, [.. Files.Select(static file => file.Staged!)], cancellationToken);
+        await committer.CommitAsync(firstOffset, nextOffset, [.. Uploads], cancellationToken);
         Dispose();
         directories.Clear();
         (records, committing, MemoryBytes) = (0, false, 0);
@@ -109,7 +116,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
 
     /// <summary>Deletes the uploaded parts, unless a commit may list them for the next owner.</summary>
     public Task AbandonAsync(CancellationToken cancellationToken) =>
-        committer.DiscardAsync(committing ? [] : Files.Select(static file => file.Staged).OfType<StagedFile>(), cancellationToken);
+        committer.DiscardAsync(committing ? [] : Uploads, cancellationToken);
 
     public void Dispose()
     {

@@ -5,7 +5,6 @@ using ActorBroker.Connectors.Storage.Hdfs;
 using ActorBroker.Connectors.Storage.S3;
 using ActorBroker.Connectors.Tests.Storage;
 using ActorBroker.Network.Outbound;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Connectors.Tests.Http;
 
@@ -120,6 +119,6 @@ public sealed class OutboundHttpTests : IAsyncLifetime
         var connector = PluginHarness.Create<S3SinkConnector>(SinkGroup.Settings(
             $"store.url={server.Url}", $"s3.proxy.url={proxyUrl}", "s3.bucket.name=bucket", "aws.access.key.id=id",
             "aws.secret.access.key=secret", "flush.size=1", SinkGroup.JsonFormat));
-        return new S3Store(connector.Options, connector.CreateLayout(), outbound, NullLogger.Instance);
+        return connector.CreateStore(connector.CreateLayout(), outbound);
     }
 }
