@@ -34,7 +34,7 @@ internal sealed class LogRetention(
             _ = rolling.TryRoll();
         }
 
-        var count = CountExpired(config, nowMs);
+        var count = CountExpired(config, nowMs, isLocal: false);
         // The log always has an active segment.
         if (count == segments.All.Length && !rolling.TryRoll())
         {
@@ -57,7 +57,7 @@ internal sealed class LogRetention(
     public void ApplyLocal(LocalRetention limits, long nowMs)
     {
         var config = new LogConfig { CleanupPolicy = CleanupPolicy.Delete, RetentionMs = limits.Ms, RetentionBytes = limits.Bytes };
-        var count = CountExpired(config, nowMs);
+        var count = CountExpired(config, nowMs, isLocal: true);
         // While older segments wait for their copies, a roll would only add small segments.
         var mayRoll = limits.MayRoll && segments.Active.BaseOffset <= Offset.Max(limits.CopiedEnd, FirstLocalOffset);
         if (count == segments.All.Length && !(mayRoll && rolling.TryRoll()))
@@ -101,7 +101,11 @@ internal sealed class LogRetention(
         return bytes;
     }
 
-    private int CountExpired(LogConfig config, long nowMs)
+    /// <param name="isLocal">
+    /// Whether the records remain in the remote store. A segment then also expires by its last write, so that a timestamp in the future
+    /// cannot keep it and all later segments on the disk (KAFKA-20609).
+    /// </param>
+    private int CountExpired(LogConfig config, long nowMs, bool isLocal)
     {
         var all = segments.All;
         var deletes = config.DeletesOldSegments;
@@ -120,7 +124,8 @@ internal sealed class LogRetention(
             // The metadata journal keeps its active segment, which holds the space that is allocated for it.
             var isBelowStart = end <= offsets.Start && (!isActive || (state.IsFull && !config.UsesReserve));
             var isTooMuch = excess - segment.Size >= 0 && excess > 0;
-            if (!isBelowStart && !(deletes && (isTooMuch || IsExpired(segment, config, nowMs))))
+            var isStale = isLocal && config.RetentionMs >= 0 && nowMs - segment.LastWriteMs > config.RetentionMs;
+            if (!isBelowStart && !(deletes && (isTooMuch || isStale || IsExpired(segment, config, nowMs))))
             {
                 break;
             }

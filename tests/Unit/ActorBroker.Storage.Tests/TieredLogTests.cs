@@ -33,6 +33,24 @@ public sealed class TieredLogTests
         AssertHistory(log, Segments);
     }
 
+    [Theory]
+    [InlineData(2000, 0)]
+    [InlineData(2001, 2)]
+    public void A_timestamp_in_the_future_does_not_keep_copied_segments_on_the_disk(long nowMs, long localStart)
+    {
+        var log = new LogFixture();
+        foreach (var timestamp in (long[])[3_600_000, 1000])
+        {
+            log.Append(Batches.Plain(timestamp: timestamp));
+            log.Log.Roll();
+        }
+
+        log.Log.SetHighWatermark(log.View.LogEndOffset);
+        log.Log.Tiers.ApplyLocalRetention(new(Ms: 1000, Bytes: -1, new Offset(2), MayRoll: true), nowMs);
+
+        Assert.Equal(localStart, log.View.LocalStartOffset.Value);
+    }
+
     [Fact]
     public void An_expired_active_segment_is_closed_unless_older_segments_await_their_copies()
     {
