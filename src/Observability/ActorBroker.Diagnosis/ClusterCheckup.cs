@@ -46,7 +46,7 @@ internal sealed class ClusterCheckup(
                 new("tiered storage", async () => await TieringHealth.RunAsync(admin, cluster.Brokers, cancellation)),
                 new("the disks", async () =>
                 {
-                    // An offline directory is reported even if the forecast fails, which it does while a remote store is down.
+                    // An offline directory is reported even if the forecast fails.
                     report.Disks = [.. (await directories).Select(static directory => new DirectoryForecast(directory, null, 0))];
                     report.Disks = await new DiskHealth(admin, topics, await directories) { Time = time }.ForecastAsync(cancellation);
                     return [];

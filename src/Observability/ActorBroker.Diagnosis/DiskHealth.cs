@@ -11,6 +11,7 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
     private static readonly TimeSpan Window = TimeSpan.FromHours(1);
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan VerySoon = TimeSpan.FromDays(1);
+    private static readonly OffsetSpec EarliestLocal = new(-4);
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -45,8 +46,8 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
     /// <summary>When each directory is full.</summary>
     public async Task<IReadOnlyList<DirectoryForecast>> ForecastAsync(CancellationToken cancellation)
     {
-        var parts = await WrittenPartsAsync(Time.GetUtcNow() - Window, cancellation);
-        var limits = parts.Count == 0 ? [] : await LimitsAsync([.. parts.Keys.Select(static partition => partition.Topic).Distinct()], cancellation);
+        var limits = topics.Count == 0 ? [] : await LimitsAsync([.. topics.Select(static topic => topic.Name)], cancellation);
+        var parts = await WrittenPartsAsync(Time.GetUtcNow() - Window, limits, cancellation);
         return [.. directories.Select(directory =>
         {
             if (directory.Error != ErrorCode.None || directory.UsableBytes < 0)
@@ -60,27 +61,37 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
     }
 
     /// <summary>Which part of a partition's records came after a time, from 0 to 1.</summary>
-    private async Task<Dictionary<TopicPartition, double>> WrittenPartsAsync(DateTimeOffset since, CancellationToken cancellation)
+    private async Task<Dictionary<TopicPartition, double>> WrittenPartsAsync(
+        DateTimeOffset since, Dictionary<string, TopicLimits> limits, CancellationToken cancellation)
     {
         TopicPartition[] partitions = [.. topics.SelectMany(static topic => topic.Partitions.Where(static partition => partition.Leader >= 0).Select(partition => new TopicPartition(topic.Name, partition.Partition)))];
-        var first = await OffsetsAsync(OffsetSpec.Earliest);
-        var end = await OffsetsAsync(OffsetSpec.Latest);
-        var then = await OffsetsAsync(OffsetSpec.ForTimestamp(since.ToUnixTimeMilliseconds()));
+        var first = await OffsetsAsync(partitions, OffsetSpec.Earliest);
+        var end = await OffsetsAsync(partitions, OffsetSpec.Latest);
+
+        // Local retention limits a partition whose old records are only remote. A search by time would depend on the store.
+        var local = await OffsetsAsync(partitions.Where(one => limits.GetValueOrDefault(one.Topic)?.IsTiered == true), EarliestLocal);
+        var then = await OffsetsAsync(
+            partitions.Where(one => local.GetValueOrDefault(one) <= first.GetValueOrDefault(one)),
+            OffsetSpec.ForTimestamp(since.ToUnixTimeMilliseconds()));
         return partitions.Where(one => end.GetValueOrDefault(one) > first.GetValueOrDefault(one) && then.GetValueOrDefault(one, -1) >= 0)
             .ToDictionary(static one => one, one => (double)(end[one] - then[one]) / (end[one] - first[one]));
 
-        async Task<Dictionary<TopicPartition, long>> OffsetsAsync(OffsetSpec spec) =>
-            (await admin.ListOffsetsAsync(partitions.ToDictionary(static one => one, _ => spec), cancellation: cancellation)).Where(static one => one.Error == ErrorCode.None)
+        async Task<Dictionary<TopicPartition, long>> OffsetsAsync(IEnumerable<TopicPartition> wanted, OffsetSpec spec) =>
+            (await admin.ListOffsetsAsync(wanted.ToDictionary(static one => one, _ => spec), cancellation: cancellation)).Where(static one => one.Error == ErrorCode.None)
             .ToDictionary(static one => one.Partition, static one => one.Offset);
     }
 
     private async Task<Dictionary<string, TopicLimits>> LimitsAsync(string[] names, CancellationToken cancellation)
     {
-        var described = await admin.DescribeConfigsAsync(names.Select(ConfigResource.Topic), ["cleanup.policy", "retention.ms", "retention.bytes", "segment.bytes"], cancellation: cancellation);
+        string[] settings = ["cleanup.policy", "retention.ms", "retention.bytes", "segment.bytes", "remote.storage.enable"];
+        var described = await admin.DescribeConfigsAsync(names.Select(ConfigResource.Topic), settings, cancellation: cancellation);
         return described.ToDictionary(static one => one.Resource.Name, static one =>
         {
             var values = one.Entries.ToDictionary(static entry => entry.Name, static entry => entry.Value);
-            return new TopicLimits(values.GetValueOrDefault("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true, Number("retention.ms"), Number("retention.bytes"), Number("segment.bytes"));
+            return new TopicLimits(values.GetValueOrDefault("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true, Number("retention.ms"), Number("retention.bytes"), Number("segment.bytes"))
+            {
+                IsTiered = bool.TryParse(values.GetValueOrDefault("remote.storage.enable"), out var isTiered) && isTiered,
+            };
 
             long Number(string name) => long.TryParse(values.GetValueOrDefault(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : -1;
         });
@@ -107,7 +118,10 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
     private static string Megabytes(double bytes) => (bytes / 1_000_000).ToString("F0", CultureInfo.InvariantCulture);
 
     /// <summary>What a topic keeps; -1 for no limit.</summary>
-    private sealed record TopicLimits(bool IsCompacted, long RetentionMs, long RetentionBytes, long SegmentBytes);
+    private sealed record TopicLimits(bool IsCompacted, long RetentionMs, long RetentionBytes, long SegmentBytes)
+    {
+        public bool IsTiered { get; init; }
+    }
 }
 
 /// <summary>How a log directory goes on.</summary>

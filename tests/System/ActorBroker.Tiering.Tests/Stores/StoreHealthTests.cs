@@ -38,6 +38,7 @@ public sealed class StoreHealthTests
 
         Assert.Contains("Tiered storage on node 1", output);
         Assert.DoesNotContain("Start its nodes", output);
+        Assert.DoesNotContain("failed to check", output);
     }
 
     // Aiven-Open/tiered-storage-for-apache-kafka#596: an upload that hangs fills the disk.
@@ -79,6 +80,11 @@ public sealed class StoreHealthTests
     [InlineData("tiering.store", "s3://key:hunter2@bucket", "s3://BUCKET")]
     [InlineData("tiering.s3.endpoint", "http://key:hunter2@127.0.0.1:1", "without credentials")]
     [InlineData("tiering.s3.access-key", "", "set both")]
+    [InlineData("tiering.s3.storage-class", "DEEP_ARCHIVE", "cannot be read")]
+    [InlineData("tiering.s3.encryption", "kms", "aws:kms")]
+    [InlineData("tiering.s3.kms-key-id", "alias/records", "needs tiering.s3.encryption")]
+    [InlineData("tiering.s3.role-external-id", "hunter2", "also set tiering.s3.role-arn")]
+    [InlineData("tiering.s3.web-identity-token-file", "token", "either this file")]
     public async Task Bad_settings_are_rejected_without_showing_secrets(string name, string value, string expected)
     {
         var error = await Assert.ThrowsAnyAsync<Exception>(() => TestKafka.StartAsync(options =>
