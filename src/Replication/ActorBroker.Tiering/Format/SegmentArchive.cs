@@ -177,6 +177,24 @@ internal sealed class SegmentArchive(IObjectStore store, int chunkBytes, Tiering
     public Task WriteOffsetsAsync(TopicKey topic, int partition, OffsetsDocument offsets, CancellationToken cancellation) => PutAsync(
         topic.OffsetsOf(partition), DocumentEnvelope.Encode(offsets, ArchiveJson.Default.OffsetsDocument), cancellation);
 
+    /// <summary>Returns the offset below which a partition has been checked for lost transaction markers, or zero.</summary>
+    public async Task<Offset> ReadMarkedEndAsync(TopicKey topic, int partition, CancellationToken cancellation)
+    {
+        var key = topic.MarkersOf(partition);
+        try
+        {
+            var bytes = await store.GetAsync(key, cancellation).ConfigureAwait(false);
+            return new(DocumentEnvelope.Decode(key, bytes, ArchiveJson.Default.MarkersDocument).EndOffset);
+        }
+        catch (ObjectStoreException error) when (error.IsDamage)
+        {
+            return Offset.Zero;
+        }
+    }
+
+    public Task WriteMarkedEndAsync(TopicKey topic, int partition, Offset end, CancellationToken cancellation) => PutAsync(
+        topic.MarkersOf(partition), DocumentEnvelope.Encode(new(end.Value), ArchiveJson.Default.MarkersDocument), cancellation);
+
     private Task PutAsync(string key, byte[] bytes, CancellationToken cancellation) =>
         store.PutAsync(key, ObjectContent.Of(bytes), cancellation);
 

@@ -30,6 +30,8 @@ internal readonly record struct TopicKey(string Name, TopicId Id)
     public string FolderOf(int partition) => $"{Folder}{partition}/";
 
     public string OffsetsOf(int partition) => FolderOf(partition) + "offsets.json";
+
+    public string MarkersOf(int partition) => FolderOf(partition) + "markers.json";
 }
 
 /// <summary>Names the two objects of a remote segment.</summary>

@@ -17,6 +17,10 @@ internal sealed record TopicManifest(
 /// <param name="EndOffset">The offset after the last finished copy, or zero. It lets a restore notice that the copy is lost.</param>
 internal sealed record OffsetsDocument(long LogStartOffset, long EndOffset);
 
+/// <summary>Spares later leaders the search for lost transaction markers.</summary>
+/// <param name="EndOffset">The transactions that start below this offset have a marker in the log.</param>
+internal sealed record MarkersDocument(long EndOffset);
+
 /// <summary>Wraps a JSON document with the CRC-32C of its text.</summary>
 internal sealed record DocumentEnvelope(int Version, uint Crc, JsonElement Content)
 {
@@ -56,4 +60,5 @@ internal sealed record DocumentEnvelope(int Version, uint Crc, JsonElement Conte
 [JsonSerializable(typeof(DocumentEnvelope))]
 [JsonSerializable(typeof(TopicManifest))]
 [JsonSerializable(typeof(OffsetsDocument))]
+[JsonSerializable(typeof(MarkersDocument))]
 internal sealed partial class ArchiveJson : JsonSerializerContext;

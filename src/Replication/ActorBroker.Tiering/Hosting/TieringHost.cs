@@ -1,5 +1,6 @@
 using ActorBroker.Tiering.Copying;
 using ActorBroker.Tiering.Reading;
+using ActorBroker.Tiering.Restoring;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Hosting;
@@ -30,6 +31,7 @@ internal sealed class TieringHost : IAsyncDisposable
             Run("monitoring", new RemoteStoreMonitor(context).RunAsync);
             Run("cache expiry", cache.ExpireAsync);
             Run("deleting", new RemoteDeleter(context).RunAsync);
+            Run("marker repair", new MarkerRepair(context).RunAsync);
         }
     }
 

@@ -17,6 +17,9 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
     private const int MaxAttempts = 5;
     private const int MaxWarnings = 100;
 
+    private static readonly TimeSpan MaxMarkerWait = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MarkerPollInterval = TimeSpan.FromMilliseconds(200);
+
     private readonly SegmentArchive archive = context.Archive;
     private TopicRestoreStatus status = new();
 
@@ -83,6 +86,42 @@ internal sealed class RemoteTopicRestore(TieringContext context, TopicRestoreArg
         await RetryAsync(() => archive.WriteTopicAsync(target, manifest, cancellation)).ConfigureAwait(false);
         await CommitAsync(target, command with { ValidateOnly = false }).ConfigureAwait(false);
         Update(old => old with { TopicId = target.Id.ToString() });
+        await AwaitMarkersAsync(target, command.Logs).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until each leader's <see cref="MarkerRepair"/> has ended the transactions whose markers were not uploaded.</summary>
+    private async Task AwaitMarkersAsync(TopicKey target, IEnumerable<RestoredRemoteLog> logs)
+    {
+        var started = context.Time.GetTimestamp();
+        foreach (var log in logs.Where(static log => !log.Segments.IsEmpty))
+        {
+            while (!await HasMarkersAsync(target, log).ConfigureAwait(false))
+            {
+                if (context.Time.GetElapsedTime(started) > MaxMarkerWait)
+                {
+                    Warn($"The leader of partition {log.Partition} is still searching for open transactions. Until it has written "
+                        + $"{target.MarkersOf(log.Partition)}, a backup or a mirror of the topic can miss their records.");
+                    break;
+                }
+
+                await Task.Delay(MarkerPollInterval, context.Time, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<bool> HasMarkersAsync(TopicKey target, RestoredRemoteLog log)
+    {
+        try
+        {
+            // Retention may have removed the segments since.
+            var (image, end) = (context.Cluster.Image, RestoreRules.EndOf(log));
+            return image.RemoteLogOf(new(target.Id, log.Partition)).StartOffset >= end
+                || await archive.ReadMarkedEndAsync(target, log.Partition, cancellation).ConfigureAwait(false) >= end;
+        }
+        catch (ObjectStoreException)
+        {
+            return false;
+        }
     }
 
     private async Task<List<(TopicKey Key, TopicManifest Manifest)>> FindSourcesAsync(string? name)

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Tiering.Stores;
@@ -22,4 +23,10 @@ internal static partial class RemoteStoreTrace
 
     [LoggerMessage(8755, LogLevel.Warning, "the restore to {Target} failed; deleting its objects: {Reason}")]
     public static partial void RestoreFailed(ILogger logger, string target, string reason);
+
+    [LoggerMessage(8756, LogLevel.Information, "appended the lost {Outcome} marker of the transaction at offset {Offset} of {Partition}")]
+    public static partial void MarkerRestored(ILogger logger, string outcome, Offset offset, TopicPartition partition);
+
+    [LoggerMessage(8757, LogLevel.Warning, "failed to check {Partition} for lost transaction markers and will retry: {Reason}")]
+    public static partial void MarkerRepairFailed(ILogger logger, TopicPartition partition, string reason);
 }

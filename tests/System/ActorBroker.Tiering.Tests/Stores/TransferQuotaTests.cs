@@ -25,10 +25,10 @@ public sealed class TransferQuotaTests
     [Fact]
     public async Task Remote_reads_wait_until_the_quota_is_lifted()
     {
-        await using var old = await TieredCluster.StartAsync();
-        await old.StoreTopicAsync("orders", 12);
-        await using var cluster = await TieredCluster.StartAsync(1, static node => node.Config(FetchRate, "1"), old.Store);
-        await cluster.RunAsync("topics --restore --topic orders");
+        await using var cluster = await TieredCluster.StartAsync(1, static node => node.Config(FetchRate, "1"));
+        await cluster.StoreTopicAsync("orders", 12);
+        await Eventually.Holds(
+            () => cluster.Kafka.Nodes[0].Parts!.Broker.Partitions.Find("orders", 0)?.Log?.View.LocalStartOffset.Value == 12);
         await cluster.ProduceAsync("orders", 1);
         var reads = 0;
         cluster.Store.After = (access, key, _) => Task.FromResult(
