@@ -76,7 +76,7 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
         var unrelated = cluster.Running.Where(move => !move.Replicas.Intersect(request.Brokers).Any())
             .Select(static move => move.Partition).ToHashSet();
         load = load with { Partitions = [.. load.Partitions.Select(one => one with { IsPinned = unrelated.Contains(one.Partition) })] };
-        return BalancePlanner.Drain(load, options, request.Brokers);
+        return BalancePlanner.Decommission(load, request.Brokers, options);
     }
 
     private async Task<BalancePlan> PlanMaintenanceAsync(CancellationToken cancellation)

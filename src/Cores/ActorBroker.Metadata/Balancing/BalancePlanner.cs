@@ -35,18 +35,25 @@ internal static class BalancePlanner
     }
 
     /// <summary>Empties draining and lost brokers and copies nothing else. If any replica moves, leaders are evened out too.</summary>
-    /// <param name="only">The draining or lost brokers to empty; null for all of them.</param>
-    public static BalancePlan Drain(ClusterLoad cluster, PlannerOptions? options = null, IReadOnlyList<int>? only = null)
+    public static BalancePlan Drain(ClusterLoad cluster, PlannerOptions? options = null)
     {
         var layout = new WorkingLayout(cluster, options);
-        var required = new RequiredMoves(layout);
-        var moved = false;
-        while (required.Evacuate(only) | ReplicaLeveler.Redirect(layout))
+        if (Evacuate(layout, only: null))
         {
-            moved = true;
+            new LeaderLeveler(layout).Level();
         }
 
-        if (moved)
+        return layout.ToPlan();
+    }
+
+    /// <summary>
+    /// Empties the given draining or lost brokers, and evens out the replica counts of the others. A drain alone cannot: a broker that
+    /// shares many partitions with a leaving one can accept few of its replicas.
+    /// </summary>
+    public static BalancePlan Decommission(ClusterLoad cluster, IReadOnlyList<int> brokers, PlannerOptions? options = null)
+    {
+        var layout = new WorkingLayout(cluster, options);
+        if (Evacuate(layout, brokers) | new CountLeveler(layout).Level())
         {
             new LeaderLeveler(layout).Level();
         }
@@ -110,5 +117,17 @@ internal static class BalancePlanner
         }
 
         return layout.Partitions.Select(partition => partition.Replicas.Select(broker => order[broker.Index].Id).ToImmutableArray());
+    }
+
+    private static bool Evacuate(WorkingLayout layout, IReadOnlyList<int>? only)
+    {
+        var required = new RequiredMoves(layout);
+        var moved = false;
+        while (required.Evacuate(only) | ReplicaLeveler.Redirect(layout))
+        {
+            moved = true;
+        }
+
+        return moved;
     }
 }

@@ -9,6 +9,7 @@ public sealed class BalancePlannerPropertyTests
     {
         ["rebalance"] = static cluster => BalancePlanner.Rebalance(cluster),
         ["drain"] = static cluster => BalancePlanner.Drain(cluster),
+        ["decommission"] = static cluster => BalancePlanner.Decommission(cluster, [.. cluster.Brokers.Select(static one => one.Id)]),
         ["vacate"] = BalancePlanner.VacateLeaders,
         ["leaders"] = static cluster => BalancePlanner.RebalanceLeaders(cluster),
         ["factor"] = static cluster => BalancePlanner.ChangeReplicationFactor(cluster, "t0", 3),
