@@ -34,6 +34,9 @@ internal sealed record BalanceRequest(BalanceOperation Operation)
 
     /// <summary>Gets the maximum number of replicas that are copied to one broker concurrently.</summary>
     public int MaxMoves { get; init; } = DefaultMaxMoves;
+
+    /// <summary>Gets the maximum rate at which each broker sends and receives copies; null for no limit.</summary>
+    public long? ThrottleBytesPerSecond { get; init; }
 }
 
 /// <param name="Refusals">Why the request cannot run, including the plan's refusals. Empty if it can.</param>

@@ -15,6 +15,7 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
 
     /// <summary>How long a cancellation watches for moves that a running operation was about to start.</summary>
     private static readonly TimeSpan CancelWindow = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxCleanupTime = TimeSpan.FromSeconds(30);
 
     private readonly BalancingAdmin modes = new(admin);
 
@@ -33,6 +34,8 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
         ThrowIfRefused(preview);
         var request = preview.Request;
         await CheckPermissionAsync(request, cancellation);
+        var throttle = new BalanceThrottle(admin, request.ThrottleBytesPerSecond);
+        await throttle.CheckPermissionAsync(preview.Plan.Moves.Select(static move => move.Partition.Topic), cancellation);
         var registered = await admin.DescribeRegisteredBrokersAsync(cancellation);
         var marked = request.Brokers.Intersect(registered.Select(static broker => broker.Id)).ToList();
         await SetModeAsync(marked, ModeOf(request), cancellation);
@@ -48,7 +51,7 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
             preview = await PlanAsync(request, cancellation);
         }
 
-        var outcome = await MoveAsync(preview, marked, report, cancellation);
+        var outcome = await MoveThrottledAsync(preview, marked, throttle, report, cancellation);
         return request.Operation == BalanceOperation.Decommission
             ? outcome with { NextSteps = await RetireAsync(request.Brokers, cancellation) }
             : outcome;
@@ -79,13 +82,19 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
         }
 
         await SetModeAsync([.. request.Brokers.Where(registered.Contains)], BrokerMode.Normal, cancellation);
-        return request.Operation switch
+        var reverted = request.Operation switch
         {
             BalanceOperation.Rebalance => await RevertAsync(static _ => true, cancellation),
             BalanceOperation.Decommission => await RevertAsync(move => move.Removing.Intersect(request.Brokers).Any(), cancellation),
             BalanceOperation.ReplicationFactor => await RevertAsync(move => request.Topics.Contains(move.Partition.Topic), cancellation),
             _ => 0,
         };
+        if (request.Operation != BalanceOperation.Maintenance && (reverted > 0 || running.Count == 0))
+        {
+            await ClusterPolling.RetryAsync(() => BalanceThrottle.RemoveAbandonedAsync(admin, cancellation), cancellation);
+        }
+
+        return reverted;
     }
 
     private static BrokerMode ModeOf(BalanceRequest request) =>
@@ -154,14 +163,48 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
         }
     }
 
+    private async Task<BalanceOutcome> MoveThrottledAsync(
+        BalancePreview preview, List<int> marked, BalanceThrottle throttle, Action<BalanceProgress> report, CancellationToken cancellation)
+    {
+        await ClusterPolling.RetryAsync(() => TakeOverThrottleAsync(preview, throttle, cancellation), cancellation);
+        BalanceOutcome outcome;
+        try
+        {
+            outcome = await MoveAsync(preview, marked, throttle, report, cancellation);
+        }
+        catch
+        {
+            // If this fails too, the next command removes the throttle.
+            await throttle.RemoveAsync(CancellationToken.None).WaitAsync(MaxCleanupTime, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        await ClusterPolling.RetryAsync(() => throttle.RemoveAsync(CancellationToken.None), cancellation);
+        return outcome;
+    }
+
+    /// <summary>Replaces the throttle of a killed command. While unrelated moves run, it may belong to a command that is alive.</summary>
+    private async Task TakeOverThrottleAsync(BalancePreview preview, BalanceThrottle throttle, CancellationToken cancellation)
+    {
+        if (preview.Request.ThrottleBytesPerSecond is not null)
+        {
+            await throttle.AdoptAsync(cancellation);
+        }
+        else if (preview.Running.Count > 0 || (await admin.Partitions.ListReassignmentsAsync(cancellation)).Count == 0)
+        {
+            await BalanceThrottle.RemoveAbandonedAsync(admin, cancellation);
+        }
+    }
+
     private async Task<BalanceOutcome> MoveAsync(
-        BalancePreview preview, List<int> marked, Action<BalanceProgress> report, CancellationToken cancellation)
+        BalancePreview preview, List<int> marked, BalanceThrottle throttle, Action<BalanceProgress> report, CancellationToken cancellation)
     {
         var (moves, bytes) = (0, 0L);
         for (var attempt = 0; attempt < MaxPlans; attempt++)
         {
             ThrowIfRefused(preview);
-            var execution = new MoveRunner(admin, preview, progress => report(progress with
+            var execution = new MoveRunner(admin, preview, throttle, progress => report(progress with
             {
                 DoneMoves = moves + progress.DoneMoves,
                 TotalMoves = moves + progress.TotalMoves,

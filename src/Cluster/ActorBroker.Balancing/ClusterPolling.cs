@@ -21,6 +21,14 @@ internal static class ClusterPolling
         }
     }
 
+    public static Task RetryAsync(Func<Task> step, CancellationToken cancellation) => RetryAsync<bool>(
+        async () =>
+        {
+            await step();
+            return true;
+        },
+        cancellation);
+
     public static async Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancellation)
     {
         var outage = Stopwatch.StartNew();

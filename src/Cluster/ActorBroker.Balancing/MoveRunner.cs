@@ -7,7 +7,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Balancing;
 
 /// <summary>Carries out one plan with ordinary reassignments and elections. A step that fails can be repeated.</summary>
-internal sealed class MoveRunner(KafkaAdmin admin, BalancePreview preview, Action<BalanceProgress> report)
+internal sealed class MoveRunner(KafkaAdmin admin, BalancePreview preview, BalanceThrottle throttle, Action<BalanceProgress> report)
 {
     private readonly MoveQueue queue = new(preview.Plan, preview.Request.MaxMoves);
     private readonly Dictionary<TopicPartition, ActiveMove> active = [];
@@ -31,7 +31,11 @@ internal sealed class MoveRunner(KafkaAdmin admin, BalancePreview preview, Actio
         await CheckInheritedAsync(running, cancellation);
         await CheckSubmittedAsync(running, cancellation);
         await ReportAsync(running, cancellation);
-        if (inherited.Count == 0 && active.Values.All(static move => move.DivertedAt is null))
+        if (inherited.Count > 0)
+        {
+            await ThrottleAsync(cancellation);
+        }
+        else if (active.Values.All(static move => move.DivertedAt is null))
         {
             queue.Take().ForEach(move => active.Add(move.Partition, new ActiveMove(move)));
             if (active.Count == 0 && queue.Pending is [var blocked, ..] && !IsOutdated)
@@ -45,6 +49,7 @@ internal sealed class MoveRunner(KafkaAdmin admin, BalancePreview preview, Actio
                 return true;
             }
 
+            await ThrottleAsync(cancellation);
             await SubmitAsync(running, cancellation);
         }
 
@@ -60,6 +65,17 @@ internal sealed class MoveRunner(KafkaAdmin admin, BalancePreview preview, Actio
     /// <summary>Returns whether the move still starts from the planned replicas, and drops no in-sync replica needlessly.</summary>
     private static bool IsStillValid(BalanceMove move, PartitionDescription current) => current.Replicas.SequenceEqual(move.From)
         && current.Isr.Union(move.Added).Intersect(move.To).Count() >= Math.Min(current.Isr.Count, move.To.Length);
+
+    private Task ThrottleAsync(CancellationToken cancellation) => throttle.ApplyAsync(
+        [
+            .. from move in preview.Running
+               where inherited.ContainsKey(move.Partition)
+               select new ThrottledCopy(move.Partition, move.Replicas.Except(move.Adding), move.Adding),
+            .. from entry in active.Values
+               where entry.Move.Added.Any()
+               select new ThrottledCopy(entry.Move.Partition, entry.Move.From, entry.Move.Added),
+        ],
+        cancellation);
 
     private async Task CheckInheritedAsync(Dictionary<TopicPartition, PartitionReassignment> running, CancellationToken cancellation)
     {

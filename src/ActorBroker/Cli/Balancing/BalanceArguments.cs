@@ -13,6 +13,9 @@ internal sealed class BalanceArguments(string actions)
     public Option<int?> MaxMoves { get; } = CommonOptions.Number(
         "--max-moves", "The maximum number of replicas to copy to one broker concurrently. Default: 4.");
 
+    public Option<long?> Throttle { get; } = CommonOptions.LongNumber(
+        "--throttle", "bytes/s", "The maximum rate at which each broker sends and receives copies, until the command ends.");
+
     public Option<bool> AllowFewerRacks { get; } = CommonOptions.Flag(
         "--allow-fewer-racks", "Let a moved or added replica share a rack if no other rack can accept it.");
 
@@ -26,5 +29,5 @@ internal sealed class BalanceArguments(string actions)
     }
 
     public void RejectAll(ParseResult arguments, params Option[] others) =>
-        Reject(arguments, $"requires {actions}", [Cancel, MaxMoves, AllowFewerRacks, .. others]);
+        Reject(arguments, $"requires {actions}", [Cancel, MaxMoves, Throttle, AllowFewerRacks, .. others]);
 }

@@ -18,7 +18,18 @@ internal sealed class BalanceRun(CommandContext context, KafkaAdmin admin, bool 
         {
             MaxMoves = arguments.GetValue(options.MaxMoves) ?? BalanceRequest.DefaultMaxMoves,
             AllowFewerRacks = arguments.GetValue(options.AllowFewerRacks),
+            ThrottleBytesPerSecond = arguments.GetValue(options.Throttle),
         };
+        if (request.ThrottleBytesPerSecond < 1)
+        {
+            throw CommandException.Usage("--throttle must be at least 1.");
+        }
+
+        if (arguments.GetValue(options.Cancel) || request.LeadersOnly)
+        {
+            BalanceArguments.Reject(arguments, "cannot be used with --cancel or --leaders-only, which copy nothing", options.Throttle);
+        }
+
         if (request.MaxMoves < 1)
         {
             throw CommandException.Usage("--max-moves must be at least 1.");
@@ -75,7 +86,8 @@ internal sealed class BalanceRun(CommandContext context, KafkaAdmin admin, bool 
         }
         catch (OperationCanceledException)
         {
-            throw new CommandException($"interrupted. {HowToResume}", ExitCode.Interrupted);
+            var limit = preview.Request.ThrottleBytesPerSecond is null ? "" : "The moves in progress continue without the throttle. ";
+            throw new CommandException($"interrupted. {limit}{HowToResume}", ExitCode.Interrupted);
         }
         catch (KafkaException error) when (error.IsRetriable)
         {

@@ -54,7 +54,7 @@ internal sealed class ClusterCommand(CommandContext context)
         {
             self.tree, self.inSync, self.waitMs, self.clusterId, self.endpoints, self.unregister, self.unregisterController,
             self.rebalance, self.decommission, self.maintenance, self.id, self.dryRun, self.balancing.Cancel, self.balancing.MaxMoves,
-            self.leadersOnly, self.balancing.AllowFewerRacks, self.allowOffline, self.yes, self.access, self.json,
+            self.balancing.Throttle, self.leadersOnly, self.balancing.AllowFewerRacks, self.allowOffline, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -92,7 +92,7 @@ internal sealed class ClusterCommand(CommandContext context)
         var action = CommonOptions.Single(arguments, rebalance, decommission, maintenance);
         (BalanceOperation Operation, Option[] Unused) chosen = action == rebalance ? (BalanceOperation.Rebalance, [id, allowOffline])
             : action == decommission ? (BalanceOperation.Decommission, [leadersOnly, allowOffline])
-            : (BalanceOperation.Maintenance, [leadersOnly, balancing.MaxMoves, balancing.AllowFewerRacks]);
+            : (BalanceOperation.Maintenance, [leadersOnly, balancing.MaxMoves, balancing.Throttle, balancing.AllowFewerRacks]);
         BalanceArguments.Reject(
             arguments,
             $"cannot be used with {action.Name}",

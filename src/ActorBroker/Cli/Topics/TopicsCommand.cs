@@ -59,7 +59,7 @@ internal sealed class TopicsCommand(CommandContext context)
         var command = new Command("topics", "Create, list, describe, alter and delete topics.")
         {
             self.create, self.list, self.describe, self.alter, self.delete, self.restore, self.dryRun,
-            self.balancing.Cancel, self.balancing.MaxMoves, self.balancing.AllowFewerRacks,
+            self.balancing.Cancel, self.balancing.MaxMoves, self.balancing.Throttle, self.balancing.AllowFewerRacks,
             self.topic, self.topicId, self.partitions, self.replicationFactor, self.assignment,
             self.configs, self.ifExists, self.ifNotExists, self.excludeInternal, self.underReplicated, self.unavailable, self.underMinIsr, self.atMinIsr, self.withOverrides, self.lines, self.yes, self.access, self.json,
         };
