@@ -34,6 +34,9 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     /// <summary>Gets whether the recovery has moved the consumer back, so that the current batch must not be written.</summary>
     public bool HasRewound { get; private set; }
 
+    /// <summary>Gets the committed offset from before the recovery, at which the consumer starts unless the log ends below it.</summary>
+    public long FirstCheckpoint { get; private set; } = long.MaxValue;
+
     /// <summary>Returns the metadata of an offset below which all records are stored.</summary>
     public string Describe(long offset) => topicId is null ? "" : Describe(topicId, offset);
 
@@ -41,6 +44,7 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     public async Task<long> RecoverAsync(string? currentTopicId, PublishedFiles files, CancellationToken cancellationToken)
     {
         var (offset, metadata) = await task.GetCheckpointAsync(partition, cancellationToken) ?? new(0, "");
+        FirstCheckpoint = Math.Min(FirstCheckpoint, offset);
         Reset();
         (topicId, HasRewound) = (currentTopicId, false);
         var (writtenFor, writtenAt) = (topicId, offset);

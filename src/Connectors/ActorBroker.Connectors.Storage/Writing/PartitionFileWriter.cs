@@ -17,6 +17,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
     private long firstOffset;
     private long nextOffset;
     private long skipBelow;
+    private long resetBelow;
     private long? truncatedAt;
     private long startTime;
     private long previousTime = long.MinValue;
@@ -33,7 +34,8 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
 
     private IEnumerable<StagedFile> Uploads => Files.Select(static file => file.Staged).OfType<StagedFile>();
 
-    public void ResumeAt(long offset) => (nextOffset, skipBelow, IsRecovered) = (offset, offset, true);
+    public void ResumeAt(long offset) =>
+        (nextOffset, skipBelow, resetBelow, IsRecovered) = (offset, offset, Math.Min(committer.FirstCheckpoint, offset), true);
 
     /// <summary>Prepares for a second delivery of the current batch.</summary>
     public void ExpectRedelivery() => skipBelow = truncatedAt ?? nextOffset;
@@ -45,7 +47,8 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
 
     public async ValueTask WriteAsync(SinkRecord record, long now, SinkTaskContext task, CancellationToken cancellationToken)
     {
-        if (record.Offset < skipBelow)
+        // A first record below the committed offset shows that the log ended before that offset, so later offsets are reused.
+        if (record.Offset < skipBelow && record.Offset >= resetBelow)
         {
             return;
         }
@@ -70,7 +73,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
             await task.ReportAsync(record, error, cancellationToken);
         }
 
-        (nextOffset, skipBelow, truncatedAt) = (record.Offset + 1, 0, null);
+        (nextOffset, skipBelow, resetBelow, truncatedAt) = (record.Offset + 1, 0, 0, null);
         foreach (var file in files)
         {
             if (file.HasPart(layout.PartBytes))

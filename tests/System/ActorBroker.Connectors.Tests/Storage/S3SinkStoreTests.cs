@@ -83,6 +83,17 @@ public sealed class S3SinkStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_log_that_ends_below_the_committed_offset_is_not_skipped()
+    {
+        await WriteAsync([1, 2]);
+        await using var task = await new SinkGroup(SettingsOf()) { Committed = { [Origin] = new(2, "") } }.JoinAsync();
+
+        await task.WriteAsync(Entry(0, new(null, 3L)), Entry(1, new(null, 4L)));
+
+        Assert.Equal([".json 1,2", ".v2.json 3,4"], Archive);
+    }
+
+    [Fact]
     public async Task Overwriting_must_be_requested()
     {
         await WriteAsync([1, 2]);
