@@ -1,5 +1,4 @@
 using ActorBroker.Model;
-using ActorBroker.Records;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Storage.Segments;
 
