@@ -15,6 +15,12 @@ internal sealed record ClusterLink(Guid Id, string Name, ClusterLinkSettings Set
     /// <summary>Gets whether the whole link was promoted or failed over. The controller creates no more mirrors for it.</summary>
     public bool IsSwitched { get; init; }
 
+    /// <summary>
+    /// Gets whether the whole link is being promoted. New mirrors join the promotion, and the controller clears the flag when no mirror
+    /// is waiting any more.
+    /// </summary>
+    public bool IsPromoting { get; init; }
+
     /// <summary>Gets the principal whose ACLs apply to the link, such as <c>User:alice</c>.</summary>
     public string Owner { get; init; } = "";
 

@@ -36,6 +36,9 @@ internal enum MirrorStopReason : sbyte
 
     /// <summary>The source returned a batch that is corrupt or in a format that cannot be mirrored.</summary>
     InvalidBatch = 6,
+
+    /// <summary>The source may have compacted away the marker of a transaction that is open in the mirror.</summary>
+    MissedMarker = 7,
 }
 
 /// <summary>
@@ -94,4 +97,24 @@ internal sealed record MirrorPartition
 
     /// <summary>Gets the leader epoch that the controller started for the last seal. Mirrored batches have lower epochs.</summary>
     public int SealEpoch { get; init; } = -1;
+
+    // The remaining properties need mirror.version 2. They are unset by default, because the commands of older nodes omit them.
+
+    /// <summary>Gets the first offset at which the source may have removed a tombstone or marker that the mirror needed.</summary>
+    public long? MissedFrom { get; init; }
+
+    /// <summary>Gets a Unix time at which the mirror was either empty or had all of the source's records; 0 if none is known.</summary>
+    public long IntactAtMs { get; init; }
+
+    /// <summary>Gets the topic's <c>delete.retention.ms</c> at <see cref="IntactAtMs"/>.</summary>
+    public long IntactForMs { get; init; }
+
+    /// <summary>Gets the Unix time of the last fetch that the source responded to before a failover; 0 if it is unknown.</summary>
+    public long LastContactMs { get; init; }
+
+    /// <summary>Returns the state without its stop.</summary>
+    public MirrorPartition Resumed() => this with { StopReason = MirrorStopReason.None, StopMessage = "", StopOffset = -1 };
+
+    /// <summary>Returns the state that a compare-and-set compares. The leader renews the rest without an operator.</summary>
+    public MirrorPartition WithoutIntactTime() => this with { IntactAtMs = 0, IntactForMs = 0 };
 }

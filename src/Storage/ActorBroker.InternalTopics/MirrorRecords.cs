@@ -19,6 +19,7 @@ internal static class MirrorRecords
             SourceClusterId = link.SourceClusterId,
             Paused = link.IsPaused,
             Switched = link.IsSwitched,
+            Promoting = link.IsPromoting,
             Owner = link.Owner,
             OwnerHost = link.OwnerHost,
             Source = settings.Source,
@@ -52,6 +53,7 @@ internal static class MirrorRecords
             Revision = record.Revision,
             IsPaused = record.Paused,
             IsSwitched = record.Switched,
+            IsPromoting = record.Promoting,
             Owner = record.Owner,
             OwnerHost = record.OwnerHost,
         });
@@ -89,6 +91,10 @@ internal static class MirrorRecords
         SourceEndOffset = change.Partition.SourceEndOffset,
         AbortedTransactions = change.Partition.AbortedTransactions,
         SealEpoch = change.Partition.SealEpoch,
+        MissedFrom = change.Partition.MissedFrom ?? -1,
+        IntactAtMs = change.Partition.IntactAtMs,
+        IntactForMs = change.Partition.IntactForMs,
+        LastContactMs = change.Partition.LastContactMs,
     }, 0);
 
     public static MirrorPartitionSet Read(MirrorPartitionRecord record) => new(new TopicId(record.TopicId), record.PartitionId, new()
@@ -103,6 +109,10 @@ internal static class MirrorRecords
         SourceEndOffset = record.SourceEndOffset,
         AbortedTransactions = record.AbortedTransactions,
         SealEpoch = record.SealEpoch,
+        MissedFrom = record.MissedFrom < 0 ? null : record.MissedFrom,
+        IntactAtMs = record.IntactAtMs,
+        IntactForMs = record.IntactForMs,
+        LastContactMs = record.LastContactMs,
     });
 
     private static T Defined<T>(T value)

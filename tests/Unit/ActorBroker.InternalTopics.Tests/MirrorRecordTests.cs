@@ -53,6 +53,18 @@ public sealed class MirrorRecordTests
         $"01 934e 00 {TopicHex} 00000009 04 0261 {1:x16} {2:x16} {3:x16} {4:x8} {5:x16} {6:x16} {7:x8} {8:x8} 00");
 
     [Fact]
+    public void The_fields_of_level_2_are_tags()
+    {
+        AssertBytes(
+            new MirrorPartitionSet(Topic, 9, new() { MissedFrom = 0, IntactAtMs = 1, IntactForMs = 2, LastContactMs = 3 }),
+            $"01 934e 00 {TopicHex} 00000009 00 01 {-1L:x16} {-1L:x16} {-1L:x16} {-1:x8} {-1L:x16} {-1L:x16} {0:x8} {-1:x8} "
+                + $"04 0008 {0:x16} 0108 {1:x16} 0208 {2:x16} 0308 {3:x16}");
+        AssertBytes(
+            new ClusterLinkSet(new(LinkId, "a", new("e", "f") { Groups = "" }, "b") { IsPromoting = true }),
+            $"01 904e 00 {LinkHex} 0261 00000000 0262 00 00 01 01 0265 0266 01 01 00 {0:x16} 01 01 000101");
+    }
+
+    [Fact]
     public void The_producer_id_floor_has_these_bytes() => AssertBytes(new ProducerIdFloorRaised(7), "01 944e 00 0000000000000007 00");
 
     [Fact]
@@ -60,7 +72,7 @@ public sealed class MirrorRecordTests
     {
         Assert.Equal("0 Mirroring, 1 Paused, 2 Promoting, 3 Sealing, 4 Stopped, 5 Fenced", Numbers<MirrorState>());
         Assert.Equal(
-            "0 None, 1 SourceTruncated, 2 TopicRecreated, 3 ClusterChanged, 4 RetentionGap, 5 TopicDeleted, 6 InvalidBatch",
+            "0 None, 1 SourceTruncated, 2 TopicRecreated, 3 ClusterChanged, 4 RetentionGap, 5 TopicDeleted, 6 InvalidBatch, 7 MissedMarker",
             Numbers<MirrorStopReason>());
     }
 

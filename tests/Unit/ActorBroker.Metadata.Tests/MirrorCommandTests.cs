@@ -235,6 +235,32 @@ public sealed class MirrorCommandTests
         Assert.Equal((floor, next), (controller.Image.ProducerIdFloor, controller.Do<ProducerIdBlock>(allocate).First));
     }
 
+    [Fact]
+    public void A_new_mirror_joins_the_promotion_of_its_link_and_keeps_the_link_unswitched()
+    {
+        Start();
+        Accept(new AlterClusterLink(Link with { IsPromoting = true }));
+        var late = Clusters.New("late", 1, 1);
+        Assert.Equal(MetadataError.None, Create(late));
+
+        Accept(Change(Promoting, Sealing));
+        Assert.True(controller.Image.FindClusterLink(Link.Id) is { IsPromoting: true, IsSwitched: false });
+
+        Accept(new AlterMirrors(Link.Id, [new(late.Id, Promoting, Sealing)]));
+        Assert.True(controller.Image.FindClusterLink(Link.Id) is { IsPromoting: false, IsSwitched: true });
+    }
+
+    [Fact]
+    public void The_state_of_level_2_is_rejected_at_level_1()
+    {
+        Accept(SetLevel(0));
+        Accept(SetLevel(1));
+        Start();
+
+        Reject(new AlterClusterLink(Link with { IsPromoting = true }), MetadataError.InvalidRequest);
+        Reject(Change(Mirroring, Mirroring, new MirrorPartitionChange(0, Initial, new() { MissedFrom = 3 })), MetadataError.InvalidRequest);
+    }
+
     private static UpdateFeatures SetLevel(short level) =>
         new([new("mirror.version", level, level == 0 ? FeatureChange.UnsafeDowngrade : FeatureChange.Upgrade)], false);
 

@@ -80,6 +80,19 @@ internal static class ClusterLinkDecisions
             return new Verdict(MetadataError.InvalidConfig, $"Cluster link '{link.Name}' is invalid: {problem}.");
         }
 
+        if (link.IsPromoting && draft.Image.LevelOf(Feature.MirrorVersion) < 2)
+        {
+            return new Verdict(MetadataError.InvalidRequest, "Following new topics during a promotion needs the feature mirror.version 2.");
+        }
+
+        if (link.IsPromoting && draft.Image.FindClusterLink(link.Id) is { IsPromoting: false })
+        {
+            foreach (var mirror in draft.Image.MirrorsOf(link.Id).Where(static mirror => mirror.AcceptsMirrorAppends))
+            {
+                draft.Add(MirrorTopicSet.Of(mirror with { State = MirrorState.Promoting }));
+            }
+        }
+
         draft.Add(new ClusterLinkSet(link));
         return Verdict.Ok;
     }
@@ -139,7 +152,8 @@ internal static class ClusterLinkDecisions
             var (topic, sourceName, sourceId) = mirror;
             if (before.FindTopic(topic.Id) is null && draft.Image.FindTopic(topic.Id) is { } created)
             {
-                draft.Add(new MirrorTopicSet(topic.Id, link.Id, sourceName, sourceId, MirrorState.Mirroring, IsFailover: false));
+                var state = link.IsPromoting ? MirrorState.Promoting : MirrorState.Mirroring;
+                draft.Add(new MirrorTopicSet(topic.Id, link.Id, sourceName, sourceId, state, IsFailover: false));
                 foreach (var (index, start) in mirror.SourceStarts.Take(created.Partitions.Count).Index())
                 {
                     draft.Add(start > 0 ? new MirrorPartitionSet(topic.Id, index, new() { SkipTo = start }) : null);

@@ -9,7 +9,7 @@ internal static class MirrorDecisions
 
     public static Verdict Decide(Draft draft, AlterMirrors command)
     {
-        if (draft.Image.FindClusterLink(command.LinkId) is null)
+        if (draft.Image.FindClusterLink(command.LinkId) is not { } link)
         {
             return UnknownLink;
         }
@@ -20,6 +20,13 @@ internal static class MirrorDecisions
             {
                 return rejection;
             }
+        }
+
+        // The link is switched together with its last topic, so that no mirror can be created in between.
+        if (link.IsPromoting && draft.Image.MirrorsOf(link.Id).All(static mirror => mirror.State != MirrorState.Promoting))
+        {
+            var isSwitched = !draft.Image.MirrorsOf(link.Id).Any(static mirror => mirror.AcceptsMirrorAppends);
+            draft.Add(new ClusterLinkSet(link with { IsPromoting = false, IsSwitched = isSwitched, Revision = link.Revision + 1 }));
         }
 
         return Verdict.Ok;
@@ -80,6 +87,11 @@ internal static class MirrorDecisions
                 return Invalid($"Topic '{topic.Name}' cannot accept producers until partition {partition.Index} is sealed.");
             }
 
+            if (NeedsLevelTwo(next) && draft.Image.LevelOf(Feature.MirrorVersion) < 2)
+            {
+                return Invalid($"The mirror state of {topic.Name}-{partition.Index} needs the feature mirror.version 2.");
+            }
+
             draft.Add(next == known ? null : new MirrorPartitionSet(topic.Id, partition.Index, next));
             if (edit?.TruncateTo is { } end && draft.Image.RemoteTopics.ContainsKey(topic.Id))
             {
@@ -120,13 +132,16 @@ internal static class MirrorDecisions
                 ? new Verdict(MetadataError.UnknownPartition, $"Partition {name} does not exist.")
             : edit.LeaderEpoch is { } epoch && epoch != topic.Partitions[edit.Index].LeaderEpoch
                 ? new Verdict(MetadataError.FencedLeaderEpoch, $"Partition {name} is not in leader epoch {epoch}.")
-            : edit.Expected != mirror.PartitionOf(edit.Index)
+            : edit.Expected.WithoutIntactTime() != mirror.PartitionOf(edit.Index).WithoutIntactTime()
                 ? new Verdict(MetadataError.InvalidUpdateVersion, $"The mirror state of {name} was changed concurrently. Try again.")
             : !Enum.IsDefined(edit.Value.StopReason) ? Invalid($"The stop reason of {name} is unknown.")
             : edit.TruncateTo is { } offset && (offset < 0 || next is MirrorState.Sealing or MirrorState.Stopped or MirrorState.Fenced)
                 ? Invalid($"Partition {name} cannot be truncated to offset {offset} in state {next}.")
             : Verdict.Ok;
     }
+
+    private static bool NeedsLevelTwo(MirrorPartition state) =>
+        state is not { StopReason: not MirrorStopReason.MissedMarker, MissedFrom: null, IntactAtMs: 0, IntactForMs: 0, LastContactMs: 0 };
 
     private static bool IsAllowed(MirrorState from, MirrorState to) => from == to || from switch
     {
