@@ -57,16 +57,21 @@ public sealed class ShareGroupAdmin
     /// available.
     /// </summary>
     public async Task<IReadOnlyList<SharePartitionState>> DescribeStatesAsync(string groupId, IReadOnlyCollection<TopicIdPartition> partitions, CancellationToken cancellation = default) =>
-        await Task.WhenAll(partitions.Select(partition => cluster.AtCoordinatorAsync(
+        await Task.WhenAll(partitions.Select(partition => DescribeStateAsync(groupId, partition, -1, cancellation))).ConfigureAwait(false);
+
+    /// <summary>Returns the persisted state of one partition.</summary>
+    /// <param name="leaderEpoch">The stored epoch, because a higher one fences the leader. Only ActorBroker accepts -1 for any.</param>
+    internal Task<SharePartitionState> DescribeStateAsync(
+        string groupId, TopicIdPartition partition, int leaderEpoch, CancellationToken cancellation) =>
+        cluster.AtCoordinatorAsync(
             $"{groupId}:{partition.TopicId}:{partition.Partition}",
             CoordinatorKind.Share,
             async (connection, token) =>
             {
-                // Without a leader epoch, so that the partition's leader stays who it is.
                 var request = new ReadShareGroupStateRequest
                 {
                     GroupId = groupId,
-                    Topics = [new() { TopicId = partition.TopicId.Value, Partitions = [new() { Partition = partition.Partition, LeaderEpoch = -1 }] }],
+                    Topics = [new() { TopicId = partition.TopicId.Value, Partitions = [new() { Partition = partition.Partition, LeaderEpoch = leaderEpoch }] }],
                 };
                 var response = await connection.SendAsync<ReadShareGroupStateResponse>(request, token).ConfigureAwait(false);
                 var state = response.Results.Single().Partitions.Single();
@@ -74,7 +79,48 @@ public sealed class ShareGroupAdmin
                 return new SharePartitionState(partition, state.ErrorCode, state.StartOffset, [.. state.StateBatches.Select(static batch =>
                     new DeliveredRecords(batch.FirstOffset, batch.LastOffset, batch.DeliveryState, batch.DeliveryCount))]);
             },
-            cancellation))).ConfigureAwait(false);
+            cancellation);
+
+    /// <summary>Stores the states of records after <see cref="AlterOffsetsAsync"/>. It needs ClusterAction on the cluster.</summary>
+    /// <exception cref="KafkaException">FENCED_LEADER_EPOCH if a member has fetched from the partition in between.</exception>
+    internal Task WriteStateAsync(
+        string groupId, TopicIdPartition partition, IReadOnlyList<DeliveredRecords> records, CancellationToken cancellation)
+    {
+        var (topicId, index) = (partition.TopicId.Value, partition.Partition);
+        return cluster.AtCoordinatorAsync($"{groupId}:{partition.TopicId}:{index}", CoordinatorKind.Share, WriteAsync, cancellation);
+
+        async Task<bool> WriteAsync(BrokerConnection connection, CancellationToken token)
+        {
+            var read = new ReadShareGroupStateRequest
+            {
+                GroupId = groupId, Topics = [new() { TopicId = topicId, Partitions = [new() { Partition = index, LeaderEpoch = -1 }] }],
+            };
+            var state = (await connection.SendAsync<ReadShareGroupStateResponse>(read, token).ConfigureAwait(false))
+                .Results[0].Partitions[0];
+            KafkaException.ThrowIf(state.ErrorCode, state.ErrorMessage);
+            var change = new WriteShareGroupStateRequest.PartitionData
+            {
+                Partition = index,
+                StateEpoch = state.StateEpoch,
+                StartOffset = state.StartOffset,
+                DeliveryCompleteCount = (int)records.Where(static one => one.DeliveryState is 2 or 4).Sum(static one => one.Count),
+                StateBatches = [.. records.Select(static one => new WriteShareGroupStateRequest.StateBatch
+                {
+                    FirstOffset = one.FirstOffset,
+                    LastOffset = one.LastOffset,
+                    DeliveryState = one.DeliveryState,
+                    DeliveryCount = one.DeliveryCount,
+                })],
+            };
+            var write = new WriteShareGroupStateRequest
+            {
+                GroupId = groupId, Topics = [new() { TopicId = topicId, Partitions = [change] }],
+            };
+            var response = await connection.SendAsync<WriteShareGroupStateResponse>(write, token).ConfigureAwait(false);
+            KafkaException.ThrowIf(response.Results[0].Partitions[0].ErrorCode, response.Results[0].Partitions[0].ErrorMessage);
+            return true;
+        }
+    }
 }
 
 /// <summary>The persisted state of a share group in one partition.</summary>
