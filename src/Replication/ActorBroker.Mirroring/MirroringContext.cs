@@ -37,6 +37,9 @@ internal sealed class MirroringContext
 
     public MirroringOptions Options => BrokerOptions.Mirroring;
 
+    /// <summary>Gets the Unix time, for times that other nodes read.</summary>
+    public long WallClockMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     /// <summary>Sends a command to the controller, and returns its reply once this node has applied the change.</summary>
     /// <exception cref="KafkaException">No controller responded. The command may still take effect.</exception>
     public async Task<ControllerReply> AskControllerAsync(ControllerCommand command, CancellationToken cancellation)

@@ -26,7 +26,8 @@ public sealed class MirrorSourceTests
         }));
         var sourceId = hasId ? new TopicId(Guid.NewGuid()) : default;
         var assignment = new FetchAssignment(default, "east", "orders", sourceId, default, new(), IsWanted: true);
-        List<MirrorFetch> fetches = [new(null!, assignment, Index: 3, Generation: 0, Offset: 42, SourceEpoch: 5, IsVerified: true)];
+        List<MirrorFetch> fetches =
+            [new(null!, assignment, Index: 3, Generation: 0, Offset: 42, SourceEpoch: 5, IsVerified: true, Cleanup: null!, SentAtMs: 0)];
 
         using var writer = new ProtocolWriter();
         requests.Fetch(fetches, 1024, 500).Write(writer, version);

@@ -60,6 +60,8 @@ internal sealed class LinkPrinter(CommandContext context, bool asJson)
             context.Table(["TOPIC"], result.Topics.Select(static topic => new[] { topic }));
         }
 
+        Lines((result.AbortedTransactions ?? []).Select(static one =>
+            $"Open transaction: {one.Topic}-{one.Partition} from offset {one.FirstOffset}, producer {one.ProducerId}"));
         Lines(result.Pending.Select(static reason => $"Pending: {reason}").Append(summary));
         Warn(result.Warnings);
     }

@@ -44,7 +44,8 @@ internal sealed class LinkSwitchRun(LinkCall call, ClusterLinkAction action)
 
     private static string MissingText(ClusterLinkResult result) => result.Partitions.Any(static one => one.LostRecords is null)
         ? "The number of missing records is unknown."
-        : $"{LossOf(result)} record(s) are known to be missing.";
+        : $"{LossOf(result)} record(s) are known to be missing."
+            + (result.LastContact is { } time ? $" Records after {time:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} may be missing too." : "");
 
     /// <summary>Returns the number of records that the operator agreed to give up.</summary>
     private async Task<long> ConfirmAsync(bool isConfirmed)

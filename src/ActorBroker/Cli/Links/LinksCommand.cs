@@ -19,9 +19,10 @@ internal sealed class LinksCommand
     private readonly Option<string[]> topic = CommonOptions.Texts("--topic", "name", "A mirror topic to act on. Default: the whole link.");
     private readonly Option<int?> partition = CommonOptions.Number("--partition", "With --resume or --verify: only this partition.");
     private readonly Option<bool> skipGap = CommonOptions.Flag(
-        "--skip-gap", "With --resume: continue after the records that the source deleted before they were mirrored.");
+        "--skip-gap",
+        "With --resume: continue after the records that the source deleted before they were mirrored, or accept missed tombstones.");
     private readonly Option<bool> truncate = CommonOptions.Flag(
-        "--truncate", "With --resume: discard the mirrored records that the source no longer has.");
+        "--truncate", "With --resume: discard the mirrored records that the source no longer has. After missed tombstones, copy again.");
     private readonly Option<long?> maxLag = CommonOptions.LongNumber(
         "--max-lag", "records", "With --wait: the total lag to wait for. Default: 0.");
     private readonly Option<long?> fromOffset = CommonOptions.LongNumber(
@@ -50,7 +51,7 @@ internal sealed class LinksCommand
             [.. selection, partition, skipGap, truncate, dryRun, yes]);
         Add("--verify", "Compare both clusters batch by batch, and exit with 1 if they differ.", VerifyAsync,
             [.. selection, partition, fromOffset]);
-        Add("--promote", "Wait for a lag of 0, copy the group offsets and make the topics writable.",
+        Add("--promote", "Wait for a lag of 0, reconcile topics and groups, and make the topics writable.",
             (call, arguments) => SwitchAsync(call, arguments, ClusterLinkAction.Promote), switching);
         Add("--failover", "Make the topics writable without the source, and report what may be missing.",
             (call, arguments) => SwitchAsync(call, arguments, ClusterLinkAction.Failover), switching);

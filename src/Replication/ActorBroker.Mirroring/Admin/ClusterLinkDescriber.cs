@@ -12,22 +12,35 @@ namespace ActorBroker.Mirroring.Admin;
 /// <summary>Combines a link's metadata with the status from its leaders.</summary>
 internal static class ClusterLinkDescriber
 {
-    public static ClusterLinkDescription Describe(ClusterLink link, IEnumerable<MirrorView> topics, ClusterLinkStatus? status) => new(
+    public static ClusterLinkDescription Describe(ClusterLink link, List<MirrorView> topics, ClusterLinkStatus? status) => new(
         link.Name, link.Settings.Source, link.SourceClusterId, link.IsPaused, ClusterLinkSettingsText.Show(link.Settings),
         [
             .. topics.Select(topic => new MirrorTopicDescription(
                 topic.Name, topic.Mirror.SourceName, topic.Mirror.SourceId.Value, NameOf(topic.State, link),
                 [.. topic.Partitions.Select(id => Describe(link, topic, id, status?.Leaders.GetValueOrDefault(id)))])),
         ],
-        status?.Warnings ?? []);
+        [.. MissedRecordWarnings(link, topics), .. status?.Warnings ?? []]);
 
-    /// <summary>Returns the command that resolves a stop.</summary>
+    /// <summary>Returns a warning for each topic that may have missed tombstones. A stopped partition has its own message.</summary>
+    public static IEnumerable<string> MissedRecordWarnings(ClusterLink link, List<MirrorView> topics) =>
+        from topic in topics
+        let missed = topic.Mirror.Partitions.Where(entry => entry.Value.MissedFrom is not null
+            && !(topic.Mirror.AcceptsMirrorAppends && entry.Value.StopReason == MirrorStopReason.MissedMarker)).ToList()
+        where missed.Count > 0
+        select $"Topic {topic.Name} may have keys that the source deleted, because the source compacted records before they were mirrored "
+            + $"({string.Join(", ", missed.Select(static entry => $"partition {entry.Key} from offset {entry.Value.MissedFrom}"))})."
+            + (topic.Mirror.AcceptsMirrorAppends
+                ? $" To copy these partitions again, run: actorbroker links --resume --link {link.Name} --topic {topic.Name} --truncate"
+                : "");
+
+    /// <summary>Returns the command that resolves a stop or, without one, missed tombstones.</summary>
     public static string RemedyOf(ClusterLink link, TopicPartition partition, MirrorStopReason reason)
     {
         var topic = $"--link {link.Name} --topic {partition.Topic}";
         return "actorbroker links " + reason switch
         {
-            MirrorStopReason.SourceTruncated => $"--resume {topic} --partition {partition.Partition} --truncate",
+            MirrorStopReason.SourceTruncated or MirrorStopReason.MissedMarker or MirrorStopReason.None =>
+                $"--resume {topic} --partition {partition.Partition} --truncate",
             MirrorStopReason.RetentionGap => $"--resume {topic} --partition {partition.Partition} --skip-gap",
             MirrorStopReason.TopicRecreated => $"--resume {topic} --truncate",
             MirrorStopReason.TopicDeleted => $"--failover {topic}",
@@ -57,6 +70,7 @@ internal static class ClusterLinkDescriber
         var description = new MirrorPartitionDescription(id.Partition, topic.Topic.Partitions[id.Partition].Leader.Value)
         {
             EndOffset = leader?.EndOffset,
+            MissedFromOffset = state.MissedFrom,
         };
         if (!topic.Mirror.AcceptsMirrorAppends)
         {
@@ -71,7 +85,7 @@ internal static class ClusterLinkDescriber
             LagSeconds = leader?.LagMs / 1000.0,
             StopReason = isStopped ? JsonNamingPolicy.KebabCaseLower.ConvertName(state.StopReason.ToString()) : null,
             Error = isStopped ? state.StopMessage : leader?.Error,
-            Remedy = isStopped ? RemedyOf(link, id, state.StopReason) : null,
+            Remedy = isStopped || state.MissedFrom is not null ? RemedyOf(link, id, state.StopReason) : null,
         };
     }
 }

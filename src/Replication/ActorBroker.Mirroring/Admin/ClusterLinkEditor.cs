@@ -77,7 +77,7 @@ internal sealed class ClusterLinkEditor(MirroringContext context, LinkFollowing 
         Partitions =
         [
             .. topic.Mirror.Partitions.Where(static entry => entry.Value.StopReason == MirrorStopReason.ClusterChanged)
-                .Select(static entry => new MirrorPartitionChange(entry.Key, entry.Value, new() { SkipTo = entry.Value.SkipTo })),
+                .Select(static entry => new MirrorPartitionChange(entry.Key, entry.Value, entry.Value.Resumed())),
         ],
     };
 

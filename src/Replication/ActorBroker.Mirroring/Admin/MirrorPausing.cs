@@ -1,6 +1,8 @@
 using ActorBroker.Metadata;
+using ActorBroker.Mirroring.Following;
 using ActorBroker.Mirroring.Switching;
 using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using static ActorBroker.Mirroring.Admin.ClusterLinkCall;
 using ClusterLinkResolution = ActorBroker.Client.ClusterLinkResolution;
@@ -35,14 +37,18 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
     private static IEnumerable<TopicPartition> StoppedPartitionsOf(MirrorView topic) =>
         topic.Partitions.Where(id => topic.Mirror.AcceptsMirrorAppends && topic.StateOf(id).StopReason != MirrorStopReason.None);
 
+    /// <summary>Returns the partitions that are stopped or may have missed tombstones.</summary>
+    private static IEnumerable<TopicPartition> UnresolvedPartitionsOf(MirrorView topic) => topic.Partitions.Where(
+        id => topic.Mirror.AcceptsMirrorAppends && topic.StateOf(id) is not { StopReason: MirrorStopReason.None, MissedFrom: null });
+
     private static MirrorPartitionChange Restart(MirrorView topic, TopicPartition id) =>
-        new(id.Partition, topic.StateOf(id), new() { SkipTo = topic.StateOf(id).SkipTo });
+        new(id.Partition, topic.StateOf(id), topic.StateOf(id).Resumed());
 
     private static bool Resolves(ClusterLinkResolution resolution, MirrorStopReason reason) => (resolution, reason)
-        is (ClusterLinkResolution.Retry, _)
-        or (ClusterLinkResolution.SkipGap, MirrorStopReason.RetentionGap)
-        or (ClusterLinkResolution.Truncate,
-            MirrorStopReason.SourceTruncated or MirrorStopReason.TopicRecreated or MirrorStopReason.TopicDeleted);
+        is (ClusterLinkResolution.Retry, not MirrorStopReason.None)
+        or (ClusterLinkResolution.SkipGap, MirrorStopReason.RetentionGap or MirrorStopReason.None)
+        or (ClusterLinkResolution.Truncate, MirrorStopReason.SourceTruncated or MirrorStopReason.TopicRecreated
+            or MirrorStopReason.TopicDeleted or MirrorStopReason.MissedMarker or MirrorStopReason.None);
 
     private async Task<ClusterLinkResult> ContinueAsync(ClusterLinkCall call)
     {
@@ -75,7 +81,7 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
                 // The reverse of a link with a prefix cannot name new topics, so it stays switched.
                 var follows = topics.Exists(
                     topic => topic.Mirror.AcceptsMirrorAppends && topic.Name == link.Settings.Prefix + topic.Mirror.SourceName);
-                var resumed = link with { IsPaused = false, IsSwitched = link.IsSwitched && !follows };
+                var resumed = link with { IsPaused = false, IsPromoting = false, IsSwitched = link.IsSwitched && !follows };
                 await context.ApplyAsync(new AlterClusterLink(resumed), call.Cancellation).ConfigureAwait(false);
             }
         }
@@ -101,10 +107,11 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
         using var source = new SourceProbe(context, link);
         var status = await survey.GatherAsync(link, call.Cancellation).ConfigureAwait(false);
         var (changes, outcomes) = (new List<MirrorChange>(), new List<MirrorPartitionOutcome>());
+        var (warnings, recreated) = (new List<string>(), new List<string>());
         var problem = "None of the selected partitions is stopped.";
         foreach (var topic in call.TopicsIn(image))
         {
-            var isResolved = StoppedPartitionsOf(topic).Where(id => (call.Request.Partition ?? id.Partition) == id.Partition)
+            var isResolved = UnresolvedPartitionsOf(topic).Where(id => (call.Request.Partition ?? id.Partition) == id.Partition)
                 .ToLookup(id => Resolves(resolution, topic.StateOf(id).StopReason));
             foreach (var id in isResolved[false].Take(1))
             {
@@ -116,14 +123,25 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
                 var change = await PlanAsync(call, source, topic, [.. isResolved[true]]).ConfigureAwait(false);
                 changes.Add(change);
                 outcomes.AddRange(change.Partitions.Select(edit => OutcomeOf(topic, edit, status)));
+                recreated.AddRange(change.SourceId is null ? [] : [topic.Name]);
+                warnings.AddRange(resolution != ClusterLinkResolution.SkipGap ? [] : isResolved[true].Select(
+                    id => topic.StateOf(id).StopReason == MirrorStopReason.None
+                        ? $"{id} keeps the keys whose tombstones it missed, and no longer reports them."
+                        : "The local records before the gap are deleted, as on the source."));
             }
         }
 
         var command = changes.Count > 0 ? new AlterMirrors(link.Id, [.. changes]) : throw Rejected(problem);
+
+        // The offsets go first, because only a partition that is still stopped lets the operator repeat the command.
+        foreach (var name in call.Request.DryRun ? [] : recreated)
+        {
+            using var admin = new Client.KafkaAdmin(context.LocalClientOptions(CallerIdentity.Node));
+            warnings.AddRange(await StaleOffsets.RemoveAllAsync(admin, name, call.Cancellation).ConfigureAwait(false));
+        }
+
         await context.ApplyAsync(command with { ValidateOnly = call.Request.DryRun }, call.Cancellation).ConfigureAwait(false);
-        return new(
-            [.. outcomes.Select(static outcome => outcome.Topic).Distinct()], outcomes, [],
-            resolution == ClusterLinkResolution.SkipGap ? ["The local records before the gap are deleted, as on the source."] : []);
+        return new([.. outcomes.Select(static outcome => outcome.Topic).Distinct()], outcomes, [], [.. warnings.Distinct()]);
     }
 
     private static MirrorPartitionOutcome OutcomeOf(MirrorView topic, MirrorPartitionChange edit, ClusterLinkStatus status)
@@ -148,14 +166,18 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
             var starts = await source.ListOffsetsAsync([topic], OffsetSpec.Earliest, call.Cancellation).ConfigureAwait(false);
             var skips = stopped.Select(id => Restart(topic, id) with
             {
-                Value = new MirrorPartition { SkipTo = Math.Max(topic.StateOf(id).StopOffset, starts.GetValueOrDefault(id)) },
+                Value = topic.StateOf(id) is { StopReason: MirrorStopReason.None } running
+                    ? running with { MissedFrom = null }
+                    : new MirrorPartition { SkipTo = Math.Max(topic.StateOf(id).StopOffset, starts.GetValueOrDefault(id)) },
             });
             return change with { Partitions = [.. skips] };
         }
 
-        change = stopped.All(id => topic.StateOf(id).StopReason == MirrorStopReason.SourceTruncated)
-            ? change with { Partitions = [.. stopped.Select(id => Restart(topic, id) with { TruncateTo = topic.StateOf(id).StopOffset })] }
-            : await PlanRecreationAsync(call, source, topic).ConfigureAwait(false);
+        var truncations = stopped.Select(
+            id => Restart(topic, id) with { TruncateTo = topic.StateOf(id).MissedFrom is null ? topic.StateOf(id).StopOffset : 0 });
+        change = stopped.Any(id => topic.StateOf(id).StopReason is MirrorStopReason.TopicRecreated or MirrorStopReason.TopicDeleted)
+            ? await PlanRecreationAsync(call, source, topic).ConfigureAwait(false)
+            : change with { Partitions = [.. truncations] };
 
         // An emptied partition starts where the source starts now, like a new mirror.
         var repinned = topic with { Mirror = topic.Mirror with { SourceId = change.SourceId ?? topic.Mirror.SourceId } };

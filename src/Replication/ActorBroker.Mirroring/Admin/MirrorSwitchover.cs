@@ -22,7 +22,8 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
         topics.ForEach(topic => RejectIfHalted(link, topic));
         using var source = new SourceProbe(context, link);
         var warnings = new List<string>();
-        if (topics.Exists(IsUnswitched) || (call.IsForWholeLink && !link.IsSwitched))
+        var isStarted = link.IsSwitched || (link.IsPromoting && topics.Exists(static topic => topic.State == MirrorState.Promoting));
+        if (topics.Exists(IsUnswitched) || (call.IsForWholeLink && !isStarted))
         {
             await StartPromotionAsync(call, link, source, warnings).ConfigureAwait(false);
         }
@@ -33,6 +34,10 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
         try
         {
             ends = await source.ListOffsetsAsync(topics, OffsetSpec.Latest, call.Cancellation).ConfigureAwait(false);
+            if (call is { IsForWholeLink: true, Request.DryRun: false } && !topics.Exists(static topic => topic.Mirror.IsReadOnly))
+            {
+                warnings = [.. warnings.Union(await ListOmittedAsync(link, source, call.Cancellation).ConfigureAwait(false))];
+            }
         }
         catch (KafkaException error)
         {
@@ -62,10 +67,17 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
         }
 
         var (topics, status) = await WaitAsync(call, link).ConfigureAwait(false);
+        var partitions = topics.SelectMany(
+            static topic => topic.Partitions,
+            (topic, id) => (State: topic.StateOf(id), Leader: status.Leaders.GetValueOrDefault(id))).ToList();
+        var lastContactMs = partitions.Min(static one => (long?)Math.Max(one.State.LastContactMs, one.Leader?.LastContactMs ?? 0));
         return Report(call, link, topics, status, null) with
         {
+            AbortedTransactions = [.. partitions.SelectMany(static one => one.Leader?.Transactions ?? [])],
+            LastContact = lastContactMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(lastContactMs.Value) : null,
             Warnings =
             [
+                .. MissedRecordWarnings(link, topics),
                 "Records that the source accepted after its last response are missing and not counted.",
                 "Consumer groups continue at the offsets that were last copied, and may process records again.",
                 "A transaction over several partitions may be committed in some of them and aborted or missing in others.",
@@ -100,6 +112,12 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
             if (topic.StateOf(id) is { StopReason: not MirrorStopReason.None } state)
             {
                 throw Rejected($"{id} is stopped and cannot catch up. {state.StopMessage} Run: {RemedyOf(link, id, state.StopReason)}");
+            }
+
+            if (topic.StateOf(id).MissedFrom is { } offset)
+            {
+                throw Rejected($"{id} may have keys that the source deleted, because it may have missed tombstones from offset {offset}. "
+                    + $"To copy it again, run: {RemedyOf(link, id, MirrorStopReason.None)}. To keep the keys, use --skip-gap instead.");
             }
         }
     }
@@ -150,15 +168,29 @@ internal sealed class MirrorSwitchover(MirroringContext context, MirrorSurvey su
         if (!call.Request.DryRun)
         {
             warnings.AddRange(await following.SyncTopicsAsync(link, call.Cancellation).ConfigureAwait(false));
-            await StopNewTopicsAsync(call, link).ConfigureAwait(false);
+            var image = context.Cluster.Image;
+            var followsNewTopics = call.IsForWholeLink && !link.IsSwitched && image.LevelOf(Feature.MirrorVersion) >= 2
+                && call.TopicsIn(image).Exists(static topic => topic.Mirror.AcceptsMirrorAppends);
+            await (followsNewTopics
+                ? context.ApplyAsync(new AlterClusterLink(link with { IsPromoting = true }), call.Cancellation)
+                : StopNewTopicsAsync(call, link)).ConfigureAwait(false);
             var changes = call.TopicsIn(context.Cluster.Image).Where(IsUnswitched)
                 .Select(static topic => topic.MoveTo(MirrorState.Promoting));
             await context.ApplyAsync(link, changes, call.Cancellation).ConfigureAwait(false);
         }
     }
 
+    /// <summary>Returns a warning for each source topic that the link selects and has not mirrored.</summary>
+    private async Task<IEnumerable<string>> ListOmittedAsync(ClusterLink link, SourceProbe source, CancellationToken cancellation)
+    {
+        var (missing, warnings) = await source.QueryAsync(
+            token => following.PreviewAsync(link with { IsSwitched = false }, token), cancellation).ConfigureAwait(false);
+        return warnings.Concat(missing.Select(static topic =>
+            $"The source topic {topic.SourceName} is not mirrored, because the link was already switched. Create another link for it."));
+    }
+
     private Task StopNewTopicsAsync(ClusterLinkCall call, ClusterLink link) => call.IsForWholeLink && !link.IsSwitched
-        ? context.ApplyAsync(new AlterClusterLink(link with { IsSwitched = true }), call.Cancellation)
+        ? context.ApplyAsync(new AlterClusterLink(link with { IsSwitched = true, IsPromoting = false }), call.Cancellation)
         : Task.CompletedTask;
 
     private async Task<(List<MirrorView> Topics, ClusterLinkStatus Status)> WaitAsync(ClusterLinkCall call, ClusterLink link)

@@ -17,6 +17,8 @@ internal sealed class FetchConnection(MirroringContext context, LinkFetcher link
 
     public BrokerAddress Broker => broker;
 
+    public SourceCleanup Cleanup => link.Cleanup;
+
     public long BufferBytes => buffers.AllocatedBytes;
 
     public void Serve(PartitionFetcher[] partitions)

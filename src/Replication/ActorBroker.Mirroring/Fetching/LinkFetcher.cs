@@ -28,6 +28,8 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
 
     public LinkBandwidth Bandwidth { get; } = new(context.Time);
 
+    public SourceCleanup Cleanup { get; } = new(context, link);
+
     public int ConnectionCount => connections.Length;
 
     public long BufferBytes => connections.Sum(static connection => connection.BufferBytes);
@@ -91,6 +93,7 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
         await (running ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await CloseAsync(connections).ConfigureAwait(false);
         Array.ForEach(members, static member => member.Route(null, -1));
+        Cleanup.Dispose();
         stopping.Dispose();
     }
 

@@ -10,4 +10,7 @@ internal sealed record MirrorFetchStatus(long SourceEndOffset, long EndOffset, l
 {
     /// <summary>Gets the number of offsets that the mirror is behind; -1 before the first response.</summary>
     public long LagRecords => SourceEndOffset < 0 ? -1 : Math.Max(0, SourceEndOffset - EndOffset);
+
+    /// <summary>Gets the Unix time of the last fetch that the source responded to; 0 if there was none.</summary>
+    public long LastContactMs { get; init; }
 }

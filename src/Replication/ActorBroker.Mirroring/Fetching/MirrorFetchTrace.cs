@@ -15,4 +15,8 @@ internal static partial class MirrorFetchTrace
 
     [LoggerMessage(8402, LogLevel.Error, "the mirroring task '{Task}' failed and will restart")]
     public static partial void TaskFailed(ILogger logger, Exception exception, string task);
+
+    [LoggerMessage(8403, LogLevel.Warning,
+        "Mirror partition {Partition} may have missed tombstones from offset {Offset}. See: actorbroker links --describe --link {Link}")]
+    public static partial void MissedTombstones(ILogger logger, TopicPartition partition, long offset, string link);
 }

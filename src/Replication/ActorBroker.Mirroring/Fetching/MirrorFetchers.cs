@@ -63,8 +63,8 @@ internal sealed class MirrorFetchers(MirroringContext context)
             {
                 var id = new TopicIdPartition(mirror.Id, index);
                 var assignment = new FetchAssignment(
-                    link.Id, link.Name, mirror.SourceName, mirror.SourceId, partition.LeaderEpoch, mirror.PartitionOf(index),
-                    IsWanted: IsFetched(mirror) && !link.IsPaused);
+                    link.Id, link.Name, mirror.SourceName, mirror.SourceId, partition.LeaderEpoch,
+                    mirror.PartitionOf(index).WithoutIntactTime(), IsWanted: IsFetched(mirror) && !link.IsPaused);
                 led[id] = partitions.GetValueOrDefault(id) ?? new PartitionFetcher(context, id, topic.Name, assignment);
                 led[id].Assign(assignment);
             }

@@ -2,13 +2,16 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Replicas.Partitions;
 using static ActorBroker.Mirroring.Fetching.CursorStep;
+using KafkaException = ActorBroker.Client.KafkaException;
 
 namespace ActorBroker.Mirroring.Fetching;
 
 /// <summary>One partition's part of a fetch request.</summary>
 /// <param name="Generation">Counts the interruptions of the fetcher, which drops the responses to earlier requests.</param>
+/// <param name="SentAtMs">A Unix time just before the request.</param>
 internal sealed record MirrorFetch(
-    PartitionFetcher Fetcher, FetchAssignment Assignment, int Index, int Generation, long Offset, int SourceEpoch, bool IsVerified);
+    PartitionFetcher Fetcher, FetchAssignment Assignment, int Index, int Generation, long Offset, int SourceEpoch, bool IsVerified,
+    SourceCleanup Cleanup, long SentAtMs);
 
 /// <summary>Runs the <see cref="MirrorCursor"/> of a partition that this node leads, and carries out its steps. Thread-safe.</summary>
 internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartition id, string topic, FetchAssignment initial)
@@ -16,6 +19,8 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
     private readonly Lock gate = new();
     private readonly MirrorLag lag = new(NowMs(context), (long)context.Options.FetchMaxWaitMs + context.Options.RetryBackoffMaxMs);
     private (Partition Replica, MirrorCursor Cursor)? open;
+    private volatile TombstoneWatch watch = new(context, id);
+    private long lastContactMs;
     private int generation;
     private bool needsRestart = true;
     private int sourceEpoch = -1;
@@ -46,7 +51,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
 
                 // A paused or stopped partition does not see the source grow, so it cannot claim that nothing is missing.
                 var sourceEnd = !Assignment.IsActive && lag.SourceEndOffset == end ? -1 : lag.SourceEndOffset;
-                return new(sourceEnd, end, lag.LagMs(end, now), isVerified, error);
+                return new(sourceEnd, end, lag.LagMs(end, now), isVerified, error) { LastContactMs = lastContactMs };
             }
         }
     }
@@ -57,6 +62,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
         {
             if (next != Assignment)
             {
+                watch = next.State.TruncateEpoch == Assignment.State.TruncateEpoch ? watch : new(context, id);
                 (Assignment, open, error, failures, notBeforeMs) = (next, null, null, 0, 0);
                 Interrupt();
             }
@@ -81,7 +87,9 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
         lock (gate)
         {
             return connection == Connection && NowMs(context) >= notBeforeMs && TryOpen() is { } cursor
-                ? new MirrorFetch(this, Assignment, id.Partition, generation, cursor.FetchOffset, sourceEpoch, cursor.IsVerified)
+                ? new MirrorFetch(
+                    this, Assignment, id.Partition, generation, cursor.FetchOffset, sourceEpoch, cursor.IsVerified, connection.Cleanup,
+                    context.WallClockMs)
                 : null;
         }
     }
@@ -96,6 +104,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
                 return;
             }
 
+            lastContactMs = fetch.SentAtMs;
             lag.OnSourceEnd(highWatermark, replica.HighWatermark.Value, NowMs(context));
             var step = Decide(() => cursor.OnRecords(records.Span, highWatermark, NowMs(context)));
             if (!cursor.IsVerified || step is not (CopyBatches or FetchMore))
@@ -105,7 +114,8 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
             }
 
             var start = new Offset(Math.Min(logStartOffset, cursor.FetchOffset));
-            Pending = WriteAsync(fetch, replica, step as CopyBatches, records, start);
+            var copy = step as CopyBatches;
+            Pending = WriteAsync(fetch, replica, copy, records, start, (copy?.From ?? cursor.FetchOffset, highWatermark));
         }
     }
 
@@ -236,12 +246,19 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
         }
     }
 
-    private async Task WriteAsync(MirrorFetch fetch, Partition replica, CopyBatches? copy, Memory<byte> records, Offset logStart)
+    private async Task WriteAsync(
+        MirrorFetch fetch, Partition replica, CopyBatches? copy, Memory<byte> records, Offset logStart, (long Local, long Source) ends)
     {
+        var batches = copy is null ? default : records[copy.Bytes];
+        if (!await AdmitsAsync(fetch, replica, batches, ends.Local, ends.Source).ConfigureAwait(false))
+        {
+            return;
+        }
+
         var epoch = fetch.Assignment.Epoch;
         var outcome = copy is null
             ? new MirrorOutcome(ReplicaError.None, Offset.Unknown)
-            : await replica.AppendMirroredAsync(records[copy.Bytes], new Offset(copy.From), epoch).ConfigureAwait(false);
+            : await replica.AppendMirroredAsync(batches, new Offset(copy.From), epoch).ConfigureAwait(false);
         if (outcome.Error == ReplicaError.None && logStart > replica.LogStartOffset)
         {
             outcome = await replica.AdvanceMirrorStartAsync(logStart, epoch).ConfigureAwait(false);
@@ -250,6 +267,11 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
         if (OnWritten(fetch, copy, outcome) is StopMirror stop)
         {
             await RecordStopAsync(fetch.Assignment, stop).ConfigureAwait(false);
+        }
+        else if (outcome.Error == ReplicaError.None && watch.TakeDueCheckpoint(replica) is { } intact)
+        {
+            // Fetching must not depend on the controller. If this fails, the watch returns another checkpoint.
+            _ = RecordAsync(fetch.Assignment, state => state with { IntactAtMs = intact.AtMs, IntactForMs = intact.RetentionMs });
         }
     }
 
@@ -275,7 +297,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
             if (copy is not null)
             {
                 cursor.OnAppended();
-                var ageMs = copy.LastTimestampMs < 0 ? 0 : context.Time.GetUtcNow().ToUnixTimeMilliseconds() - copy.LastTimestampMs;
+                var ageMs = copy.LastTimestampMs < 0 ? 0 : context.WallClockMs - copy.LastTimestampMs;
                 lag.OnCopied(ageMs, NowMs(context));
             }
 
@@ -283,23 +305,85 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
         }
     }
 
-    /// <summary>If the controller does not record the stop, the cursor finds its reason again after the backoff.</summary>
-    private async Task RecordStopAsync(FetchAssignment assignment, StopMirror stop)
+    /// <summary>Returns whether the batches may be appended. A doubt is stored first, so that no crash can lose it.</summary>
+    private async ValueTask<bool> AdmitsAsync(MirrorFetch fetch, Partition replica, ReadOnlyMemory<byte> batches, long from, long sourceEnd)
     {
-        if (context.Cluster.Image.FindMirror(id.TopicId) is not { } mirror)
+        var (assignment, checker) = (fetch.Assignment, watch);
+        MissedRecords? missed;
+        try
         {
-            return;
+            missed = await checker.CheckAsync(replica, fetch, batches, from, sourceEnd).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is KafkaException or IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            Reject($"Failed to check the source's compaction: {failure.Message}");
+            return false;
         }
 
-        var stopped = assignment.State with { StopReason = stop.Reason, StopMessage = stop.Message, StopOffset = stop.Offset };
-        var change = new MirrorChange(mirror.Id, mirror.State, mirror.State)
+        if (missed is null || (missed.OpenFrom is null && assignment.State.MissedFrom is not null))
         {
-            Partitions = [new MirrorPartitionChange(id.Partition, assignment.State, stopped) { LeaderEpoch = assignment.Epoch }],
-        };
-        var (reply, _, _) = await context.Controller(new AlterMirrors(assignment.LinkId, [change])).ConfigureAwait(false);
-        if (reply is VerdictReply { Verdict.IsOk: true })
+            return true;
+        }
+
+        var effect = missed.OpenFrom is { } first
+            ? $"the outcome of the transaction at offset {first} is unknown"
+            : "the mirror may have keys that the source has deleted";
+        var message = $"The source compacted records from offset {missed.Offset} before they were mirrored, so {effect}.";
+        Reject(message);
+        if (!checker.CanRemember)
+        {
+            await RecordStopAsync(assignment, new(MirrorStopReason.SourceTruncated, 0, message)).ConfigureAwait(false);
+        }
+        else if (missed.OpenFrom is not null)
+        {
+            await RecordStopAsync(assignment, new(MirrorStopReason.MissedMarker, 0, message), missed.Offset).ConfigureAwait(false);
+        }
+        else if (await RecordAsync(assignment, state => state with { MissedFrom = missed.Offset }).ConfigureAwait(false))
+        {
+            MirrorFetchTrace.MissedTombstones(context.Log, new TopicPartition(topic, id.Partition), missed.Offset, assignment.LinkName);
+        }
+
+        return false;
+
+        // The cursor has moved past the batches, so it must restart even if the partition has a new connection.
+        void Reject(string reason)
+        {
+            lock (gate)
+            {
+                if (assignment == Assignment)
+                {
+                    BackOff(reason);
+                }
+            }
+        }
+    }
+
+    /// <summary>If the controller does not record the stop, the cursor finds its reason again after the backoff.</summary>
+    private async Task RecordStopAsync(FetchAssignment assignment, StopMirror stop, long? missedFrom = null)
+    {
+        if (await RecordAsync(assignment, state => state with
+        {
+            StopReason = stop.Reason, StopMessage = stop.Message, StopOffset = stop.Offset, MissedFrom = state.MissedFrom ?? missedFrom,
+        }).ConfigureAwait(false))
         {
             MirrorFetchTrace.Stopped(context.Log, new TopicPartition(topic, id.Partition), stop.Message, assignment.LinkName);
         }
+    }
+
+    /// <summary>Returns whether the controller has changed the partition's state.</summary>
+    private async Task<bool> RecordAsync(FetchAssignment assignment, Func<MirrorPartition, MirrorPartition> edit)
+    {
+        if (context.Cluster.Image.FindMirror(id.TopicId) is not { } mirror
+            || mirror.PartitionOf(id.Partition).WithoutIntactTime() != assignment.State)
+        {
+            return false;
+        }
+
+        var change = new MirrorChange(mirror.Id, mirror.State, mirror.State)
+        {
+            Partitions = [new(id.Partition, assignment.State, edit(mirror.PartitionOf(id.Partition))) { LeaderEpoch = assignment.Epoch }],
+        };
+        var (reply, _, _) = await context.Controller(new AlterMirrors(assignment.LinkId, [change])).ConfigureAwait(false);
+        return reply is VerdictReply { Verdict.IsOk: true };
     }
 }

@@ -20,6 +20,7 @@ internal sealed class FollowingSession : IDisposable
         Catalog = new SourceCatalog(Source, link.SourceClusterId) { Adapt = Scope.Adapt };
         Local = new ClusterClient(context.LocalClientOptions(LinkOwner.Of(link)), autoCreateTopics: false);
         LocalAdmin = new KafkaAdmin(Local.Options);
+        NodeAdmin = new KafkaAdmin(context.LocalClientOptions(Model.Services.CallerIdentity.Node));
     }
 
     public MirroringContext Context { get; }
@@ -37,6 +38,12 @@ internal sealed class FollowingSession : IDisposable
     public ClusterClient Local { get; }
 
     public KafkaAdmin LocalAdmin { get; }
+
+    /// <summary>Gets a client for the APIs between brokers. Use it only after the owner was allowed an equivalent change.</summary>
+    public KafkaAdmin NodeAdmin { get; }
+
+    /// <summary>Gets or sets whether the source has denied the delivery states of share groups, so that it is not asked again.</summary>
+    public bool IsShareStateDenied { get; set; }
 
     public ClusterImage Image => Context.Cluster.Image;
 
@@ -74,6 +81,7 @@ internal sealed class FollowingSession : IDisposable
         Source.Dispose();
         Local.Dispose();
         LocalAdmin.Dispose();
+        NodeAdmin.Dispose();
         committers.ForEach(static client => client.Dispose());
     }
 }

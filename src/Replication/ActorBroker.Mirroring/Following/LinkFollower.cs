@@ -14,6 +14,8 @@ internal sealed class LinkFollower(MirroringContext context, string name)
     private readonly SemaphoreSlim copying = new(1);
     private (ClusterLink Link, CancellationTokenSource Stop, Task Done)? running;
 
+    public CopiedGroups Copied { get; } = new();
+
     public IEnumerable<string> Warnings => warnings.Values.SelectMany(static messages => messages).Order(StringComparer.Ordinal);
 
     /// <summary>Runs the passes for a revision of the link, or stops them for null. Calls must not overlap.</summary>
@@ -33,20 +35,23 @@ internal sealed class LinkFollower(MirroringContext context, string name)
             // The loops are independent, so that slow topic creation does not delay offsets.
             var source = new CancellationTokenSource();
             running = (link, source, Task.WhenAll(
-                RepeatAsync(link, "follow the source's topics", SyncTopicsAsync, source.Token),
+                RepeatAsync(
+                    link, "follow the source's topics", static (session, token) => SyncTopicsAsync(session, null, token), source.Token),
                 RepeatAsync(link, "copy group offsets", CopyPeriodicallyAsync, source.Token)));
         }
     }
 
     /// <summary>Follows topics, partitions, settings and ACLs once, and returns the warnings.</summary>
-    public static async Task<IReadOnlyList<string>> SyncTopicsAsync(FollowingSession session, CancellationToken cancellation)
+    /// <param name="isPromoted">Selects the local topics for which a failure that can lose records throws; null for none.</param>
+    public static async Task<IReadOnlyList<string>> SyncTopicsAsync(
+        FollowingSession session, Func<string, bool>? isPromoted, CancellationToken cancellation)
     {
         var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
-        return
-        [
-            .. await new MirrorTopicSync(session).SyncAsync(source, cancellation).ConfigureAwait(false),
-            .. await MirrorAclSync.SyncAsync(session, cancellation).ConfigureAwait(false),
-        ];
+        var topics = new MirrorTopicSync(session);
+        var warnings = await topics.SyncAsync(source, cancellation).ConfigureAwait(false);
+        return topics.Blockers.Find(blocker => isPromoted?.Invoke(blocker.Topic) == true).Warning is { } blocking
+            ? throw new Client.KafkaException(Protocol.ErrorCode.InvalidConfig, blocking)
+            : [.. warnings, .. await MirrorAclSync.SyncAsync(session, cancellation).ConfigureAwait(false)];
     }
 
     /// <summary>Runs one pass at a time, so that an older pass cannot overwrite the offsets of a switch.</summary>
@@ -78,7 +83,7 @@ internal sealed class LinkFollower(MirroringContext context, string name)
     }
 
     private async Task<IReadOnlyList<string>> CopyPeriodicallyAsync(FollowingSession session, CancellationToken cancellation) =>
-        (await CopyOffsetsAsync(new MirrorOffsetCopy(session, null), cancellation).ConfigureAwait(false)).Skipped;
+        (await CopyOffsetsAsync(new MirrorOffsetCopy(session, Copied, null), cancellation).ConfigureAwait(false)).Skipped;
 
     private async Task RepeatAsync(
         ClusterLink link, string activity, Func<FollowingSession, CancellationToken, Task<IReadOnlyList<string>>> pass,

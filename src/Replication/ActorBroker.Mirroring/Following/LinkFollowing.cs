@@ -34,15 +34,20 @@ internal sealed class LinkFollowing(MirroringContext context, MirrorFetchers fet
     public async Task<IReadOnlyList<string>> SyncTopicsAsync(ClusterLink link, CancellationToken cancellation)
     {
         using var session = new FollowingSession(context, link);
-        return await LinkFollower.SyncTopicsAsync(session, cancellation).ConfigureAwait(false);
+        return await LinkFollower.SyncTopicsAsync(session, null, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Copies the offsets of local topics for the last time before a switch. Call it on <see cref="NodeOf"/>.</summary>
-    /// <exception cref="Client.KafkaException">Some offsets could not be read or committed.</exception>
-    public async Task<OffsetCopyReport> CopyOffsetsAsync(ClusterLink link, IEnumerable<string> topics, CancellationToken cancellation)
+    /// <summary>Follows the source for the last time before local topics are promoted. Call it on <see cref="NodeOf"/>.</summary>
+    /// <returns>What could not be copied.</returns>
+    /// <exception cref="Client.KafkaException">Topics, settings or offsets that the promotion needs could not be copied.</exception>
+    public async Task<IReadOnlyList<string>> ReconcileAsync(ClusterLink link, IReadOnlySet<string> topics, CancellationToken cancellation)
     {
         using var session = new FollowingSession(context, link);
-        return await FollowerOf(link).CopyOffsetsAsync(new(session, topics.ToHashSet()), cancellation).ConfigureAwait(false);
+        var warnings = await LinkFollower.SyncTopicsAsync(session, topic => link.IsPromoting || topics.Contains(topic), cancellation)
+            .ConfigureAwait(false);
+        var follower = FollowerOf(link);
+        var report = await follower.CopyOffsetsAsync(new(session, follower.Copied, topics), cancellation).ConfigureAwait(false);
+        return [.. warnings, .. report.Skipped];
     }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -80,7 +85,7 @@ internal sealed class LinkFollowing(MirroringContext context, MirrorFetchers fet
             await follower.FollowAsync(isActive && NodeOf(image, link) == context.Self ? link : null).ConfigureAwait(false);
             follower.Report("check the lag", [.. mirrors.Select(mirror => image.FindTopic(mirror.Id)!).Where(RisksMissingTombstones).Select(
                 static topic => $"The lag of the compacted topic {topic.Name} exceeds half of delete.retention.ms, so the mirror may "
-                    + "miss tombstones and abort markers. Raise delete.retention.ms at the source, or let the link catch up.")]);
+                    + "miss tombstones and abort markers. Let the link catch up, and raise delete.retention.ms at the source.")]);
         }
     }
 

@@ -8,14 +8,17 @@ namespace ActorBroker.Mirroring.Following;
 /// <param name="Skipped">Why the offsets of some groups were not copied.</param>
 internal sealed record OffsetCopyReport(IReadOnlyList<string> Skipped);
 
-/// <summary>One pass that copies group offsets from a link's source.</summary>
+/// <summary>One pass that copies the offsets and settings of groups from a link's source.</summary>
 /// <param name="finalTopics">The local topics of a switch, for which any failure throws; null for a periodic pass.</param>
-internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<string>? finalTopics)
+internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups copied, IReadOnlySet<string>? finalTopics)
 {
+    private const int RenewalsPerRetention = 100;
+
     private readonly ConcurrentQueue<string> skipped = new();
     private Dictionary<TopicPartition, long> startOffsets = [];
     private Dictionary<TopicPartition, long> endOffsets = [];
     private KafkaException? failure;
+    private bool hasRetriableFailure;
 
     private bool IsFinal => finalTopics is not null;
 
@@ -27,26 +30,46 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
             return new([.. skipped]);
         }
 
-        var groups = await LoadGroupsAsync(cancellation).ConfigureAwait(false);
-        var partitions = groups.SelectMany(static group => group.Offsets).Select(static offset => offset.Partition).Distinct()
-            .Where(IsAvailable).ToList();
-        startOffsets = await ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation).ConfigureAwait(false);
-        endOffsets = await ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation).ConfigureAwait(false);
-        var remaining = new ConcurrentQueue<GroupPositions>(groups);
-        await Task.WhenAll(session.CommittersFor(groups.Count).Select(async client =>
+        var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
+        var names = SelectTopics(source);
+        if (names.Count == 0)
         {
-            while (remaining.TryDequeue(out var group))
-            {
-                await CopyAsync(client, group, cancellation).ConfigureAwait(false);
-            }
-        })).ConfigureAwait(false);
-        return IsFinal && failure is not null ? throw failure : new([.. skipped.Distinct().Order(StringComparer.Ordinal)]);
+            return Report();
+        }
+
+        var listed = await SourceGroups.LoadAsync(session, source, IsFinal ? names.Contains : null, Fail, cancellation)
+            .ConfigureAwait(false);
+        var isSourceAvailable = !hasRetriableFailure;
+        List<GroupPositions> groups =
+        [
+            .. listed.Select(group => group with { Offsets = [.. group.Offsets.SelectMany(Rename)] })
+                .Where(static group => group.Offsets.Count > 0),
+        ];
+        var settings = new MirrorGroupSettings(session, copied, IsFinal);
+        await RunStepAsync("copy the group settings", settings.CopyAsync(groups, listed, cancellation)).ConfigureAwait(false);
+        await CopyAllAsync(source, groups, cancellation).ConfigureAwait(false);
+        if (isSourceAvailable)
+        {
+            var origins = names.SelectMany(static topic => topic, static (topic, local) => (local, topic.Key)).ToDictionary();
+            var stale = new StaleOffsets(session, copied, listed, id => Accepts(id) ? origins.GetValueOrDefault(id.Topic) : null);
+            await RunStepAsync("remove stale offsets", stale.RemoveAsync(IsFinal, cancellation)).ConfigureAwait(false);
+        }
+
+        return Report();
+
+        IEnumerable<CommittedOffset> Rename(CommittedOffset offset) => names[offset.Partition.Topic]
+            .Select(name => offset with { Partition = new(name, offset.Partition.Partition) }).Where(local => Accepts(local.Partition));
     }
 
-    /// <summary>Returns the source's groups with their offsets for the mirrors, by local topic name.</summary>
-    private async Task<List<GroupPositions>> LoadGroupsAsync(CancellationToken cancellation)
+    private static bool HasMembers(ErrorCode error) =>
+        error is ErrorCode.UnknownMemberId or ErrorCode.RebalanceInProgress or ErrorCode.NonEmptyGroup;
+
+    private OffsetCopyReport Report() =>
+        IsFinal && failure is not null ? throw failure : new([.. skipped.Distinct().Order(StringComparer.Ordinal)]);
+
+    /// <summary>Returns the local names of the mirrors by source name.</summary>
+    private ILookup<string, string> SelectTopics(ClusterSnapshot source)
     {
-        var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
         var names = MirrorTopicPlanner.Existing(session.Image, session.Link, source.Topics)
             .Where(topic => finalTopics?.Contains(topic.Name) != false)
             .ToLookup(static topic => topic.Source.Name, static topic => topic.Name);
@@ -55,14 +78,41 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
             Fail(missing, new(ErrorCode.UnknownTopicOrPartition, "the source does not list the topic"));
         }
 
-        var groups = names.Count == 0
-            ? []
-            : await SourceGroups.LoadAsync(session, source, IsFinal ? names.Contains : null, Fail, cancellation).ConfigureAwait(false);
-        return [.. groups.Select(group => group with { Offsets = [.. group.Offsets.SelectMany(Rename)] })
-            .Where(static group => group.Offsets.Count > 0)];
+        return names;
+    }
 
-        IEnumerable<CommittedOffset> Rename(CommittedOffset offset) => names[offset.Partition.Topic]
-            .Select(name => offset with { Partition = new(name, offset.Partition.Partition) }).Where(local => Accepts(local.Partition));
+    /// <summary>A step that fails does not affect the offsets. A promotion waits for it unless the error is permanent.</summary>
+    private async Task RunStepAsync(string activity, Task<List<string>> step)
+    {
+        try
+        {
+            (await step.ConfigureAwait(false)).ForEach(skipped.Enqueue);
+        }
+        catch (KafkaException error)
+        {
+            var message = $"Failed to {activity}: {error.Message}";
+            skipped.Enqueue(message);
+            failure ??= error.IsRetriable ? new KafkaException(error.Error, message, error) : null;
+        }
+    }
+
+    private async Task CopyAllAsync(ClusterSnapshot source, List<GroupPositions> groups, CancellationToken cancellation)
+    {
+        var partitions = groups.SelectMany(static group => group.Offsets).Select(static offset => offset.Partition).Distinct()
+            .Where(IsAvailable).ToList();
+        startOffsets = await ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation).ConfigureAwait(false);
+        endOffsets = await ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation).ConfigureAwait(false);
+        var remaining = new ConcurrentQueue<GroupPositions>(groups.Select(group => group with
+        {
+            Offsets = [.. group.Offsets.Where(one => startOffsets.ContainsKey(one.Partition) && endOffsets.ContainsKey(one.Partition))],
+        }));
+        await Task.WhenAll(session.CommittersFor(groups.Count).Select(async client =>
+        {
+            while (remaining.TryDequeue(out var group))
+            {
+                await CopyAsync(client, source, group, cancellation).ConfigureAwait(false);
+            }
+        })).ConfigureAwait(false);
     }
 
     /// <summary>Excludes the partitions that would fail or delay the offset lookup of all others.</summary>
@@ -102,20 +152,20 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
         return listed.Where(static one => one.Error == ErrorCode.None).ToDictionary(static one => one.Partition, static one => one.Offset);
     }
 
-    private async Task CopyAsync(ClusterClient client, GroupPositions group, CancellationToken cancellation)
+    private async Task CopyAsync(ClusterClient client, ClusterSnapshot source, GroupPositions group, CancellationToken cancellation)
     {
         try
         {
-            var isCopied = await client.AtCoordinatorAsync(
-                group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(client, coordinator, group, token), cancellation)
-                .ConfigureAwait(false);
-            if (!isCopied)
+            var copy = group.IsShare
+                ? TryCopyShareAsync(client, new ShareProgress(session, source, group.Id), group, cancellation)
+                : client.AtCoordinatorAsync(
+                    group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(coordinator, group, token), cancellation);
+            if (!await copy.ConfigureAwait(false))
             {
                 skipped.Enqueue($"Group {group.Id} keeps its offsets where it has consumed further in this cluster than at the source.");
             }
         }
-        catch (KafkaException error)
-            when (error.Error is ErrorCode.UnknownMemberId or ErrorCode.RebalanceInProgress or ErrorCode.NonEmptyGroup)
+        catch (KafkaException error) when (HasMembers(error.Error) || (group.IsShare && error.Error == ErrorCode.FencedLeaderEpoch))
         {
             // The coordinator decides this atomically with the commit.
             skipped.Enqueue($"Group {group.Id} has members in this cluster, so its offsets are not copied.");
@@ -127,43 +177,88 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
     }
 
     /// <returns>False if the group keeps some local offsets.</returns>
-    private async Task<bool> TryCommitAsync(
-        ClusterClient client, BrokerConnection coordinator, GroupPositions group, CancellationToken cancellation)
+    private async Task<bool> TryCommitAsync(BrokerConnection coordinator, GroupPositions group, CancellationToken cancellation)
     {
-        var available = group.Offsets.Where(one => startOffsets.ContainsKey(one.Partition) && endOffsets.ContainsKey(one.Partition));
-        var wanted = available.ToDictionary(
+        var wanted = group.Offsets.ToDictionary(
             static one => one.Partition, one => MirrorOffsetRules.Translate(one, startOffsets[one.Partition], endOffsets[one.Partition]));
-        var local = await SourceGroups.FetchAsync(coordinator, group.Id, group.IsShare, cancellation).ConfigureAwait(false);
+        var local = await SourceGroups.FetchAsync(coordinator, group.Id, isShare: false, cancellation).ConfigureAwait(false);
         var ahead = local.Where(one => wanted.TryGetValue(one.Partition, out var next) && one.Offset > next.Offset).ToList();
-        var hadMembers = ahead is not [] && !group.IsShare
+        var hadMembers = ahead is not []
             && (await GroupDescriber.DescribeAsync(coordinator, group.Id, cancellation).ConfigureAwait(false)).ProtocolType != "";
         var kept = ahead.FindAll(one => session.FindMirror(one.Partition.Topic) is { } mirror
             && MirrorOffsetRules.IsLocalProgress(one, mirror.PartitionOf(one.Partition.Partition), hadMembers));
-        var equal = local.Where(
-            one => wanted.GetValueOrDefault(one.Partition) == new OffsetAndMetadata(one.Offset, -1, one.Metadata ?? ""));
+        var equal = local.Where(one => wanted.GetValueOrDefault(one.Partition) == new OffsetAndMetadata(one.Offset, -1, one.Metadata ?? ""))
+            .Select(static one => one.Partition).ToHashSet();
+        var changes = Admit(wanted.ExceptBy(kept.Select(static one => one.Partition), static entry => entry.Key)
+            .Where(entry => !equal.Contains(entry.Key) || NeedsRenewal(group.Id, entry.Key)));
+        var results = changes.Count == 0
+            ? []
+            : await GroupOffsets.CommitAsync(coordinator, group.Id, GroupIdentity.None, changes, cancellation).ConfigureAwait(false);
 
-        // The state is checked again on every attempt, because a switch may have completed since the source was read.
-        var changes = wanted.ExceptBy(kept.Concat(equal).Select(static one => one.Partition), static entry => entry.Key)
-            .Where(entry => Accepts(entry.Key)).ToDictionary();
-        if (session.Context.Cluster.MayBeReplaced)
+        // The offsets of a group with members do not expire.
+        foreach (var result in results.Where(result => !HasMembers(result.Error) || !equal.Contains(result.Item)))
         {
-            throw new KafkaException(ErrorCode.NotController, "this node has lost contact with the controller, and may miss a switch");
+            result.ThrowIfFailed();
         }
 
-        if (changes.Count > 0)
+        foreach (var partition in changes.Keys)
         {
-            var commit = group.IsShare
-                ? new ShareGroupAdmin(client).AlterOffsetsAsync(
-                    group.Id, changes.ToDictionary(static entry => entry.Key, static entry => entry.Value.Offset), cancellation)
-                : GroupOffsets.CommitAsync(coordinator, group.Id, GroupIdentity.None, changes, cancellation);
-            foreach (var result in await commit.ConfigureAwait(false))
-            {
-                result.ThrowIfFailed();
-            }
+            copied.Commits[(group.Id, partition)] = session.Context.Time.GetTimestamp();
         }
 
         return kept is [];
     }
+
+    /// <returns>False if the group keeps some local progress.</returns>
+    private async Task<bool> TryCopyShareAsync(
+        ClusterClient client, ShareProgress progress, GroupPositions group, CancellationToken cancellation)
+    {
+        var wanted = await progress.ReadAsync(group.Offsets, id => (startOffsets[id], endOffsets[id]), cancellation).ConfigureAwait(false);
+        if (IsFinal && progress.Inexact is [var first, ..])
+        {
+            skipped.Enqueue($"Share group {group.Id} may receive acknowledged records again in {progress.Inexact.Count} partition(s), "
+                + $"such as {first}. To copy single acknowledgements, the link's user needs ClusterAction at the source.");
+        }
+
+        var local = await client.AtCoordinatorAsync(
+            group.Id, CoordinatorKind.Group, (coordinator, token) => SourceGroups.FetchAsync(coordinator, group.Id, isShare: true, token),
+            cancellation).ConfigureAwait(false);
+        var keeps = false;
+        foreach (var (partition, start, _, _, _) in local.Where(one => wanted.ContainsKey(one.Partition)))
+        {
+            var (next, earlier) = (wanted[partition], copied.Shares.GetValueOrDefault((group.Id, partition)));
+            var isAhead = start > next.StartOffset && start > earlier?.StartOffset && start <= endOffsets[partition];
+            if (isAhead || (start == next.StartOffset && next == (earlier ?? new SharePosition(start, []))))
+            {
+                keeps |= isAhead;
+                copied.Shares.TryAdd((group.Id, partition), next);
+                wanted.Remove(partition);
+            }
+        }
+
+        if (Admit(wanted) is { Count: > 0 } changes)
+        {
+            await progress.WriteAsync(client, changes, cancellation).ConfigureAwait(false);
+            foreach (var (partition, position) in changes)
+            {
+                copied.Shares[(group.Id, partition)] = position;
+            }
+        }
+
+        return !keeps;
+    }
+
+    /// <summary>Checks the state again on every attempt, because a switch may have completed since the source was read.</summary>
+    private Dictionary<TopicPartition, T> Admit<T>(IEnumerable<KeyValuePair<TopicPartition, T>> changes) =>
+        session.Context.Cluster.MayBeReplaced
+            ? throw new KafkaException(ErrorCode.NotController, "this node has lost contact with the controller, and may miss a switch")
+            : changes.Where(entry => Accepts(entry.Key)).ToDictionary();
+
+    /// <summary>The source does not report when a group last committed, so an offset that it still has counts as fresh.</summary>
+    private bool NeedsRenewal(string group, TopicPartition partition) =>
+        IsFinal || !copied.Commits.TryGetValue((group, partition), out var at)
+        || session.Context.Time.GetElapsedTime(at).TotalMilliseconds
+            >= session.Context.BrokerOptions.Groups.OffsetsRetentionMs / RenewalsPerRetention;
 
     private bool Accepts(TopicPartition partition) => MirrorOffsetRules.Accepts(session.FindMirror(partition.Topic), partition.Partition);
 
@@ -172,6 +267,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, IReadOnlySet<st
         var advice = error.IsRetriable ? "" : " Fix the cause, or exclude groups with 'links --alter --groups'.";
         var message = $"Failed to copy the offsets of {subject}: {error.Message.TrimEnd('.')}.{advice}";
         skipped.Enqueue(message);
+        hasRetriableFailure |= error.IsRetriable;
         failure ??= new KafkaException(error.Error, message, error);
     }
 }

@@ -44,12 +44,15 @@ internal static class MirrorSettings
     public static bool RisksMissingTombstones(TopicConfig config, long lagMs) =>
         config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) && lagMs > config.DeleteRetentionMs / 2;
 
+    /// <summary>Returns whether a setting decides which records a topic keeps.</summary>
+    public static bool RemovesRecords(string name) =>
+        name is N.CleanupPolicy or N.RetentionMs or N.RetentionBytes or N.DeleteRetentionMs or N.MinCompactionLagMs;
+
     private static bool IsCopied(SourceSetting setting) => IsPortable(setting.Name) && (setting.IsOverride || DefinesContent(setting.Name));
 
     /// <summary>The brokers' defaults may differ, so these settings are copied even if the source topic only inherits them.</summary>
-    private static bool DefinesContent(string name) => name
-        is N.CleanupPolicy or N.MaxMessageBytes or N.MessageTimestampType or N.RetentionMs or N.RetentionBytes or N.DeleteRetentionMs
-        or N.MinCompactionLagMs or N.MaxCompactionLagMs;
+    private static bool DefinesContent(string name) =>
+        RemovesRecords(name) || name is N.MaxMessageBytes or N.MessageTimestampType or N.MaxCompactionLagMs;
 
     /// <summary>These settings are copied once, and then belong to this cluster's operator.</summary>
     private static bool IsDurability(string name) =>

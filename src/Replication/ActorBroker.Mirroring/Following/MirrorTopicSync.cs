@@ -23,6 +23,12 @@ internal sealed class MirrorTopicSync(FollowingSession session)
 
     private readonly ClusterLink link = session.Link;
 
+    /// <summary>Gets the warnings that a promotion of the named local topics must wait for, because it would lose records.</summary>
+    public List<(string Topic, string Warning)> Blockers { get; } = [];
+
+    /// <summary>Gets why this cluster cannot tier topics; null if it can.</summary>
+    private string? TieringProblem => session.Context.BrokerOptions.Tiering.IsEnabled ? session.Image.TieringProblem : "Set tiering.store.";
+
     public async Task<MirrorTopicPlan> PlanAsync(ClusterSnapshot source, CancellationToken cancellation)
     {
         var plan = new MirrorTopicPlan([], await session.Services.SelectAsync(source, cancellation).ConfigureAwait(false));
@@ -49,8 +55,8 @@ internal sealed class MirrorTopicSync(FollowingSession session)
         foreach (var topics in accepted.Chunk(TopicsPerRequest))
         {
             var settings = await session.Catalog.LoadSettingsAsync(topics, plan.Warnings, cancellation).ConfigureAwait(false);
-            plan.Create.AddRange(
-                topics.Where(topic => settings.ContainsKey(topic.Source.Name)).Select(topic => Define(topic, settings[topic.Source.Name])));
+            plan.Create.AddRange(topics.Where(topic => settings.ContainsKey(topic.Source.Name))
+                .Select(topic => Define(topic, settings[topic.Source.Name], plan.Warnings)));
         }
 
         return plan;
@@ -79,8 +85,12 @@ internal sealed class MirrorTopicSync(FollowingSession session)
         var starts = await session.Catalog.LoadStartsAsync(
             mirrors.SelectMany(SourcesOf), session.Context.Options.StatusTimeoutMs, cancellation).ConfigureAwait(false);
         var isKnown = mirrors.ToLookup(mirror => SourcesOf(mirror).All(starts.ContainsKey));
-        warnings.AddRange(isKnown[false].Select(static mirror =>
-            $"The source topic {mirror.SourceName} is not mirrored yet: not all of its partitions have a responding leader."));
+        foreach (var mirror in isKnown[false])
+        {
+            warnings.Add($"The source topic {mirror.SourceName} is not mirrored yet: not all of its partitions have a responding leader.");
+            Blockers.Add((mirror.Topic.Name, warnings[^1]));
+        }
+
         return [.. isKnown[true].Select(mirror => mirror with { SourceStarts = [.. SourcesOf(mirror).Select(id => starts[id])] })];
 
         static IEnumerable<TopicPartition> SourcesOf(NewMirrorTopic mirror) =>
@@ -140,26 +150,51 @@ internal sealed class MirrorTopicSync(FollowingSession session)
         foreach (var topic in topics.Where(IsFollowed))
         {
             var local = session.Image.ConfigOf(ConfigResource.Topic(topic.Name));
-            if (MirrorSettings.Changes(settings.GetValueOrDefault(topic.Source.Name, []), local) is [_, ..] needed)
+            var source = settings.GetValueOrDefault(topic.Source.Name, []);
+            List<Client.ConfigChange> needed = [.. MirrorSettings.Changes(source, local), .. PlanTiering(topic, source, local, warnings)];
+            if (needed.Count > 0)
             {
                 changes.Add(Client.ConfigResource.Topic(topic.Name), needed);
             }
         }
 
         var results = await session.LocalAdmin.AlterConfigsAsync(changes, cancellation: cancellation).ConfigureAwait(false);
-        warnings.AddRange(results.Where(static result => !result.Succeeded).Select(result =>
-            $"Failed to update the settings of {result.Item.Name} as {link.Owner}: {result.Message ?? result.Error.ToString()}"));
+        foreach (var result in results.Where(static result => !result.Succeeded))
+        {
+            var reason = result.Message ?? result.Error.ToString();
+            warnings.Add($"Failed to update the settings of {result.Item.Name} as {link.Owner}: {reason}");
+            if (changes[result.Item].Any(static change => MirrorSettings.RemovesRecords(change.Name)))
+            {
+                Blockers.Add((result.Item.Name, warnings[^1]));
+            }
+        }
     }
 
-    private NewMirrorTopic Define(FollowedTopic topic, SourceSetting[] settings)
+    private IEnumerable<Client.ConfigChange> PlanTiering(
+        FollowedTopic topic, SourceSetting[] source, IReadOnlyDictionary<string, string> local, List<string> warnings)
+    {
+        var problem = TieringProblem;
+        if (problem is not null && MirrorTiering.IsWanted(source, local))
+        {
+            warnings.Add($"The source topic {topic.Source.Name} is tiered, but its mirror keeps all records on local disks. {problem} "
+                + $"To accept this, set remote.storage.enable=false on {topic.Name}.");
+        }
+
+        return MirrorTiering.Changes(source, local, canTier: problem is null);
+    }
+
+    private NewMirrorTopic Define(FollowedTopic topic, SourceSetting[] settings, List<string> warnings)
     {
         // A partition that is being reassigned lists extra replicas.
         var sourceReplicas = topic.Source.Partitions.Min(static partition => partition.Replicas.Count);
         var defaultReplicas = session.Context.BrokerOptions.Topics.DefaultReplicationFactor;
         var replicas = MirrorTopicPlanner.ReplicasOf(session.Image, sourceReplicas, defaultReplicas);
+        var tiering = PlanTiering(topic, settings, ImmutableDictionary<string, string>.Empty, warnings)
+            .Select(static change => KeyValuePair.Create(change.Name, change.Value));
         var definition = new NewTopic(
             topic.Name, TopicId.NewRandom(), topic.Source.Partitions.Count, replicas,
-            ImmutableSortedDictionary<int, ImmutableArray<NodeId>>.Empty, MirrorSettings.Initial(settings, sourceReplicas, replicas));
+            ImmutableSortedDictionary<int, ImmutableArray<NodeId>>.Empty,
+            MirrorSettings.Initial(settings, sourceReplicas, replicas).SetItems(tiering));
         return new(definition, topic.Source.Name, new TopicId(topic.Source.TopicId));
     }
 

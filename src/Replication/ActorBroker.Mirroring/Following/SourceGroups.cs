@@ -77,7 +77,7 @@ internal static class SourceGroups
         try
         {
             return Committed(isShare
-                ? await FetchShareAsync(coordinator, group, cancellation).ConfigureAwait(false)
+                ? [.. (await FetchShareAsync(coordinator, group, cancellation).ConfigureAwait(false)).Select(static one => one.Start)]
                 : await GroupOffsets.FetchAsync(coordinator, group, null, requireStable: false, cancellation).ConfigureAwait(false));
         }
         catch (KafkaException error) when (error.Error == ErrorCode.GroupIdNotFound)
@@ -91,14 +91,17 @@ internal static class SourceGroups
             ? throw new KafkaException(failed.Error, $"partition {failed.Partition}")
             : [.. offsets.Where(static offset => offset is { Error: ErrorCode.None, Offset: >= 0 })];
 
-    private static async Task<IReadOnlyList<CommittedOffset>> FetchShareAsync(
+    /// <summary>Returns the start offsets and lags of a share group.</summary>
+    public static async Task<IReadOnlyList<(CommittedOffset Start, long Lag)>> FetchShareAsync(
         BrokerConnection coordinator, string group, CancellationToken cancellation)
     {
         var request = new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = group, Topics = null }] };
         var response = await coordinator.SendAsync<DescribeShareGroupOffsetsResponse>(request, cancellation).ConfigureAwait(false);
         var result = response.Groups.Single();
         KafkaException.ThrowIf(result.ErrorCode, result.ErrorMessage);
-        return [.. result.Topics.SelectMany(static topic => topic.Partitions.Select(partition =>
-            new CommittedOffset(new(topic.TopicName, partition.PartitionIndex), partition.StartOffset, -1, null, partition.ErrorCode)))];
+        return [.. result.Topics.SelectMany(static topic => topic.Partitions.Select(partition => (
+            new CommittedOffset(
+                new(topic.TopicName, partition.PartitionIndex), partition.StartOffset, partition.LeaderEpoch, null, partition.ErrorCode),
+            partition.Lag)))];
     }
 }

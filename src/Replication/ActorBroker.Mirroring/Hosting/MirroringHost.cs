@@ -19,12 +19,13 @@ internal sealed class MirroringHost : IAsyncDisposable
         Fetchers = new MirrorFetchers(context);
         new MirroringMetrics(context.Cluster, Fetchers).Declare(meters);
         Run("fetching", Fetchers.RunAsync);
+        Run("permitting compaction", new CompactionPermits(context).RunAsync);
         Following = new LinkFollowing(context, Fetchers);
         Run("following", Following.RunAsync);
         survey = new MirrorSurvey(context, Fetchers, Following);
         Admin = new ClusterLinkService(context, survey, Following, stopping.Token);
         Run("promoting", new MirrorPromoter(context, survey, Following).RunAsync);
-        Run("sealing", new MirrorSealer(context).RunAsync);
+        Run("sealing", new MirrorSealer(context, Fetchers).RunAsync);
     }
 
     public ClusterLinkService Admin { get; }

@@ -18,6 +18,12 @@ internal sealed record MirrorLeaderStatus(string Topic, int Partition, int Leade
     public long? LagMs { get; init; }
 
     public string? Error { get; init; }
+
+    /// <summary>Gets the Unix time of the last fetch that the source responded to; 0 if there was none.</summary>
+    public long LastContactMs { get; init; }
+
+    /// <summary>Gets the open transactions or, after a switch, those that it aborted.</summary>
+    public IReadOnlyList<Client.MirrorTransaction>? Transactions { get; init; }
 }
 
 /// <summary>What one broker knows about a link.</summary>

@@ -70,9 +70,8 @@ internal sealed class MirrorPromoter(MirroringContext context, MirrorSurvey surv
                 switch (gate.Observe(ends, isCaughtUp, (long)context.Time.GetElapsedTime(start).TotalMilliseconds))
                 {
                     case PromotionStep.CopyOffsets:
-                        var report = await following.CopyOffsetsAsync(link, [.. topics.Select(static topic => topic.Name)], cancellation)
+                        skipped = await following.ReconcileAsync(link, topics.Select(static topic => topic.Name).ToHashSet(), cancellation)
                             .ConfigureAwait(false);
-                        skipped = report.Skipped;
                         gate.OnOffsetsCopied();
                         break;
                     case PromotionStep.Seal:

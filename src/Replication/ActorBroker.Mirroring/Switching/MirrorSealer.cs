@@ -1,5 +1,7 @@
 using ActorBroker.Metadata;
+using ActorBroker.Mirroring.Fetching;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
 using KafkaException = ActorBroker.Client.KafkaException;
@@ -7,8 +9,10 @@ using KafkaException = ActorBroker.Client.KafkaException;
 namespace ActorBroker.Mirroring.Switching;
 
 /// <summary>Completes switches without the source: seals the partitions that this broker leads, then opens their topics.</summary>
-internal sealed class MirrorSealer(MirroringContext context)
+internal sealed class MirrorSealer(MirroringContext context, MirrorFetchers fetchers)
 {
+    private readonly Inventory services = Inventory.Of(context.BrokerOptions);
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
@@ -25,11 +29,12 @@ internal sealed class MirrorSealer(MirroringContext context)
 
     private async Task AdvanceAsync(ClusterImage image, ClusterLink link, CancellationToken cancellation)
     {
-        var topics = MirrorView.AllOf(image, link).FindAll(static topic => topic.State == MirrorState.Sealing);
+        var all = MirrorView.AllOf(image, link);
+        var topics = all.FindAll(static topic => topic.State == MirrorState.Sealing);
         try
         {
-            var complete = topics.FindAll(topic => SwitchRules.CanOpen(topic)
-                && topic.Topic.Partitions.Find(static partition => partition.Leader != NodeId.None)?.Leader == context.Self);
+            var complete = SwitchRules.Openable(all, services).FindAll(
+                topic => topic.Topic.Partitions.Find(static partition => partition.Leader != NodeId.None)?.Leader == context.Self);
             await context.ApplyAsync(link, complete.Select(static topic => topic.MoveTo(MirrorState.Stopped)), cancellation)
                 .ConfigureAwait(false);
             complete.ForEach(topic => SwitchTrace.Opened(context.Log, link.Name, topic.Name));
@@ -90,6 +95,17 @@ internal sealed class MirrorSealer(MirroringContext context)
 
         var state = topic.Mirror.PartitionOf(image.Index);
         var next = state with { SwitchOffset = seal.SwitchOffset.Value, AbortedTransactions = seal.AbortedTransactions };
+        if (topic.Mirror.IsFailover && fetchers.StatusOf(new(topic.Topic.Id, image.Index)) is { } fetch)
+        {
+            // The fetcher may have received responses after the failover command read the source's end.
+            var sourceEnd = Math.Max(Math.Max(state.SourceEndOffset, fetch.SourceEndOffset), next.SwitchOffset);
+            next = next with
+            {
+                SourceEndOffset = state.SourceEndOffset < 0 ? -1 : sourceEnd,
+                LastContactMs = context.Cluster.Image.LevelOf(Feature.MirrorVersion) >= 2 ? fetch.LastContactMs : 0,
+            };
+        }
+
         return seal.Error == ReplicaError.None
             ? new(topic.Topic.Id, new(image.Index, state, next) { LeaderEpoch = image.LeaderEpoch }, seal.HighestProducerId.Value)
             : null;

@@ -11,6 +11,7 @@ using ClusterLinkAdmin = ActorBroker.Client.ClusterLinkAdmin;
 using ClusterLinkJson = ActorBroker.Client.ClusterLinkJson;
 using ConnectionPurpose = ActorBroker.Client.ConnectionPurpose;
 using KafkaException = ActorBroker.Client.KafkaException;
+using MirrorTransaction = ActorBroker.Client.MirrorTransaction;
 
 namespace ActorBroker.Mirroring.Switching;
 
@@ -67,11 +68,13 @@ internal sealed class MirrorSurvey(MirroringContext context, MirrorFetchers fetc
             return null;
         }
 
-        var open = 0;
+        var (open, transactions) = (0, AbortedBySwitch(partition));
         if (offsets.IsHeldBack)
         {
             var described = await partition.DescribeProducersAsync().ConfigureAwait(false);
-            open = Math.Max(1, described.Producers.Count(static producer => producer.TransactionFirstOffset.Value >= 0));
+            var producers = described.Producers.Where(static producer => producer.TransactionFirstOffset.Value >= 0).ToList();
+            open = Math.Max(1, producers.Count);
+            transactions ??= producers.ConvertAll(producer => TransactionOf(partition, producer.Id, producer.TransactionFirstOffset));
         }
 
         var end = offsets.Latest(ReadIsolation.HighWatermark).Offset.Value;
@@ -84,7 +87,32 @@ internal sealed class MirrorSurvey(MirroringContext context, MirrorFetchers fetc
             SourceEndOffset = fetch?.SourceEndOffset >= 0 ? fetch.SourceEndOffset : null,
             LagMs = fetch?.LagMs,
             Error = fetch?.Error,
+            LastContactMs = fetch?.LastContactMs ?? 0,
+            Transactions = transactions is [_, ..] ? transactions : null,
         };
+    }
+
+    private static MirrorTransaction TransactionOf(Partition partition, ProducerId producer, Offset first) =>
+        new(partition.Id.Topic, partition.Id.Partition, producer.Value, first.Value);
+
+    /// <summary>Returns the transactions that span the switch offset; null if the partition is not sealed.</summary>
+    private List<MirrorTransaction>? AbortedBySwitch(Partition partition)
+    {
+        if (context.Cluster.Image.FindMirror(partition.TopicId)?.PartitionOf(partition.Id.Partition) is not { SwitchOffset: >= 0 } state)
+        {
+            return null;
+        }
+
+        try
+        {
+            var offset = new Offset(state.SwitchOffset);
+            var aborted = state.AbortedTransactions > 0 ? partition.Log?.View.AbortedTransactions(offset, offset) : null;
+            return aborted?.ConvertAll(one => TransactionOf(partition, one.ProducerId, one.FirstOffset)) ?? [];
+        }
+        catch (IOException)
+        {
+            return []; // The metadata still has their number.
+        }
     }
 
     private async Task<MirrorNodeStatus> QueryAsync(NodeId node, ClusterLink link, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Mirroring.Switching;
 
@@ -42,9 +43,17 @@ internal static class SwitchRules
             ],
         };
 
-    /// <summary>Returns whether all partitions are sealed, so that the topic can accept producers.</summary>
-    public static bool CanOpen(MirrorView topic) =>
-        topic.State == MirrorState.Sealing && topic.Partitions.All(partition => topic.StateOf(partition).SwitchOffset >= 0);
+    /// <summary>
+    /// Returns the sealed topics of a link that can accept producers. A service starts when its state is writable, so these topics wait
+    /// until the others have switched.
+    /// </summary>
+    public static List<MirrorView> Openable(List<MirrorView> topics, Inventory services)
+    {
+        var switching = topics.Where(static topic => topic.State is MirrorState.Promoting or MirrorState.Sealing)
+            .ToLookup(topic => services.FindOwned(topic.Name) is { IsState: true });
+        return [.. switching[!switching.Contains(false)].Where(static topic =>
+            topic.State == MirrorState.Sealing && topic.Partitions.All(partition => topic.StateOf(partition).SwitchOffset >= 0))];
+    }
 
     /// <summary>Returns a floor in the next range of producer ids, which the source does not reach even if it keeps running.</summary>
     /// <param name="linkId">Selects a point in the range's lower half, to separate clusters that do not know each other's floors.</param>
@@ -69,6 +78,7 @@ internal static class SwitchRules
     private static string? BlockerOf(MirrorPartition state, MirrorLeaderStatus? leader, long sourceEnd) => leader switch
     {
         _ when state.StopReason != MirrorStopReason.None => $"is stopped: {state.StopMessage}",
+        _ when state.MissedFrom is { } offset => $"may have missed tombstones from offset {offset}, and must be copied again.",
         null => "has no responding leader.",
         _ when sourceEnd < 0 => "is not available on the source.",
         _ when leader.EndOffset < sourceEnd => $"has a lag of {sourceEnd - leader.EndOffset}.",

@@ -41,7 +41,21 @@ internal sealed class MirrorVerifier(MirroringContext context)
             }
 
             var range = (Math.Max(0, request.FromOffset), request.ToOffset < 0 ? end : Math.Min(end, request.ToOffset));
-            return await CompareAsync(link, mirror, partition, range, cancellation).ConfigureAwait(false);
+            var result = await CompareAsync(link, mirror, partition, range, cancellation).ConfigureAwait(false);
+
+            // The comparison attributes a record that only the mirror has to compaction.
+            var hasPassed = result.Difference is null && result.NextOffset >= result.EndOffset;
+            return !hasPassed ? result : mirror.PartitionOf(request.Partition) switch
+            {
+                { MissedFrom: { } offset } => result with
+                {
+                    DifferenceOffset = offset,
+                    Difference = "the mirror may have missed tombstones or transaction markers; --describe shows how to copy it again",
+                },
+                { StopReason: Metadata.MirrorStopReason.SourceTruncated } state when mirror.AcceptsMirrorAppends =>
+                    result with { DifferenceOffset = state.StopOffset, Difference = state.StopMessage },
+                _ => result,
+            };
         }
         finally
         {

@@ -93,7 +93,7 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
     /// <returns>Null when there is nothing to compact.</returns>
     public CompactionJob? BeginCompaction(CompactionLimits limits, LeaderCore? leader)
     {
-        limits = limits with { KeepTombstonesFrom = KeepTombstonesFrom(leader) };
+        limits = limits with { KeepTombstonesFrom = KeepTombstonesFrom(leader), Below = replica.Partition.CompactionLimit };
         var job = replica.Settings.Clocks.MayExpire ? replica.Log.TryBeginCompaction(limits, replica.Settings.WallClockMs()) : null;
         IsCompacting |= job is not null;
         return job;

@@ -27,6 +27,9 @@ public sealed record CompactionLimits
 
     /// <summary>Gets the offset from which expired tombstones and markers stay, because a copy in progress needs them.</summary>
     internal Offset KeepTombstonesFrom { get; init; } = new(long.MaxValue);
+
+    /// <summary>Gets the offset from which records must stay as they are.</summary>
+    internal long Below { get; init; } = long.MaxValue;
 }
 
 /// <summary>What a compaction did.</summary>

@@ -31,7 +31,8 @@ internal sealed class LogCompaction(
     public string? Problem => Volatile.Read(ref problem);
 
     /// <summary>What a compaction would have to do now. Any thread; reads at most one batch header of each dirty segment.</summary>
-    public CompactionEstimate Estimate(LogConfig config, long nowMs)
+    /// <param name="below">The offset from which records must stay as they are.</param>
+    public CompactionEstimate Estimate(LogConfig config, long nowMs, long below = long.MaxValue)
     {
         var view = published.View;
         var content = view.Content;
@@ -53,7 +54,7 @@ internal sealed class LogCompaction(
                 clean += segment.Size;
                 continue;
             }
-            if (content.EndOf(i) > view.LastStableOffset || IsTooYoung(segment, config, nowMs))
+            if (content.EndOf(i) > view.LastStableOffset || content.EndOf(i).Value > below || IsTooYoung(segment, config, nowMs))
             {
                 break;
             }
@@ -66,7 +67,7 @@ internal sealed class LogCompaction(
     }
 
     /// <summary>Whether the log should be compacted now. Any thread.</summary>
-    public bool IsWanted(LogConfig config, long nowMs, out CompactionEstimate estimate)
+    public bool IsWanted(LogConfig config, long nowMs, out CompactionEstimate estimate, long below = long.MaxValue)
     {
         estimate = default;
         if (!config.Compacts || Problem is not null || state.IsOffline || Volatile.Read(ref running) is not null)
@@ -74,7 +75,7 @@ internal sealed class LogCompaction(
             return false;
         }
 
-        estimate = Estimate(config, nowMs);
+        estimate = Estimate(config, nowMs, below);
         return estimate.DirtyBytes > 0 && (estimate.IsOverdue || estimate.DirtyRatio >= config.MinCleanableDirtyRatio);
     }
 
@@ -86,7 +87,7 @@ internal sealed class LogCompaction(
             return null;
         }
 
-        var estimate = Estimate(log.Config, nowMs);
+        var estimate = Estimate(log.Config, nowMs, limits.Below);
         if (estimate.DirtyBytes == 0)
         {
             return null;

@@ -83,6 +83,9 @@ public sealed class MirrorTruncationTests
         await mirror.Append(Batch(3, "lost"));
         await mirror.Nodes.HasOnAll("k=old", "a", "k=lost", "lost");
         var compacted = mirror.Nodes[node].Partition;
+        Assert.Null(await compacted.Ask(new BeginCompaction(new CompactionLimits())));
+        await Eventually.Holds(() => compacted.HighWatermark.Value == 4);
+        compacted.AllowCompaction(compacted.CommittedRecords);
         var job = await compacted.Ask(new BeginCompaction(new CompactionLimits()));
         job!.Run(default);
         await compacted.Ask(new EndCompaction(job, null));

@@ -40,7 +40,10 @@ internal sealed record MirrorPartitionDescription(int Partition, int Leader)
     /// <summary>Gets the details of <see cref="StopReason"/>, or else the error that is being retried.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Gets the command that resolves <see cref="StopReason"/>.</summary>
+    /// <summary>Gets the first offset at which the mirror may have missed a tombstone or a transaction marker.</summary>
+    public long? MissedFromOffset { get; init; }
+
+    /// <summary>Gets the command that resolves <see cref="StopReason"/> or <see cref="MissedFromOffset"/>.</summary>
     public string? Remedy { get; init; }
 }
 

@@ -6,7 +6,20 @@ namespace ActorBroker.Client;
 /// <param name="Pending">What an incomplete switch is waiting for. Repeat the call until it is empty.</param>
 internal sealed record ClusterLinkResult(
     IReadOnlyList<string> Topics, IReadOnlyList<MirrorPartitionOutcome> Partitions, IReadOnlyList<string> Pending,
-    IReadOnlyList<string> Warnings);
+    IReadOnlyList<string> Warnings)
+{
+    /// <summary>Gets the open transactions that a failover aborts; null for other operations.</summary>
+    public IReadOnlyList<MirrorTransaction>? AbortedTransactions { get; init; }
+
+    /// <summary>
+    /// Gets the time up to which a failover's report covers every partition. Later records may be missing without being counted.
+    /// Null if it is unknown, and for other operations.
+    /// </summary>
+    public DateTimeOffset? LastContact { get; init; }
+}
+
+/// <summary>A producer's records from <paramref name="FirstOffset"/> up to the partition's switch offset.</summary>
+internal sealed record MirrorTransaction(string Topic, int Partition, long ProducerId, long FirstOffset);
 
 /// <summary>The effect of a switch on one partition. A value is null when it is unknown.</summary>
 /// <param name="SwitchOffset">The offset up to which both clusters have the same records.</param>
