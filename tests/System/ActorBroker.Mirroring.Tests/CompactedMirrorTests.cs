@@ -47,6 +47,17 @@ public sealed class CompactedMirrorTests
     }
 
     [Fact]
+    public async Task A_cluster_that_cannot_store_a_missed_tombstone_stops_the_partition()
+    {
+        await using var clusters = await StartAsync(deleteRetentionMs: 0, level: 1);
+
+        await EraseDuringPauseAsync(clusters);
+
+        await clusters.Target.ExpectMirrorAsync(static topic => topic.Partitions[0] is { StopReason: "source-truncated", EndOffset: 2 });
+        Assert.Contains("keys that the source has deleted", await new LinksShell(clusters.Target).LinksAsync("--verify", exitCode: 1));
+    }
+
+    [Fact]
     public async Task A_transaction_whose_abort_marker_was_missed_is_never_committed()
     {
         await using var clusters = await StartAsync(deleteRetentionMs: 0);
@@ -109,7 +120,7 @@ public sealed class CompactedMirrorTests
     }
 
     /// <summary>The target has mirrored two keys, whose timestamps are too old to prove anything about the mirror.</summary>
-    private static async Task<LinkedClusters> StartAsync(int deleteRetentionMs)
+    private static async Task<LinkedClusters> StartAsync(int deleteRetentionMs, short level = 2)
     {
         var clusters = await LinkedClusters.StartAsync(
             source => source.Config("log.cleaner.backoff.ms", "20").Topic(
@@ -118,6 +129,11 @@ public sealed class CompactedMirrorTests
             static target => target.Config("log.cleaner.backoff.ms", "20").Config("mirroring.promote-quiet-period", "50ms"));
         await WriteAsync(clusters, "kept", "1", isOld: true);
         await WriteAsync(clusters, "gone", "1", isOld: true);
+        if (level < 2)
+        {
+            await clusters.CommandAsync(new UpdateFeatures([new("mirror.version", level, Metadata.FeatureChange.UnsafeDowngrade)], false));
+        }
+
         await clusters.LinkAsync();
         await clusters.CaughtUpAsync("orders");
         return clusters;
@@ -126,22 +142,34 @@ public sealed class CompactedMirrorTests
     private static async Task<LinkedClusters> MissTombstoneAsync()
     {
         var clusters = await StartAsync(deleteRetentionMs: 0);
+        await EraseDuringPauseAsync(clusters);
+        await clusters.CaughtUpAsync("orders");
+        Assert.Equal(2, StateOf(clusters).MissedFrom);
+        return clusters;
+    }
+
+    private static async Task EraseDuringPauseAsync(LinkedClusters clusters)
+    {
         await PauseAsync(clusters);
         await WriteAsync(clusters, "gone", null);
         await CompactAsync(clusters, async () => !(await KeysAsync(clusters.Source)).Contains("gone"));
         await clusters.Target.CallAsync(ClusterLinkAction.Resume);
-        await clusters.CaughtUpAsync("orders");
-        Assert.Equal(2, StateOf(clusters).MissedFrom);
-        return clusters;
     }
 
     private static async Task PauseAsync(LinkedClusters clusters)
     {
         await clusters.Target.CallAsync(ClusterLinkAction.Pause);
 
-        // The pause does not wait for the fetch that is in flight.
-        await Eventually.Holds(async () => (await clusters.Target.CallAsync(ClusterLinkAction.Failover, East with { DryRun = true }))
-            .LastContact < DateTimeOffset.UtcNow.AddSeconds(-1));
+        // The fetcher follows the metadata asynchronously. Once it has stopped, it no longer reports the source's end.
+        await Eventually.Holds(async () =>
+        {
+            var node = clusters.Target.Nodes[0];
+            await using var client = new ClusterClient(new() { BootstrapServers = $"127.0.0.1:{node.Port}" }, autoCreateTopics: false);
+            var status = await ClusterLinkAdmin.SendAsync(
+                await client.ConnectAnyAsync(default), ClusterLinkAction.NodeStatus, East, ClusterLinkJson.Default.ClusterLinkRequest,
+                Mirroring.Switching.MirrorStatusJson.Default.MirrorNodeStatus, default);
+            return status.Partitions is [{ SourceEndOffset: null, IsVerified: false }];
+        });
     }
 
     /// <summary>Writes unique keys, which roll segments and keep the cleaner busy, until the condition holds.</summary>

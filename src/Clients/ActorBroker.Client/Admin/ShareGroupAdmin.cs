@@ -68,10 +68,11 @@ public sealed class ShareGroupAdmin
             CoordinatorKind.Share,
             async (connection, token) =>
             {
+                var (topicId, index) = (partition.TopicId.Value, partition.Partition);
                 var request = new ReadShareGroupStateRequest
                 {
                     GroupId = groupId,
-                    Topics = [new() { TopicId = partition.TopicId.Value, Partitions = [new() { Partition = partition.Partition, LeaderEpoch = leaderEpoch }] }],
+                    Topics = [new() { TopicId = topicId, Partitions = [new() { Partition = index, LeaderEpoch = leaderEpoch }] }],
                 };
                 var response = await connection.SendAsync<ReadShareGroupStateResponse>(request, token).ConfigureAwait(false);
                 var state = response.Results.Single().Partitions.Single();

@@ -123,6 +123,34 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
+    public async Task A_link_that_may_only_describe_groups_relies_on_the_lag_and_names_what_it_cannot_copy()
+    {
+        await using var clusters = await LinkedClusters.StartAsync(
+            static source => source.Topic("orders", 2).User("admin", "pw").User("link", "pw")
+                .Acl(new(new(AclResourceType.Topic, "*"), "User:link", AclOperation.All))
+                .Acl(new(new(AclResourceType.Group, "*"), "User:link", AclOperation.Describe)),
+            static target => target.Config("mirroring.promote-quiet-period", "50ms"));
+        await using var producer = new KafkaProducer(
+            new() { BootstrapServers = clusters.Source.BootstrapServers, Security = clusters.Source.SecurityOf() });
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(i => producer.ProduceAsync(new("orders", "k", "v") { Partition = i % 2 })));
+        var shares = clusters.Source.Admin.ShareGroups;
+        await shares.AlterOffsetsAsync("workers", new Dictionary<TopicPartition, long> { [Orders] = 0, [new("orders", 1)] = 0 });
+        var id = new TopicId((await clusters.Source.Admin.DescribeTopicsAsync(["orders"]))[0].TopicId);
+        await shares.WriteStateAsync("workers", new(id, 0), [new(0, 2, 2, 1)], default);
+        await shares.WriteStateAsync("workers", new(id, 1), [new(1, 1, 2, 1)], default);
+        await clusters.Target.CallAsync(ClusterLinkAction.Create, From(clusters.Source).Set(ClusterLinkKeys.Topics, "orders")
+            .Set("security.protocol", "SASL_PLAINTEXT").Set("sasl.mechanism", "PLAIN").Set("sasl.username", "link")
+            .Set("sasl.password", "pw"));
+
+        var warnings = string.Concat((await clusters.Target.CompleteAsync(ClusterLinkAction.Promote)).Warnings);
+
+        var offsets = await clusters.Target.Admin.ListShareGroupOffsetsAsync("workers");
+        Assert.Equal([3, 0], offsets.OrderBy(static one => one.Partition.Partition).Select(static one => one.StartOffset));
+        Assert.Contains("again in 1 partition(s), such as orders-1", warnings);
+        Assert.Contains("such as workers, are not copied. They include share.isolation.level", warnings);
+    }
+
+    [Fact]
     public void A_share_position_is_limited_to_the_mirrored_records() => Assert.Equal(
         new SharePosition(6, [new(6, 6, 0, 1), new(7, 7, 2, 1)]),
         SharePosition.Of(0, [new(7, 20, 2, 1), new(3, 5, 4, 5), new(6, 6, 0, 1)], logStart: 4, logEnd: 8));
