@@ -1,6 +1,5 @@
 using System.Text;
 using ActorBroker.Client;
-using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Tests.Cli;
 using ActorBroker.Protocol;
 using ActorBroker.Testing;
@@ -131,7 +130,8 @@ public sealed class CompactedMirrorTests
         await WriteAsync(clusters, "gone", "1", isOld: true);
         if (level < 2)
         {
-            await clusters.CommandAsync(new UpdateFeatures([new("mirror.version", level, Metadata.FeatureChange.UnsafeDowngrade)], false));
+            await clusters.CommandAsync(
+                new Metadata.UpdateFeatures([new("mirror.version", level, Metadata.FeatureChange.UnsafeDowngrade)], false));
         }
 
         await clusters.LinkAsync();
@@ -185,16 +185,16 @@ public sealed class CompactedMirrorTests
     }
 
     private static async Task AlterAsync(TestKafka cluster, string name, string value) => (await cluster.Admin.AlterConfigsAsync(
-        new Dictionary<Client.ConfigResource, IReadOnlyList<Client.ConfigChange>>
+        new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>>
         {
-            [Client.ConfigResource.Topic("orders")] = [new(name, Client.ConfigOperation.Set, value)],
+            [ConfigResource.Topic("orders")] = [new(name, ConfigOperation.Set, value)],
         }))[0].ThrowIfFailed();
 
     private static async Task<List<string>> KeysAsync(TestKafka cluster) =>
         [.. (await cluster.RecordsAsync("orders", committed: true))
             .Select(static record => Encoding.UTF8.GetString(record.Key!.Value.Span))];
 
-    private static MirrorPartition StateOf(LinkedClusters clusters) => clusters.Image.FindMirror("orders")!.PartitionOf(0);
+    private static Metadata.MirrorPartition StateOf(LinkedClusters clusters) => clusters.Image.FindMirror("orders")!.PartitionOf(0);
 
     private static Replicas.Partitions.Partition ReplicaOf(LinkedClusters clusters, TestKafka? cluster = null) =>
         (cluster ?? clusters.Target).Nodes[0].Parts!.Broker.Partitions.Find("orders", 0)!;

@@ -157,7 +157,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups co
         try
         {
             var copy = group.IsShare
-                ? TryCopyShareAsync(client, new ShareProgress(session, source, group.Id), group, cancellation)
+                ? TryCopyShareAsync(client, new ShareGroupCopy(session, source, group.Id), group, cancellation)
                 : client.AtCoordinatorAsync(
                     group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(coordinator, group, token), cancellation);
             if (!await copy.ConfigureAwait(false))
@@ -211,7 +211,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups co
 
     /// <returns>False if the group keeps some local progress.</returns>
     private async Task<bool> TryCopyShareAsync(
-        ClusterClient client, ShareProgress progress, GroupPositions group, CancellationToken cancellation)
+        ClusterClient client, ShareGroupCopy progress, GroupPositions group, CancellationToken cancellation)
     {
         var wanted = await progress.ReadAsync(group.Offsets, id => (startOffsets[id], endOffsets[id]), cancellation).ConfigureAwait(false);
         if (IsFinal && progress.Inexact is [var first, ..])

@@ -131,7 +131,7 @@ public sealed class ReconciliationTests
                 .Acl(new(new(AclResourceType.Group, "*"), "User:link", AclOperation.Describe)),
             static target => target.Config("mirroring.promote-quiet-period", "50ms"));
         await using var producer = new KafkaProducer(
-            new() { BootstrapServers = clusters.Source.BootstrapServers, Security = clusters.Source.SecurityOf() });
+            new() { BootstrapServers = clusters.Source.BootstrapServers, Security = clusters.Source.SecurityOf("admin") });
         await Task.WhenAll(Enumerable.Range(0, 6).Select(i => producer.ProduceAsync(new("orders", "k", "v") { Partition = i % 2 })));
         var shares = clusters.Source.Admin.ShareGroups;
         await shares.AlterOffsetsAsync("workers", new Dictionary<TopicPartition, long> { [Orders] = 0, [new("orders", 1)] = 0 });

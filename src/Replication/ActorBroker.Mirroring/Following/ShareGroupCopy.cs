@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Mirroring.Following;
 
 /// <summary>Reads a share group's progress at the source, and writes it to this cluster.</summary>
-internal sealed class ShareProgress(FollowingSession session, ClusterSnapshot source, string group)
+internal sealed class ShareGroupCopy(FollowingSession session, ClusterSnapshot source, string group)
 {
     /// <summary>Gets the local partitions in which the source has finished records that it does not identify.</summary>
     public List<TopicPartition> Inexact { get; } = [];
