@@ -85,12 +85,15 @@ class SecureCluster:
 
     def destroy(self):
         """Stops all nodes at the same moment, kills them and deletes their disks. The logs remain."""
-        running = [node for node in self.nodes if node.is_running]
-        for node in running:
+        for node in self.nodes:
             os.kill(node.pid, signal.SIGSTOP)
-        for node in running:
+        self.close()
+        for node in self.nodes:
+            shutil.rmtree(node.launcher.data(node.id))
+
+    def close(self):
+        for node in self.nodes:
             node.kill()
-            shutil.rmtree(node.launcher.data(node.id), ignore_errors=True)
 
     def arguments(self, user="admin"):
         return ["--bootstrap-server", self.bootstrap, "--command-config", f"{user}.properties"]
@@ -131,10 +134,13 @@ class SecureCluster:
             return len(lines) == 2 and [int(line.split(":")[2]) for line in lines]
         return wait_for(f"the {position} offsets of {topic}", complete)
 
+    def end_offset(self, topic, partition):
+        return self.get(f"/rest/topics/{topic}/partitions/{partition}/offsets")["end_offset"]
+
     def records(self, topic, partition):
         """Returns the committed records by offset, as pairs of key and value."""
         path, found, offset = f"/rest/topics/{topic}/partitions/{partition}", {}, 0
-        end = self.get(f"{path}/offsets")["end_offset"]
+        end = self.end_offset(topic, partition)
 
         def reaches_end():
             nonlocal offset
