@@ -1,15 +1,14 @@
-using System.Runtime.InteropServices;
-using System.Security.Cryptography;
+using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Json;
+using ActorBroker.Client;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Backup;
 
 /// <summary>A locked backup directory. Replacing the manifest is the only step that changes what a restore reads.</summary>
-internal sealed class BackupDirectory : IDisposable
+internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposable
 {
-    private const int Format = 1;
+    private const int BlockBytes = 1024 * 1024;
     private const string ManifestName = "backup.json";
     private const string CheckpointName = "checkpoint.json";
     private const string LockName = "backup.lock";
@@ -19,7 +18,7 @@ internal sealed class BackupDirectory : IDisposable
 
     private BackupDirectory(string root, Func<string, FileStream?> openLock)
     {
-        Root = root;
+        Location = root;
         try
         {
             lockFile = openLock(Path.Combine(root, LockName));
@@ -30,9 +29,18 @@ internal sealed class BackupDirectory : IDisposable
         }
     }
 
-    public string Root { get; }
+    public string Location { get; }
 
-    private string Data => Path.Combine(Root, "data");
+    public bool IsRemote => false;
+
+    public BackupManifest Manifest => field ??= Read(ManifestName) ?? throw new BackupException(
+        $"{Location} has no readable {ManifestName}. Check --dir and its permissions. If the first backup was interrupted, run it again.");
+
+    public IReadOnlyList<MissingRange> Missing => [];
+
+    public long MaxFileBytes => 128 * 1024 * 1024;
+
+    private string Data => Path.Combine(Location, "data");
 
     public static BackupDirectory OpenForWriting(string root)
     {
@@ -58,45 +66,67 @@ internal sealed class BackupDirectory : IDisposable
     public static BackupException Damaged(string path, string reason) =>
         new($"The backup is damaged: {path} {reason}. Replace the file from another copy, or back up to a new directory.");
 
-    public BackupManifest RequireManifest() => Read(ManifestName) ?? throw new BackupException(
-        $"{Root} has no readable {ManifestName}. Check --dir and its permissions. If the first backup was interrupted, run it again.");
+    public BackupManifest RequireManifest() => Manifest;
 
-    /// <summary>Reads the last completed run and the run that was interrupted after it. Either can be null.</summary>
-    public (BackupManifest? Completed, BackupManifest? Interrupted) ReadRuns()
+    public string NameOf(SavedFile file) => PathOf(file.Id);
+
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(SavedFile file, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        CheckSize(file);
+        await using var stream = new FileStream(NameOf(file), FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+        var blocks = new BatchBlocks(file, NameOf(file), BlockBytes, (_, buffer, token) => stream.ReadExactlyAsync(buffer, token).AsTask());
+        await foreach (var block in blocks.ReadAsync(cancellation))
+        {
+            yield return block;
+        }
+    }
+
+    /// <summary>Records nothing, because a directory belongs to one cluster.</summary>
+    public Task RecordRebuildAsync(BatchClient client, CancellationToken cancellation) => Task.CompletedTask;
+
+    public Task<(BackupManifest? Completed, BackupManifest? Interrupted)> BeginAsync(
+        string clusterId, IReadOnlyList<TopicDescription> topics, CancellationToken cancellation)
     {
         var (completed, checkpoint) = (Read(ManifestName), Read(CheckpointName));
         if (completed is null && checkpoint?.Run != 1 && Directory.Exists(Data) && Directory.EnumerateFiles(Data).Any())
         {
-            throw Damaged(Path.Combine(Root, ManifestName), "is missing");
+            throw Damaged(Path.Combine(Location, ManifestName), "is missing");
         }
 
-        return (completed, checkpoint?.Run == (completed?.Run ?? 0) + 1 ? checkpoint : null);
+        var interrupted = checkpoint?.Run == (completed?.Run ?? 0) + 1 ? checkpoint : null;
+        if ((completed ?? interrupted) is { } earlier && earlier.ClusterId != clusterId)
+        {
+            throw new BackupException($"{Location} is a backup of cluster {earlier.ClusterId}, not {clusterId}. Choose a new directory.");
+        }
+
+        List<SavedFile> files = [.. completed?.AllFiles() ?? [], .. interrupted?.AllFiles() ?? []];
+        files.ForEach(CheckSize);
+        DeleteAllExcept(files);
+        return Task.FromResult((completed, interrupted));
     }
 
-    public void Checkpoint(BackupManifest manifest) => Write(CheckpointName, manifest);
+    public Task<IReadOnlyList<SavedFile>> ChooseFilesAsync(SavedTopic topic, int index, long end, CancellationToken cancellation) =>
+        Task.FromResult(topic.Partitions[index].Files);
 
-    public void Commit(BackupManifest manifest)
+    public IBackupFile CreateFile(Guid id) => new DataFile(OpenPrivate(PathOf(id), FileMode.CreateNew));
+
+    public bool Retains(SavedTopic earlier) => true;
+
+    public Task CheckpointAsync(BackupManifest manifest, CancellationToken cancellation)
+    {
+        Write(CheckpointName, manifest);
+        return Task.CompletedTask;
+    }
+
+    public Task CommitAsync(BackupManifest manifest, CancellationToken cancellation)
     {
         Write(ManifestName, manifest);
-        File.Delete(Path.Combine(Root, CheckpointName));
+        File.Delete(Path.Combine(Location, CheckpointName));
         DeleteAllExcept(manifest.AllFiles());
-    }
-
-    public void DeleteAllExcept(IEnumerable<SavedFile> files)
-    {
-        var referenced = files.Select(static file => file.Id).ToHashSet();
-        foreach (var path in Directory.Exists(Data) ? Directory.GetFiles(Data, "*.batches") : [])
-        {
-            if (Guid.TryParse(Path.GetFileNameWithoutExtension(path), out var id) && !referenced.Contains(id))
-            {
-                File.Delete(path);
-            }
-        }
+        return Task.CompletedTask;
     }
 
     public string PathOf(Guid id) => Path.Combine(Data, $"{id}.batches");
-
-    public FileStream CreateFile(Guid id) => OpenPrivate(PathOf(id), FileMode.CreateNew);
 
     public void CheckSize(SavedFile file)
     {
@@ -108,6 +138,8 @@ internal sealed class BackupDirectory : IDisposable
     }
 
     public void Dispose() => lockFile?.Dispose();
+
+    public ValueTask DisposeAsync() => lockFile?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private static void CreatePrivateDirectory(string path) => _ = OperatingSystem.IsWindows()
         ? Directory.CreateDirectory(path)
@@ -124,52 +156,69 @@ internal sealed class BackupDirectory : IDisposable
         return new FileStream(path, options);
     }
 
-    private static string Checksum(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
+    private void DeleteAllExcept(IEnumerable<SavedFile> files)
+    {
+        var referenced = files.Select(static file => file.Id).ToHashSet();
+        foreach (var path in Directory.Exists(Data) ? Directory.GetFiles(Data, "*.batches") : [])
+        {
+            if (Guid.TryParse(Path.GetFileNameWithoutExtension(path), out var id) && !referenced.Contains(id))
+            {
+                File.Delete(path);
+            }
+        }
+    }
 
     private BackupManifest? Read(string name)
     {
-        var path = Path.Combine(Root, name);
+        var path = Path.Combine(Location, name);
         if (!File.Exists(path))
         {
             return null;
         }
 
-        try
-        {
-            // An editor or a file transfer may have changed the encoding or the line endings.
-            using var document = JsonDocument.Parse(File.ReadAllText(path).Replace("\r\n", "\n", StringComparison.Ordinal));
-            if (document.RootElement.GetProperty("format").GetInt32() is not Format and var format)
-            {
-                throw new BackupException($"{path} has format {format}, but this release reads format {Format}. Use a newer release.");
-            }
-
-            var body = document.RootElement.GetProperty("backup");
-            return Checksum(JsonMarshal.GetRawUtf8Value(body)) == document.RootElement.GetProperty("sha256").GetString()
-                ? body.Deserialize(BackupJson.Default.BackupManifest)
-                : throw Damaged(path, "does not match its checksum");
-        }
-        catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
-        {
-            throw Damaged(path, $"is not a valid manifest ({error.Message})");
-        }
+        // An editor or a file transfer may have changed the encoding or the line endings.
+        var text = File.ReadAllText(path).Replace("\r\n", "\n", StringComparison.Ordinal);
+        return BackupDocument.Decode(path, Encoding.UTF8.GetBytes(text), BackupJson.Default.BackupManifest);
     }
 
     private void Write(string name, BackupManifest manifest)
     {
         CreatePrivateDirectory(Data);
         RealFileSystem.Instance.SyncDirectory(Data);
-        var body = JsonSerializer.SerializeToUtf8Bytes(manifest, BackupJson.Default.BackupManifest);
-        var temporary = Path.Combine(Root, "manifest.tmp");
+        var temporary = Path.Combine(Location, "manifest.tmp");
         File.Delete(temporary);
         using (var file = OpenPrivate(temporary, FileMode.CreateNew))
         {
-            file.Write(Encoding.UTF8.GetBytes($"{{\"format\": {Format}, \"sha256\": \"{Checksum(body)}\", \"backup\": "));
-            file.Write(body);
-            file.Write("}\n"u8);
+            file.Write(BackupDocument.Encode(manifest, BackupJson.Default.BackupManifest));
             file.Flush(flushToDisk: true);
         }
 
-        File.Move(temporary, Path.Combine(Root, name), overwrite: true);
-        RealFileSystem.Instance.SyncDirectory(Root);
+        File.Move(temporary, Path.Combine(Location, name), overwrite: true);
+        RealFileSystem.Instance.SyncDirectory(Location);
+    }
+
+    private sealed class DataFile(FileStream stream) : IBackupFile
+    {
+        private bool isComplete;
+
+        public long Length => stream.Position;
+
+        public void Write(ReadOnlySpan<byte> bytes) => stream.Write(bytes);
+
+        public Task CompleteAsync(CancellationToken cancellation)
+        {
+            stream.Flush(flushToDisk: true);
+            isComplete = true;
+            return Task.CompletedTask;
+        }
+
+        public void Dispose()
+        {
+            stream.Dispose();
+            if (!isComplete)
+            {
+                File.Delete(stream.Name);
+            }
+        }
     }
 }

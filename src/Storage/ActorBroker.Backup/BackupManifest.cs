@@ -12,6 +12,10 @@ internal sealed record BackupManifest(string ClusterId, int Run, DateTimeOffset 
 
     public IReadOnlyList<AclBinding>? Acls { get; init; }
 
+    /// <summary>Gets the store that holds the files with a <see cref="SavedFile.Segment"/>; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TieredStore { get; init; }
+
     public SavedTopic? Newest(string name) => Topics.Where(topic => topic.Name == name).MaxBy(static topic => topic.Generation);
 
     public IEnumerable<SavedFile> AllFiles() => Topics.SelectMany(static topic => topic.AllFiles());
@@ -39,7 +43,12 @@ internal sealed record SavedPartition(
 }
 
 /// <summary>An immutable file with the batches from offset <paramref name="From"/> up to, but excluding, <paramref name="To"/>.</summary>
-internal sealed record SavedFile(Guid Id, long From, long To, int LastLeaderEpoch, long Bytes, string Sha256);
+internal sealed record SavedFile(Guid Id, long From, long To, int LastLeaderEpoch, long Bytes, string Sha256)
+{
+    /// <summary>Gets the key of the tiered segment that has the batches; null if they were copied. The size is then an estimate.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Segment { get; init; }
+}
 
 /// <summary>A committed offset, or the start offset of a share group.</summary>
 internal sealed record SavedGroupOffset(string Group, bool IsShare, long Offset, string? Metadata);

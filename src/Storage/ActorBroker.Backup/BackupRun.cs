@@ -1,68 +1,140 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Security;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Backup;
 
-/// <summary>One full or incremental backup into a directory.</summary>
-internal sealed class BackupRun(BatchClient client, BackupDirectory directory, ITransferProgress progress)
+/// <summary>What a run copies.</summary>
+/// <param name="SelectTopics">Chooses among the names of the cluster's topics.</param>
+internal sealed record BackupRequest(Func<IEnumerable<string>, IEnumerable<string>> SelectTopics)
 {
+    /// <summary>Gets whether the user named the topics, instead of backing up the cluster.</summary>
+    public bool IsExplicit { get; init; }
+
+    /// <summary>Gets the source of the users of the cluster with the given id; null to leave them out.</summary>
+    public Func<string, IReadOnlyList<ExportedCredential>>? ReadUsers { get; init; }
+
+    public AclCapture Acls { get; init; }
+}
+
+internal enum AclCapture
+{
+    None,
+
+    /// <summary>The run fails if the cluster has no authorizer.</summary>
+    Required,
+    IfEnabled,
+}
+
+/// <param name="Previous">The manifest from before the run, or null for a new backup.</param>
+internal sealed record BackupResult(BackupManifest Manifest, BackupManifest? Previous);
+
+/// <summary>One full or incremental backup.</summary>
+/// <param name="open">Opens the destination once the request has been checked. The caller disposes it.</param>
+internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, ITransferProgress progress)
+{
+    /// <summary>The topic with the status of scheduled backups. It describes one cluster, so no backup contains it.</summary>
+    public const string StatusTopic = "__backup_status";
+
     private const int CheckpointIntervalMs = 5000;
 
-    private readonly Lock gate = new();
+    /// <summary>The time of the next checkpoint; <see cref="long.MaxValue"/> while one is being written.</summary>
     private long checkpointAtMs;
 
-    /// <summary>Gets the manifest from before this run, or null for a new backup.</summary>
-    public BackupManifest? Previous { get; private set; }
-
-    /// <summary>Copies the topics and returns the manifest to commit, which also lists the topics of earlier runs.</summary>
-    public async Task<BackupManifest> CopyAsync(string clusterId, IReadOnlyList<TopicDescription> topics, CancellationToken cancellation)
+    public async Task<BackupResult> RunAsync(BackupRequest request, CancellationToken cancellation)
     {
-        (Previous, var interrupted) = directory.ReadRuns();
-        if ((Previous ?? interrupted) is { } earlier && earlier.ClusterId != clusterId)
+        var clusterId = (await client.Admin.DescribeClusterAsync(cancellation)).ClusterId ?? "";
+        var all = await client.Admin.ListTopicsAsync(includeInternal: true, cancellation);
+        var available = all.Where(static topic => !topic.IsInternal && topic.Name != StatusTopic).ToDictionary(static topic => topic.Name);
+        var selected = request.SelectTopics(available.Keys).ToList();
+        var users = request.ReadUsers?.Invoke(clusterId);
+        var acls = request.Acls == AclCapture.None ? null : await ReadAclsAsync(request.Acls, cancellation);
+
+        var writer = open();
+        var (previous, interrupted) = await writer.BeginAsync(clusterId, all, cancellation);
+        var topics = selected.ConvertAll(name => available[name]);
+        var planner = new BackupPlanner(client, progress, previous, interrupted);
+        var manifest = new BackupManifest(
+            clusterId, (previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, cancellation));
+        await ChooseFilesAsync(writer, manifest, planner, cancellation);
+        await CopyAsync(writer, manifest, planner, cancellation);
+        await CheckTopicIdsAsync(topics, cancellation);
+
+        var copied = manifest.Topics.Select(static topic => (topic.Name, topic.Generation)).ToHashSet();
+        var earlier = (previous?.Topics ?? []).Where(topic => !copied.Contains((topic.Name, topic.Generation)) && writer.Retains(topic));
+        manifest = manifest with
         {
-            throw new BackupException(
-                $"{directory.Root} is a backup of cluster {earlier.ClusterId}, not {clusterId}. Choose a new directory.");
+            Topics = [.. manifest.Topics, .. earlier], Users = users ?? previous?.Users, Acls = acls ?? previous?.Acls,
+        };
+        await writer.CommitAsync(manifest, cancellation);
+        var stale = manifest.Topics.Select(static topic => topic.Name).Except(selected).Select(static name => $"topic {name}")
+            .Concat(manifest.Users != users ? ["users"] : []).Concat(manifest.Acls != acls ? ["ACLs"] : []).ToList();
+        if (stale.Count > 0)
+        {
+            progress.Warn($"Retained from earlier runs, but not updated: {string.Join(", ", stale)}.");
         }
 
-        List<SavedFile> files = [.. Previous?.AllFiles() ?? [], .. interrupted?.AllFiles() ?? []];
-        files.ForEach(directory.CheckSize);
-        directory.DeleteAllExcept(files);
+        return new(manifest, previous);
+    }
 
-        var planner = new BackupPlanner(client, progress, Previous, interrupted);
-        var manifest = new BackupManifest(
-            clusterId, (Previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, cancellation));
+    private static async Task ChooseFilesAsync(
+        IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, CancellationToken cancellation)
+    {
+        foreach (var topic in manifest.Topics)
+        {
+            for (var index = 0; index < topic.Partitions.Length; index++)
+            {
+                var files = await writer.ChooseFilesAsync(topic, index, planner.Ends[new TopicPartition(topic.Name, index)], cancellation);
+                topic.Partitions[index] = topic.Partitions[index] with { Files = files };
+            }
+        }
+    }
+
+    private async Task<IReadOnlyList<AclBinding>?> ReadAclsAsync(AclCapture capture, CancellationToken cancellation)
+    {
+        try
+        {
+            return await client.Admin.Acls.DescribeAsync(new AclFilter(), cancellation);
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.SecurityDisabled)
+        {
+            return capture == AclCapture.IfEnabled
+                ? null
+                : throw new BackupException("The cluster has no authorizer, so its ACLs cannot be read. Run the backup without --acls.");
+        }
+    }
+
+    private async Task CopyAsync(IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, CancellationToken cancellation)
+    {
+        await CheckpointIfDueAsync(writer, manifest, cancellation);
         var copies = manifest.Topics.SelectMany(topic => topic.Partitions.Select((_, index) =>
-            new PartitionBackup(client, directory, progress, topic, index, planner.Ends[new TopicPartition(topic.Name, index)]))).ToList();
-        CheckpointIfDue(manifest);
+            new PartitionBackup(client, writer, progress, topic, index, planner.Ends[new TopicPartition(topic.Name, index)]))).ToList();
         await progress.RunAsync(
             ("Backing up", copies.Sum(static copy => copy.Remaining), "offsets"), copies,
-            (copy, token) => copy.RunAsync(manifest.StartedAt, () => CheckpointIfDue(manifest), token), cancellation);
+            (copy, token) => copy.RunAsync(manifest.StartedAt, () => CheckpointIfDueAsync(writer, manifest, token), token), cancellation);
+    }
 
-        // Fetches address a topic by name, so they would not notice that it was replaced.
+    /// <summary>Fetches address a topic by name, so they would not notice that it was replaced.</summary>
+    private async Task CheckTopicIdsAsync(List<TopicDescription> topics, CancellationToken cancellation)
+    {
         var ids = (await client.Admin.ListTopicsAsync(cancellation: cancellation))
             .ToDictionary(static one => one.Name, static one => one.TopicId);
-        if (topics.FirstOrDefault(topic => ids.GetValueOrDefault(topic.Name, topic.TopicId) != topic.TopicId) is { } recreated)
+        if (topics.Find(topic => ids.GetValueOrDefault(topic.Name, topic.TopicId) != topic.TopicId) is { } recreated)
         {
             throw new BackupException($"Topic {recreated.Name} was recreated during the backup. Run the backup again.");
         }
-
-        return manifest with
-        {
-            Topics = [.. manifest.Topics.UnionBy(Previous?.Topics ?? [], static topic => (topic.Name, topic.Generation))],
-        };
     }
 
-    private void CheckpointIfDue(BackupManifest manifest)
+    private async Task CheckpointIfDueAsync(IBackupWriter writer, BackupManifest manifest, CancellationToken cancellation)
     {
-        lock (gate)
+        var dueMs = Volatile.Read(ref checkpointAtMs);
+        if (Environment.TickCount64 >= dueMs && Interlocked.CompareExchange(ref checkpointAtMs, long.MaxValue, dueMs) == dueMs)
         {
-            if (Environment.TickCount64 >= checkpointAtMs)
-            {
-                // Other partitions keep adding files, which the checkpoint's directory sync would not cover.
-                var topics = manifest.Topics.Select(static topic => topic with { Partitions = [.. topic.Partitions] });
-                directory.Checkpoint(manifest with { Topics = [.. topics] });
-                checkpointAtMs = Environment.TickCount64 + CheckpointIntervalMs;
-            }
+            // Other partitions keep adding files, which the checkpoint's directory sync would not cover.
+            var topics = manifest.Topics.Select(static topic => topic with { Partitions = [.. topic.Partitions] });
+            await writer.CheckpointAsync(manifest with { Topics = [.. topics] }, cancellation);
+            Volatile.Write(ref checkpointAtMs, Environment.TickCount64 + CheckpointIntervalMs);
         }
     }
 }

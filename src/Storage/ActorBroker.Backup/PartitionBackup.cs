@@ -8,10 +8,8 @@ namespace ActorBroker.Backup;
 
 /// <summary>Copies the new batches of one partition to files, unchanged.</summary>
 internal sealed class PartitionBackup(
-    BatchClient client, BackupDirectory directory, ITransferProgress progress, SavedTopic topic, int index, long end)
+    BatchClient client, IBackupWriter writer, ITransferProgress progress, SavedTopic topic, int index, long end)
 {
-    private const long MaxFileBytes = 128 * 1024 * 1024;
-
     private readonly TopicPartition partition = new(topic.Name, index);
     private long position = topic.Partitions[index].NextOffset();
     private int leaderEpoch = RecordBatch.NoLeaderEpoch;
@@ -23,32 +21,18 @@ internal sealed class PartitionBackup(
         $"Offsets {from} to {to - 1} of {partition} were deleted before they were backed up. Back up more often, or raise the retention.";
 
     /// <param name="onFile">Called after a durable file was added to the topic.</param>
-    public async ValueTask RunAsync(DateTimeOffset startedAt, Action onFile, CancellationToken cancellation)
+    public async ValueTask RunAsync(DateTimeOffset startedAt, Func<Task> onFile, CancellationToken cancellation)
     {
         while (position < end)
         {
-            var id = Guid.CreateVersion7();
-            SavedFile? file = null;
-            try
-            {
-                file = await CopyFileAsync(id, cancellation);
-            }
-            finally
-            {
-                if (file is null)
-                {
-                    File.Delete(directory.PathOf(id));
-                }
-            }
-
-            if (file is null)
+            if (await CopyFileAsync(Guid.CreateVersion7(), cancellation) is not { } file)
             {
                 await SkipDeletedAsync(cancellation);
                 continue;
             }
 
             topic.Partitions[index] = topic.Partitions[index] with { Files = [.. topic.Partitions[index].Files, file] };
-            onFile();
+            await onFile();
         }
 
         topic.Partitions[index] = topic.Partitions[index] with { CopiedAt = startedAt };
@@ -58,11 +42,11 @@ internal sealed class PartitionBackup(
     private async Task<SavedFile?> CopyFileAsync(Guid id, CancellationToken cancellation)
     {
         var from = position;
-        await using var file = directory.CreateFile(id);
+        using var file = writer.CreateFile(id);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         try
         {
-            while (position < end && file.Position < MaxFileBytes)
+            while (position < end && file.Length < writer.MaxFileBytes)
             {
                 var (fetched, highWatermark) = await client.FetchAsync(partition, topic.TopicId, position, cancellation);
                 var batches = Accept(fetched.Span);
@@ -80,9 +64,13 @@ internal sealed class PartitionBackup(
             // A file covers a contiguous range, so it ends here.
         }
 
-        file.Flush(flushToDisk: true);
-        var checksum = Convert.ToHexStringLower(hash.GetCurrentHash());
-        return position == from ? null : new SavedFile(id, from, position, leaderEpoch, file.Position, checksum);
+        if (position == from)
+        {
+            return null;
+        }
+
+        await file.CompleteAsync(cancellation);
+        return new SavedFile(id, from, position, leaderEpoch, file.Length, Convert.ToHexStringLower(hash.GetCurrentHash()));
     }
 
     /// <summary>Checks the whole batches below the end, advances past them and returns them.</summary>

@@ -1,10 +1,8 @@
 using System.CommandLine;
 using ActorBroker.Backup;
 using ActorBroker.Cli.Options;
-using ActorBroker.Client;
 using ActorBroker.Model.Security;
 using ActorBroker.Node.Status;
-using ActorBroker.Protocol;
 using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Files;
 
@@ -51,18 +49,6 @@ internal sealed class BackupCommand(CommandContext context)
             $"The broker in {dataDirectory} belongs to cluster {owner}, not {clusterId}. Check --data-dir.");
     }
 
-    private static async Task<IReadOnlyList<AclBinding>> ReadAclsAsync(KafkaAdmin admin, CancellationToken cancellation)
-    {
-        try
-        {
-            return await admin.Acls.DescribeAsync(new AclFilter(), cancellation);
-        }
-        catch (KafkaException error) when (error.Error == ErrorCode.SecurityDisabled)
-        {
-            throw new CommandException("The cluster has no authorizer, so its ACLs cannot be read. Run the backup without --acls.");
-        }
-    }
-
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var root = CommonOptions.Required(arguments, path);
@@ -99,25 +85,23 @@ internal sealed class BackupCommand(CommandContext context)
     private async Task BackUpAsync(ParseResult arguments, string root, TransferProgress progress, CancellationToken cancellation)
     {
         using var client = new BatchClient(access.Settings(arguments).Admin());
-        var clusterId = (await client.Admin.DescribeClusterAsync(cancellation)).ClusterId ?? "";
-        var available = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).ToDictionary(static topic => topic.Name);
-        var selected = topics.Apply(arguments, available.Keys, "the cluster");
-        var credentials = arguments.GetValue(dataDir) is { } node ? ExportUsers(node, clusterId) : null;
-        var bindings = arguments.GetValue(acls) ? await ReadAclsAsync(client.Admin, cancellation) : null;
-
-        using var directory = BackupDirectory.OpenForWriting(root);
-        var run = new BackupRun(client, directory, progress);
-        var manifest = await run.CopyAsync(clusterId, [.. selected.Select(name => available[name])], cancellation);
-        manifest = manifest with { Users = credentials ?? run.Previous?.Users, Acls = bindings ?? run.Previous?.Acls };
-        directory.Commit(manifest);
-        var stale = manifest.Topics.Select(static topic => topic.Name).Except(selected).Select(static name => $"topic {name}")
-            .Concat(manifest.Users != credentials ? ["users"] : []).Concat(manifest.Acls != bindings ? ["ACLs"] : []).ToList();
-        if (stale.Count > 0)
+        var request = new BackupRequest(available => topics.Apply(arguments, available, "the cluster"))
         {
-            progress.Warn($"Retained from earlier runs, but not updated: {string.Join(", ", stale)}.");
+            IsExplicit = topics.IsExplicit(arguments),
+            ReadUsers = arguments.GetValue(dataDir) is { } node ? clusterId => ExportUsers(node, clusterId) : null,
+            Acls = arguments.GetValue(acls) ? AclCapture.Required : AclCapture.None,
+        };
+        IBackupWriter? writer = null;
+        try
+        {
+            var run = new BackupRun(client, () => writer = BackupDirectory.OpenForWriting(root), progress);
+            var (manifest, previous) = await run.RunAsync(request, cancellation);
+            Print(arguments, manifest, previous, progress, "complete");
         }
-
-        Print(arguments, manifest, run.Previous, progress, "complete");
+        finally
+        {
+            await (writer?.DisposeAsync() ?? ValueTask.CompletedTask);
+        }
     }
 
     private async Task VerifyAsync(ParseResult arguments, string root, TransferProgress progress, CancellationToken cancellation)
