@@ -164,7 +164,18 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
     private void Step(CoordinatorEvent happened)
     {
         nowMs = clock.NowMs;
-        foreach (var effect in core.Step(happened, nowMs))
+        var effects = core.Step(happened, nowMs);
+
+        // A backup must find an acknowledged commit in the list of transactions, so the list changes before any reply leaves.
+        for (var index = 0; index < effects.Count; index++)
+        {
+            if (effects[index] is CoordinatorEffect<TRecord, TReply>.OverviewChanged changed)
+            {
+                directory.Show(core.Id, changed.Overview, Self);
+            }
+        }
+
+        foreach (var effect in effects)
         {
             Execute(effect);
         }
@@ -189,9 +200,6 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
                 break;
             case CoordinatorEffect<TRecord, TReply>.Start start:
                 setup.Tasks!(start.Task, log.LeaderEpoch, Self);
-                break;
-            case CoordinatorEffect<TRecord, TReply>.OverviewChanged changed:
-                directory.Show(core.Id, changed.Overview, Self);
                 break;
             case CoordinatorEffect<TRecord, TReply>.Removed:
                 wakeUp?.Cancel();
