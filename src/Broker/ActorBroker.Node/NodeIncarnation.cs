@@ -291,9 +291,10 @@ internal sealed class NodeIncarnation : IDisposable
         var clients = environment.HasConsole && options.Console.ClientMetrics ? new ClientMetricsTable(receiver, environment.Clocks.Waits) : null;
         await using var mirroring = new NodeMirroring(node, new NodeGateway(options, () => GatewayTarget), environment);
         var handlers = ServedApis.Create(node.Broker, node.Groups, node.Transactions, node.Shares, clientMetrics: clients ?? receiver);
+        var commits = handlers.Handlers.OfType<Server.Handlers.EndTxnHandler>().Single().Commits;
         handlers = new HandlerTable((environment.BeforeHandlers?.Invoke(handlers) ?? handlers).Handlers)
         {
-            Unlisted = [mirroring.CreateHandler(), new Server.Handlers.RestoreTopicHandler(node.Broker)],
+            Unlisted = [.. mirroring.CreateHandlers(commits), new Server.Handlers.RestoreTopicHandler(node.Broker)],
         };
         await using var host = new ListenerHost(
             options.Listeners, options.Network, options.Limits, handlers, environment.Loggers, live: node.Broker.Live,

@@ -2,10 +2,12 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring;
 using ActorBroker.Mirroring.Hosting;
+using ActorBroker.Mirroring.Restoring;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Handlers;
 using ActorBroker.Server.Network;
+using ActorBroker.Server.Transactions;
 
 namespace ActorBroker.Node;
 
@@ -21,18 +23,23 @@ internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, NodeEn
     /// <exception cref="ObjectDisposedException">The node is stopping.</exception>
     public MirroringHost Host => (MirroringHost?)EnsureStarted() ?? throw new ObjectDisposedException(nameof(NodeMirroring));
 
-    /// <summary>Starts the host as soon as the cluster has a link.</summary>
+    /// <summary>Starts the host as soon as the cluster has a link, or a restored topic to seal.</summary>
     public void FollowLinks() => node.Broker.Cluster.Follow(() =>
     {
-        if (!hasSeenLink && !node.Broker.Cluster.Image.ClusterLinks.IsEmpty)
+        var image = node.Broker.Cluster.Image;
+        if (!hasSeenLink && (!image.ClusterLinks.IsEmpty || image.Mirrors.Values.Any(static mirror => mirror.IsReadOnly)))
         {
             hasSeenLink = true;
             ThreadPool.QueueUserWorkItem(_ => EnsureStarted());
         }
     });
 
-    /// <summary>Creates the handler of the ClusterLinks API.</summary>
-    public IApiHandler CreateHandler() => new ClusterLinksHandler(node.Broker, RunAsync);
+    /// <summary>Creates the handlers of the private APIs for links and backups.</summary>
+    public IApiHandler[] CreateHandlers(CommitGate commits) =>
+    [
+        new ClusterLinksHandler(node.Broker, RunAsync), new BackupControlHandler(node.Broker, commits, RestoreAsync),
+        new RestoreBatchesHandler(node.Broker),
+    ];
 
     public ValueTask DisposeAsync()
     {
@@ -53,6 +60,18 @@ internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, NodeEn
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException && Volatile.Read(ref isDisposed))
         {
             return new ClusterLinksResponse { ErrorCode = ErrorCode.RequestTimedOut, ErrorMessage = "The broker is stopping." };
+        }
+    }
+
+    private async Task<(ErrorCode, string?)> RestoreAsync(BackupAction action, BackupArguments arguments, CallerIdentity caller)
+    {
+        try
+        {
+            return await new RestoreTransitions(Host.Context).RunAsync(action, arguments, caller).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException && Volatile.Read(ref isDisposed))
+        {
+            return (ErrorCode.RequestTimedOut, "The broker is stopping.");
         }
     }
 

@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol;
 /// <summary>ActorBroker's own APIs, which are not in <see cref="ApiCatalog"/>.</summary>
 internal static class PrivateApis
 {
-    public const ApiKey MaxKey = RestoreTopicApi.Key;
+    public const ApiKey MaxKey = BackupApis.BatchesKey;
 
     public static bool IsPrivate(this ApiKey key) => key is >= ClusterLinksApi.Key and <= MaxKey;
 
@@ -12,6 +12,8 @@ internal static class PrivateApis
     {
         ClusterLinksApi.Key => ClusterLinksApi.Name,
         RestoreTopicApi.Key => RestoreTopicApi.Name,
+        BackupApis.ControlKey => BackupApis.ControlName,
+        BackupApis.BatchesKey => BackupApis.BatchesName,
         _ => key.ToString(),
     };
 
@@ -20,6 +22,8 @@ internal static class PrivateApis
     {
         ClusterLinksApi.Key => new ClusterLinksResponse(),
         RestoreTopicApi.Key => new RestoreTopicResponse(),
+        BackupApis.ControlKey => new BackupControlResponse(),
+        BackupApis.BatchesKey => new RestoreBatchesResponse(),
         _ => ApiCatalog.CreateResponse(key),
     };
 }

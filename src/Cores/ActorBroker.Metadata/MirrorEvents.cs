@@ -40,7 +40,7 @@ public sealed partial record ClusterImage
         : "Cluster links need the feature mirror.version 1. Upgrade all nodes, then run "
             + "'actorbroker features --upgrade --feature mirror.version=1'.";
 
-    internal ClusterLink? FindClusterLink(Guid id) => ClusterLinks.GetValueOrDefault(id);
+    internal ClusterLink? FindClusterLink(Guid id) => ClusterLinks.GetValueOrDefault(id) ?? RestoreLink.Find(this, id);
 
     internal ClusterLink? FindClusterLink(string name) => ClusterLinks.Values.FirstOrDefault(link => link.Name == name);
 

@@ -92,9 +92,10 @@ internal static class ImageTranslation
     {
         if (image.Mirrors.Values.FirstOrDefault(static mirror => mirror.IsReadOnly) is { } active)
         {
-            throw new MigrationException(
-                $"topic {image.TopicNames[active.Id]} is a mirror, which Kafka does not support: start the cluster, and run "
-                + $"actorbroker links --link {image.ClusterLinks[active.LinkId].Name} with --promote or --failover first");
+            throw new MigrationException(RestoreLink.Owns(active)
+                ? $"topic {image.TopicNames[active.Id]} is being restored: start the cluster, and finish or abandon the restore first"
+                : $"topic {image.TopicNames[active.Id]} is a mirror, which Kafka does not support: start the cluster, and run "
+                    + $"actorbroker links --link {image.ClusterLinks[active.LinkId].Name} with --promote or --failover first");
         }
 
         notes.AddRange(image.ClusterLinks.Values.Select(static link => $"cluster link {link.Name} is omitted: Kafka has no cluster links"));

@@ -65,6 +65,10 @@ internal static class AuditedChanges
         Of<RestoreTopicRequest, RestoreTopicResponse>(static (_, response) => response.AuditedTopic is { } topic
             ? [new AuditedChange($"topic {AclText.Short(topic)}", "restore requested", response.ErrorCode)]
             : []),
+        Of<BackupControlRequest, BackupControlResponse>(static (request, response) =>
+            from topic in response.AuditedTopics
+            let change = request.Action == BackupAction.Begin ? "restore started" : "restore finished"
+            select new AuditedChange($"topic {AclText.Short(topic)}", change, response.ErrorCode)),
     }.ToFrozenDictionary(static teller => teller.Key, static teller => teller.Value);
 
     /// <summary>Whether the requests of an API change something that is told.</summary>

@@ -119,7 +119,7 @@ public sealed partial class RequestContext
         // Answers without a throttle time are for nodes.
         counting = response is IThrottledResponse ? Counting.Done : Counting.Exempt;
         var now = MonotonicTime.Of(quotaTime);
-        if (ApiKey == ApiKey.Produce)
+        if (ApiKey is ApiKey.Produce or BackupApis.BatchesKey)
         {
             Add(quotas!.Produce, Length, now);
         }

@@ -36,6 +36,7 @@ internal static class MirrorDecisions
     /// <param name="linkId">The link that adds them; null for a client.</param>
     public static string? ProblemOfGrowth(ClusterImage image, TopicImage topic, Guid? linkId) => (image.FindMirror(topic.Id), linkId) switch
     {
+        ({ IsReadOnly: true } mirror, null) when RestoreLink.Owns(mirror) => $"Topic '{topic.Name}' is being restored from a backup.",
         ({ IsReadOnly: true } mirror, null) =>
             $"Topic '{topic.Name}' is a mirror of cluster link '{image.ClusterLinks[mirror.LinkId].Name}'. Add partitions at the source.",
         (_, null) => null,
@@ -68,7 +69,7 @@ internal static class MirrorDecisions
         };
         draft.Add(after == before ? null : MirrorTopicSet.Of(after));
 
-        var changesWriter = before.State != after.State && !(before.AcceptsMirrorAppends && after.AcceptsMirrorAppends);
+        var changesWriter = !isSameLink || (before.State != after.State && !(before.AcceptsMirrorAppends && after.AcceptsMirrorAppends));
         var edits = change.Partitions.ToDictionary(static edit => edit.Index);
         foreach (var partition in changesWriter ? topic.Partitions : change.Partitions.Select(edit => topic.Partitions[edit.Index]))
         {
@@ -117,6 +118,7 @@ internal static class MirrorDecisions
 
         return TopicName.IsInternal(topic.Name) ? Invalid($"Internal topic '{topic.Name}' cannot be a mirror.")
             : mirror.LinkId != linkId && (mirror.IsReadOnly || change.State != MirrorState.Fenced)
+                && !(RestoreLink.Owns(mirror) && mirror.State == MirrorState.Mirroring && change.State == MirrorState.Mirroring)
                 ? Invalid($"Topic '{topic.Name}' does not belong to this cluster link.")
             : !IsAllowed(mirror.State, change.State)
                 ? Invalid($"The mirror state of topic '{topic.Name}' cannot change from {mirror.State} to {change.State}.")

@@ -53,7 +53,7 @@ internal sealed class MirrorFetchers(MirroringContext context)
         var led = new Dictionary<TopicIdPartition, PartitionFetcher>();
         foreach (var mirror in image.Mirrors.Values)
         {
-            if (!mirror.IsReadOnly || image.FindClusterLink(mirror.LinkId) is not { } link)
+            if (!mirror.IsReadOnly || RestoreLink.Owns(mirror) || image.FindClusterLink(mirror.LinkId) is not { } link)
             {
                 continue;
             }

@@ -20,7 +20,7 @@ internal sealed class MirrorSealer(MirroringContext context, MirrorFetchers fetc
             cancellation.ThrowIfCancellationRequested();
             var image = context.Cluster.Image;
             var links = image.Mirrors.Values.Where(static mirror => mirror.State == MirrorState.Sealing)
-                .Select(static mirror => mirror.LinkId).Distinct().Select(id => image.ClusterLinks[id]).ToList();
+                .Select(static mirror => mirror.LinkId).Distinct().Select(id => image.FindClusterLink(id)!).ToList();
             await Task.WhenAll(links.Select(link => AdvanceAsync(image, link, cancellation))).ConfigureAwait(false);
             var waitMs = links.Count > 0 ? context.Options.RetryBackoffMs : context.Options.SyncIntervalMs;
             await context.WhenImageChangesAsync(image, TimeSpan.FromMilliseconds(waitMs), cancellation).ConfigureAwait(false);

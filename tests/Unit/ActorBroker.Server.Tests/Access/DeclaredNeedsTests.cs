@@ -28,6 +28,14 @@ public sealed class DeclaredNeedsTests
         (RestoreTopicApi.Key, AclOperation.Alter, ResourceType.Cluster),
         (RestoreTopicApi.Key, AclOperation.Create, ResourceType.Cluster),
         (RestoreTopicApi.Key, AclOperation.Create, ResourceType.Topic),
+        (BackupApis.ControlKey, AclOperation.Describe, ResourceType.Cluster),
+        (BackupApis.ControlKey, AclOperation.Alter, ResourceType.Cluster),
+        (BackupApis.ControlKey, AclOperation.Create, ResourceType.Cluster),
+        (BackupApis.ControlKey, AclOperation.Create, ResourceType.Topic),
+        (BackupApis.ControlKey, AclOperation.Describe, ResourceType.Topic),
+        (BackupApis.ControlKey, AclOperation.Write, ResourceType.Topic),
+        (BackupApis.BatchesKey, AclOperation.Alter, ResourceType.Cluster),
+        (BackupApis.BatchesKey, AclOperation.Write, ResourceType.Topic),
     ];
 
     private static readonly IApiHandler[] Handlers =

@@ -7,6 +7,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Network;
+using ActorBroker.Server.Transactions;
 
 namespace ActorBroker.Server.Handlers;
 
@@ -22,16 +23,40 @@ public sealed class EndTxnHandler(TransactionCoordinators transactions) : ApiHan
 
     public override IReadOnlyList<Need> Needs { get; } = [RequiresOnTransactionalId(AclOperation.Write, request => request.TransactionalId)];
 
+    /// <summary>Gets the gate at which commits wait for a backup.</summary>
+    internal CommitGate Commits { get; } = new(TimeProvider.System, () => transactions.Directory.IsLoading
+        || transactions.Directory.All<TransactionOverview>().Any(static one => one.State == TransactionState.PrepareCommit));
+
     protected override void Handle(RequestContext context, EndTxnRequest request)
+    {
+        if (request.Committed)
+        {
+            Commits.Enter(() => End(context, request));
+        }
+        else
+        {
+            End(context, request);
+        }
+    }
+
+    private void End(RequestContext context, EndTxnRequest request)
     {
         var producer = new ProducerIdentity(new ProducerId(request.ProducerId), new ProducerEpoch(request.ProducerEpoch));
         var version = context.ApiVersion >= FirstVersionWithEpochs ? TransactionVersion.EpochBump : TransactionVersion.Classic;
         var end = new TransactionRequest.End(CoordinatorCall.NextToken(), producer, request.Committed, version);
-        transactions.Send<TransactionReply.End>(request.TransactionalId, end, reply => context.Complete(new EndTxnResponse
+        transactions.Send<TransactionReply.End>(request.TransactionalId, end, reply =>
         {
-            ErrorCode = reply.Error.ToErrorCode(context.ApiVersion >= FirstVersionWithFencing),
-            ProducerId = reply.Next.Id.Value,
-            ProducerEpoch = reply.Next.Epoch.Value,
-        }));
+            if (request.Committed)
+            {
+                Commits.Exit();
+            }
+
+            context.Complete(new EndTxnResponse
+            {
+                ErrorCode = reply.Error.ToErrorCode(context.ApiVersion >= FirstVersionWithFencing),
+                ProducerId = reply.Next.Id.Value,
+                ProducerEpoch = reply.Next.Epoch.Value,
+            });
+        });
     }
 }
