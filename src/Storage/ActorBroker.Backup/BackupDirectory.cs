@@ -66,8 +66,6 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
     public static BackupException Damaged(string path, string reason) =>
         new($"The backup is damaged: {path} {reason}. Replace the file from another copy, or back up to a new directory.");
 
-    public BackupManifest RequireManifest() => Manifest;
-
     public string NameOf(SavedFile file) => PathOf(file.Id);
 
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(SavedFile file, [EnumeratorCancellation] CancellationToken cancellation)

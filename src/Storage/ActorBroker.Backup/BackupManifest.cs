@@ -12,6 +12,20 @@ internal sealed record BackupManifest(string ClusterId, int Run, DateTimeOffset 
 
     public IReadOnlyList<AclBinding>? Acls { get; init; }
 
+    /// <summary>
+    /// Gets the cluster's other objects. This and the next three properties are null if an earlier release wrote the run.
+    /// </summary>
+    public SavedCluster? Cluster { get; init; }
+
+    /// <summary>Gets a sentence for each part of the cluster that the backup lacks.</summary>
+    public IReadOnlyList<string>? Omissions { get; init; }
+
+    /// <summary>Gets the time at which the run read the offsets at which it ends.</summary>
+    public DateTimeOffset? CutAt { get; init; }
+
+    /// <summary>Gets whether each transaction is in the backup completely or not at all; null if that is unknown.</summary>
+    public bool? IsConsistent { get; init; }
+
     /// <summary>Gets the store that holds the files with a <see cref="SavedFile.Segment"/>; null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TieredStore { get; init; }
@@ -51,7 +65,16 @@ internal sealed record SavedFile(Guid Id, long From, long To, int LastLeaderEpoc
 }
 
 /// <summary>A committed offset, or the start offset of a share group.</summary>
-internal sealed record SavedGroupOffset(string Group, bool IsShare, long Offset, string? Metadata);
+internal sealed record SavedGroupOffset(string Group, bool IsShare, long Offset, string? Metadata)
+{
+    /// <summary>Gets the state of a share group's records beyond its start offset; null if it was not read.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<SavedDeliveries>? Deliveries { get; init; }
+
+    /// <summary>Gets whether a share group has finished records beyond its start offset, whose state could not be read.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasUnsavedDeliveries { get; init; }
+}
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, NewLine = "\n", UseStringEnumConverter = true,

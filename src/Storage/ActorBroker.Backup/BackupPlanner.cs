@@ -1,7 +1,6 @@
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Model;
-using ActorBroker.Protocol;
 
 namespace ActorBroker.Backup;
 
@@ -14,20 +13,20 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
         "message.timestamp.type",
     ];
 
+    private ClusterCutReader? reader;
+    private ClusterCut? cut;
+
     public DateTimeOffset StartedAt { get; } = DateTimeOffset.UtcNow;
 
     /// <summary>Gets the high watermarks up to which the run copies.</summary>
-    public Dictionary<TopicPartition, long> Ends { get; private set; } = [];
+    public Dictionary<TopicPartition, long> Ends => cut?.Ends ?? [];
 
     public async Task<List<SavedTopic>> PlanAsync(IReadOnlyList<TopicDescription> topics, CancellationToken cancellation)
     {
-        // Group offsets are read before the end offsets, so that the backup has everything a group processed or produced.
-        var groups = await ReadGroupsAsync(cancellation);
-        await WaitForCommitMarkersAsync(cancellation);
-        var partitions = topics
-            .SelectMany(static topic => topic.Partitions.Select(one => new TopicPartition(topic.Name, one.Partition))).ToList();
-        var starts = await client.OffsetsAsync(partitions, OffsetSpec.Earliest, cancellation);
-        Ends = await client.OffsetsAsync(partitions, OffsetSpec.Latest, cancellation);
+        reader = new ClusterCutReader(client, progress, topics);
+        var starts = await client.OffsetsAsync(reader.Partitions, OffsetSpec.Earliest, cancellation);
+        cut = await reader.ReadAsync(cancellation);
+        var groups = cut.Groups;
         var planned = new List<SavedTopic>();
         foreach (var topic in topics)
         {
@@ -53,6 +52,35 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
         }
 
         return planned;
+    }
+
+    /// <summary>Moves the end of the planned topics to the present.</summary>
+    public async Task AdvanceAsync(IEnumerable<SavedTopic> topics, CancellationToken cancellation)
+    {
+        cut = await reader!.ReadAsync(cancellation);
+        foreach (var topic in topics)
+        {
+            for (var index = 0; index < topic.Partitions.Length; index++)
+            {
+                topic.Partitions[index] = topic.Partitions[index] with { Groups = [.. cut.Groups[new TopicPartition(topic.Name, index)]] };
+            }
+        }
+    }
+
+    /// <summary>Records the point at which the run ends.</summary>
+    /// <param name="passedEnd">Whether a partition was copied beyond its planned end.</param>
+    public BackupManifest Complete(BackupManifest manifest, bool passedEnd)
+    {
+        var isConsistent = passedEnd ? false : cut!.IsConsistent;
+        if (isConsistent == false)
+        {
+            var cause = passedEnd
+                ? "Compaction kept removing records during the run. Raise min.compaction.lag.ms, and run the backup again."
+                : "Commits could not be held. That needs Alter on the cluster, and this release on all brokers.";
+            progress.Warn($"The backup may have only a part of some transactions, so a restore will stop connectors and queries. {cause}");
+        }
+
+        return manifest with { CutAt = cut!.Time, IsConsistent = isConsistent, Omissions = reader!.Omissions };
     }
 
     /// <summary>An increment that misses a tombstone would bring the deleted key back on restore.</summary>
@@ -108,55 +136,5 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
         }
 
         return false;
-    }
-
-    private async Task<ILookup<TopicPartition, SavedGroupOffset>> ReadGroupsAsync(CancellationToken cancellation)
-    {
-        var found = new List<(TopicPartition Partition, SavedGroupOffset Offset)>();
-        foreach (var group in await client.Admin.ListGroupsAsync(cancellation: cancellation))
-        {
-            var isShare = group.Type.Equals("share", StringComparison.OrdinalIgnoreCase);
-            try
-            {
-                var offsets = await client.Cluster.RetryAsync(token => ReadOffsetsAsync(group.GroupId, isShare, token), cancellation);
-                found.AddRange(
-                    offsets.Select(one => (one.Partition, new SavedGroupOffset(group.GroupId, isShare, one.Offset, one.Metadata))));
-            }
-            catch (KafkaException error) when (error.Error is ErrorCode.GroupIdNotFound or ErrorCode.GroupAuthorizationFailed)
-            {
-                progress.Warn($"Skipped group {group.GroupId}: {error.Message}");
-            }
-        }
-
-        return found.ToLookup(static entry => entry.Partition, static entry => entry.Offset);
-    }
-
-    private async Task<IEnumerable<CommittedOffset>> ReadOffsetsAsync(string group, bool isShare, CancellationToken cancellation)
-    {
-        var offsets = isShare
-            ? [.. (await client.Admin.ListShareGroupOffsetsAsync(group, cancellation))
-                .Select(static share => new CommittedOffset(share.Partition, share.StartOffset, -1, null, share.Error))]
-            : await client.Admin.ListGroupOffsetsAsync(group, cancellation: cancellation);
-        foreach (var offset in offsets.Where(static offset => offset.Error != ErrorCode.UnknownTopicOrPartition))
-        {
-            KafkaException.ThrowIf(offset.Error, $"Failed to read the offset of group {group} in {offset.Partition}.");
-        }
-
-        return offsets.Where(static offset => offset.Offset >= 0);
-    }
-
-    /// <summary>A coordinator acknowledges a commit before the markers reach the partitions, and a restore needs the markers.</summary>
-    private async Task WaitForCommitMarkersAsync(CancellationToken cancellation)
-    {
-        HashSet<string>? committing = null;
-        await client.Cluster.RetryAsync(
-            async token =>
-            {
-                var listed = await client.Admin.Transactions.ListAsync(new TransactionFilter { States = ["PrepareCommit"] }, token);
-                committing = [.. listed.Select(static one => one.TransactionalId).Where(id => committing?.Contains(id) != false)];
-                return committing.Count == 0 ? true : throw new KafkaException(
-                    ErrorCode.RequestTimedOut, $"Transaction {committing.First()} is still committing. Check for offline partitions.");
-            },
-            cancellation);
     }
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 
@@ -16,6 +17,9 @@ internal sealed record BackupRequest(Func<IEnumerable<string>, IEnumerable<strin
     public Func<string, IReadOnlyList<ExportedCredential>>? ReadUsers { get; init; }
 
     public AclCapture Acls { get; init; }
+
+    /// <summary>Gets whether the run fails during a restore, so that a partial cluster does not become the newest backup.</summary>
+    public bool WaitsForRestore { get; init; }
 }
 
 internal enum AclCapture
@@ -38,18 +42,30 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
     public const string StatusTopic = "__backup_status";
 
     private const int CheckpointIntervalMs = 5000;
+    private const int MaxRounds = 5;
 
     /// <summary>The time of the next checkpoint; <see cref="long.MaxValue"/> while one is being written.</summary>
     private long checkpointAtMs;
+
+    /// <summary>Returns false for the topics that describe only the cluster that has them.</summary>
+    public static bool IsCopyable(TopicDescription topic) =>
+        topic is { IsInternal: false, Name: not (StatusTopic or Inventory.StandbyTopic) };
 
     public async Task<BackupResult> RunAsync(BackupRequest request, CancellationToken cancellation)
     {
         var clusterId = (await client.Admin.DescribeClusterAsync(cancellation)).ClusterId ?? "";
         var all = await client.Admin.ListTopicsAsync(includeInternal: true, cancellation);
-        var available = all.Where(static topic => !topic.IsInternal && topic.Name != StatusTopic).ToDictionary(static topic => topic.Name);
+        var available = all.Where(IsCopyable).ToDictionary(static topic => topic.Name);
         var selected = request.SelectTopics(available.Keys).ToList();
         var users = request.ReadUsers?.Invoke(clusterId);
         var acls = request.Acls == AclCapture.None ? null : await ReadAclsAsync(request.Acls, cancellation);
+
+        var restored = request.WaitsForRestore ? (await new RestoreClient(client).ListAsync(cancellation)).Topics : [];
+        if (restored.FirstOrDefault(static topic => !topic.IsWritable) is { } restoring)
+        {
+            throw new BackupException(
+                $"Topic {restoring.Name} is being restored. Finish the restore, or run 'actorbroker restore --abandon'.");
+        }
 
         var writer = open();
         var (previous, interrupted) = await writer.BeginAsync(clusterId, all, cancellation);
@@ -58,7 +74,7 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         var manifest = new BackupManifest(
             clusterId, (previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, cancellation));
         await ChooseFilesAsync(writer, manifest, planner, cancellation);
-        await CopyAsync(writer, manifest, planner, cancellation);
+        manifest = await CopyAsync(writer, manifest, planner, cancellation);
         await CheckTopicIdsAsync(topics, cancellation);
 
         var copied = manifest.Topics.Select(static topic => (topic.Name, topic.Generation)).ToHashSet();
@@ -67,6 +83,8 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         {
             Topics = [.. manifest.Topics, .. earlier], Users = users ?? previous?.Users, Acls = acls ?? previous?.Acls,
         };
+        manifest = await new ClusterCapture(client, progress)
+            .AddToAsync(manifest, previous?.Cluster, selected, request.IsExplicit, cancellation);
         await writer.CommitAsync(manifest, cancellation);
         var stale = manifest.Topics.Select(static topic => topic.Name).Except(selected).Select(static name => $"topic {name}")
             .Concat(manifest.Users != users ? ["users"] : []).Concat(manifest.Acls != acls ? ["ACLs"] : []).ToList();
@@ -105,14 +123,34 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         }
     }
 
-    private async Task CopyAsync(IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, CancellationToken cancellation)
+    /// <summary>
+    /// Copies up to the planner's cut. If compaction may have removed records that the cut needs, it continues to a later cut. That
+    /// round has only recent records, which are rarely compacted.
+    /// </summary>
+    private async Task<BackupManifest> CopyAsync(
+        IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, CancellationToken cancellation)
     {
         await CheckpointIfDueAsync(writer, manifest, cancellation);
-        var copies = manifest.Topics.SelectMany(topic => topic.Partitions.Select((_, index) =>
-            new PartitionBackup(client, writer, progress, topic, index, planner.Ends[new TopicPartition(topic.Name, index)]))).ToList();
-        await progress.RunAsync(
-            ("Backing up", copies.Sum(static copy => copy.Remaining), "offsets"), copies,
-            (copy, token) => copy.RunAsync(manifest.StartedAt, () => CheckpointIfDueAsync(writer, manifest, token), token), cancellation);
+        for (var round = 1; ; round++)
+        {
+            var isLast = round == MaxRounds;
+            var copies = (
+                from topic in manifest.Topics
+                from index in Enumerable.Range(0, topic.Partitions.Length)
+                let end = planner.Ends[new TopicPartition(topic.Name, index)]
+                select new PartitionBackup(client, writer, progress, topic, index, end) { MayPassEnd = isLast }).ToList();
+            await progress.RunAsync(
+                ("Backing up", copies.Sum(static copy => copy.Remaining), "offsets"), copies,
+                (copy, token) => copy.RunAsync(manifest.StartedAt, () => CheckpointIfDueAsync(writer, manifest, token), token),
+                cancellation);
+            var isOvertaken = copies.Exists(static copy => copy.IsOvertaken);
+            if (!isOvertaken || isLast)
+            {
+                return planner.Complete(manifest, passedEnd: isOvertaken);
+            }
+
+            await planner.AdvanceAsync(manifest.Topics, cancellation);
+        }
     }
 
     /// <summary>Fetches address a topic by name, so they would not notice that it was replaced.</summary>

@@ -1,5 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
@@ -9,6 +11,9 @@ namespace ActorBroker.Backup;
 internal sealed class BatchClient(ClientOptions options) : IDisposable
 {
     private const int FetchBytes = 1024 * 1024;
+
+    /// <summary>Gets the services of a cluster that has the default names.</summary>
+    public static Inventory DefaultInventory { get; } = Inventory.Of(new BrokerOptions());
 
     public KafkaAdmin Admin { get; } = new(options);
 
@@ -25,6 +30,15 @@ internal sealed class BatchClient(ClientOptions options) : IDisposable
 
         return offsets.ToDictionary(static offset => offset.Partition, static offset => offset.Offset);
     }
+
+    /// <returns>Null if the broker is Kafka's or an older release, or the principal lacks DescribeConfigs on the cluster.</returns>
+    public async Task<Inventory?> TryReadInventoryAsync(CancellationToken cancellation) =>
+        await TryReadBrokerEntryAsync(InventoryEntry.Name, cancellation) is { } json ? InventoryEntry.Parse(json) : null;
+
+    /// <inheritdoc cref="TryReadInventoryAsync"/>
+    public async Task<string?> TryReadBrokerEntryAsync(string name, CancellationToken cancellation) =>
+        (await Admin.DescribeConfigsAsync([new(ConfigResourceType.Broker, "")], [name], cancellation: cancellation))
+        .SelectMany(static broker => broker.Entries).FirstOrDefault(entry => entry.Name == name)?.Value;
 
     /// <summary>Fetches at least one batch at an offset below the high watermark, including open and aborted transactions.</summary>
     public async Task<(ReadOnlyMemory<byte> Batches, long HighWatermark)> FetchAsync(
@@ -97,6 +111,10 @@ internal sealed class BatchClient(ClientOptions options) : IDisposable
         },
         cancellation);
 
+    public async Task<BrokerConnection> ConnectLeaderAsync(TopicPartition partition, CancellationToken cancellation) =>
+        await Cluster.ConnectAsync(
+            (await Cluster.ByLeaderAsync([partition], cancellation)).Keys.Single(), ConnectionPurpose.Fetch, cancellation);
+
     public void Dispose()
     {
         Admin.Dispose();
@@ -104,11 +122,5 @@ internal sealed class BatchClient(ClientOptions options) : IDisposable
     }
 
     private Task<T> AtLeaderAsync<T>(TopicPartition partition, Func<BrokerConnection, Task<T>> send, CancellationToken cancellation) =>
-        Cluster.RetryAsync(
-            async token =>
-            {
-                var leader = (await Cluster.ByLeaderAsync([partition], token)).Keys.Single();
-                return await send(await Cluster.ConnectAsync(leader, ConnectionPurpose.Fetch, token));
-            },
-            cancellation);
+        Cluster.RetryAsync(async token => await send(await ConnectLeaderAsync(partition, token)), cancellation);
 }

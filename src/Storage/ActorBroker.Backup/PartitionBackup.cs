@@ -15,6 +15,12 @@ internal sealed class PartitionBackup(
     private int leaderEpoch = RecordBatch.NoLeaderEpoch;
     private bool sawGap;
 
+    /// <summary>Gets whether to continue beyond the end while <see cref="IsOvertaken"/>, at the cost of a consistent cut.</summary>
+    public bool MayPassEnd { get; init; }
+
+    /// <summary>Gets whether the cleaner may have removed a record in favor of one beyond the end. The key needs one of the two.</summary>
+    public bool IsOvertaken { get; private set; }
+
     public long Remaining => Math.Max(0, end - position);
 
     public static string Missed(TopicPartition partition, long from, long to) =>
@@ -52,10 +58,9 @@ internal sealed class PartitionBackup(
                 var batches = Accept(fetched.Span);
                 file.Write(batches);
                 hash.AppendData(batches);
-                if (position >= end && sawGap && topic.IsCompacted())
+                if (position >= end && sawGap && highWatermark > end && topic.IsCompacted())
                 {
-                    // The cleaner may have removed a record in favor of one beyond the end. The key needs one of the two.
-                    (end, sawGap) = (highWatermark, false);
+                    (IsOvertaken, end, sawGap) = (true, MayPassEnd ? highWatermark : end, false);
                 }
             }
         }
@@ -112,5 +117,10 @@ internal sealed class PartitionBackup(
         progress.Warn(Missed(partition, position, start));
         progress.Advance(start - position);
         position = start;
+        if (start >= end)
+        {
+            // No file will show where the partition ends.
+            topic.Partitions[index] = topic.Partitions[index] with { StartOffset = start };
+        }
     }
 }

@@ -1,39 +1,44 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
+using System.Runtime.CompilerServices;
 using ActorBroker.Records;
 
 namespace ActorBroker.Backup;
 
-/// <summary>Reads the committed records of one partition from a backup, one batch at a time.</summary>
+/// <summary>Reads one partition of a backup, one batch at a time. Each batch is valid until the next one is read.</summary>
 /// <param name="startOffset">Records below this offset are skipped.</param>
-internal sealed class SavedLog(BackupDirectory directory, SavedPartition saved, long startOffset)
+internal sealed class SavedLog(IBackupReader backup, SavedPartition saved, long startOffset)
 {
     private const int MaxDecompressedBytes = 1024 * 1024 * 1024;
 
-    /// <summary>The first offsets of the transactions that have no commit marker in the backup.</summary>
-    private readonly HashSet<long> uncommitted = [];
+    private bool isScanned;
 
     public SavedPartition Saved => saved;
 
-    /// <summary>Gets the number of committed records. This and the following properties are set by verification.</summary>
-    public long Records { get; private set; }
+    /// <summary>Gets the log start offset of the restored partition.</summary>
+    public long StartOffset =>
+        Math.Max(startOffset, Math.Min(saved.StartOffset, saved.Files is [var first, ..] ? first.From : long.MaxValue));
 
-    public int MaxRecordBytes { get; private set; }
+    /// <summary>Gets the end of the partition at the time of the backup. It is above the last file if that file is missing.</summary>
+    public long EndOffset { get; init; } = saved.NextOffset();
 
-    public long OldestTimestamp { get; private set; } = long.MaxValue;
+    /// <summary>Gets or sets the offset up to which an interrupted restore has loaded the batches. Set it before reading.</summary>
+    public long LoadedOffset { get; set; }
+
+    /// <summary>Gets what the log contains. It is complete after a scan, or after all batches were read for loading.</summary>
+    public LogTally Tally { get; private set; } = new(tracksAborted: false);
+
+    public long Bytes => Files.Sum(static file => file.Bytes);
 
     private IEnumerable<SavedFile> Files => saved.Files.Where(file => file.To > startOffset);
 
     /// <summary>Checks all checksums, decodes all records and finds the outcome of each transaction.</summary>
-    public static Task VerifyAsync(
-        IReadOnlyList<SavedLog> logs, ITransferProgress progress, CancellationToken cancellation) => progress.RunAsync(
-        ("Verifying", logs.SelectMany(static log => log.Files).Sum(static file => file.Bytes), "bytes"), logs,
-        (log, token) =>
-        {
-            log.Verify(progress, token);
-            return ValueTask.CompletedTask;
-        },
-        cancellation);
+    public static Task VerifyAsync(IReadOnlyList<SavedLog> logs, ITransferProgress progress, CancellationToken cancellation) =>
+        ScanAsync(logs, decode: true, progress, cancellation);
+
+    /// <param name="decode">Whether to decode the records, which <see cref="ReadCommittedAsync"/> requires.</param>
+    public static Task ScanAsync(IReadOnlyList<SavedLog> logs, bool decode, ITransferProgress progress, CancellationToken cancellation) =>
+        progress.RunAsync(
+            ("Verifying", logs.Sum(static log => log.Bytes), "bytes"), logs, (log, token) => log.ScanAsync(decode, progress.Advance, token),
+            cancellation);
 
     /// <summary>Visits the records of a batch from an offset on. Returns false if the batch cannot be decoded.</summary>
     public static bool TryVisit(BatchEntry entry, long from, Action<Record> visit)
@@ -57,9 +62,61 @@ internal sealed class SavedLog(BackupDirectory directory, SavedPartition saved, 
         }
     }
 
-    /// <summary>Returns the committed batches of a verified log. Each is valid until the next one is read.</summary>
-    public IEnumerable<SavedBatch> Committed(CancellationToken cancellation) =>
-        Read(cancellation).Where(batch => !batch.IsControl && !(batch.Transaction is { } first && uncommitted.Contains(first)));
+    /// <summary>Returns the ranges of offsets between the start and the end that no file covers.</summary>
+    public IEnumerable<(long From, long To)> Gaps() =>
+        Files.Select(static file => file.To).Prepend(StartOffset).Zip(Files.Select(static file => file.From).Append(EndOffset))
+            .Where(static gap => gap.First < gap.Second);
+
+    public async ValueTask ScanAsync(bool decode, Action<long> advance, CancellationToken cancellation)
+    {
+        Tally = new(tracksAborted: decode);
+        await foreach (var batch in ReadAsync(Files, advance, cancellation))
+        {
+            Count(batch, decode);
+        }
+
+        Tally.Complete();
+        isScanned = true;
+    }
+
+    /// <summary>Returns the committed batches of a log that was scanned with decoding.</summary>
+    public async IAsyncEnumerable<SavedBatch> ReadCommittedAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var batch in ReadAsync(Files, null, cancellation))
+        {
+            if (!batch.IsControl && Tally.IsCommitted(batch))
+            {
+                yield return batch;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the batches from <see cref="LoadedOffset"/> on, including markers and aborted transactions. A log with gaps must
+    /// have been scanned, so that transactions whose outcome is unknown can be left out.
+    /// </summary>
+    public async IAsyncEnumerable<SavedBatch> ReadUnloadedAsync(
+        Action<long> advance, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        foreach (var file in Files.Where(file => file.To <= LoadedOffset))
+        {
+            advance(file.Bytes);
+            Tally.AddUnread(isScanned ? 0 : file.To - Math.Max(startOffset, file.From));
+        }
+
+        await foreach (var batch in ReadAsync(Files.Where(file => file.To > LoadedOffset), advance, cancellation))
+        {
+            if (!isScanned)
+            {
+                Count(batch, decode: false);
+            }
+
+            if (batch.NextOffset > Math.Max(startOffset, LoadedOffset) && !Tally.IsInDoubt(batch))
+            {
+                yield return batch;
+            }
+        }
+    }
 
     public void Visit(SavedBatch batch, Action<Record> visit)
     {
@@ -69,83 +126,93 @@ internal sealed class SavedLog(BackupDirectory directory, SavedPartition saved, 
         }
     }
 
-    private void Verify(ITransferProgress progress, CancellationToken cancellation)
+    private void Count(SavedBatch batch, bool decode)
     {
-        var pending = new Dictionary<long, long>();
-        var count = 0L;
-        Action<Record> measure = record =>
+        if (decode && RecordBatchView.TryRead(batch.Bytes.Span, out var view, out _) && !view.IsCrcValid)
         {
-            count++;
-            MaxRecordBytes = Math.Max(MaxRecordBytes, record.SizeInBytes);
-            OldestTimestamp = record.Timestamp < 0 ? OldestTimestamp : Math.Min(OldestTimestamp, record.Timestamp);
-        };
-        foreach (var batch in Read(cancellation))
-        {
-            count = 0;
-            if (!batch.IsControl)
-            {
-                Visit(batch, measure);
-            }
-
-            if (batch.Transaction is not { } first)
-            {
-                Records += count;
-            }
-            else if (!batch.IsCommit)
-            {
-                pending[first] = pending.GetValueOrDefault(first) + count;
-            }
-            else if (pending.Remove(first, out var committed))
-            {
-                Records += committed;
-            }
-
-            progress.Advance(batch.Bytes.Length);
+            throw Damaged(batch.File, "has a batch that does not match its checksum");
         }
 
-        uncommitted.UnionWith(pending.Keys);
+        var records = batch.IsControl || batch.NextOffset <= startOffset ? 0
+            : decode || batch.Records < 0 || batch.BaseOffset < Math.Max(startOffset, batch.File.From) ? Decode(batch)
+            : batch.Records;
+        Tally.Add(batch, records, isLoaded: batch.NextOffset <= LoadedOffset);
     }
 
-    private IEnumerable<SavedBatch> Read(CancellationToken cancellation)
+    private int Decode(SavedBatch batch)
+    {
+        var count = 0;
+        Visit(batch, record =>
+        {
+            count++;
+            Tally.Measure(record.SizeInBytes, record.Timestamp);
+        });
+        return count;
+    }
+
+    private async IAsyncEnumerable<SavedBatch> ReadAsync(
+        IEnumerable<SavedFile> files, Action<long>? advance, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var open = new Dictionary<long, long>();
-        var next = 0L;
-        foreach (var file in Files)
+        var (fileEnd, batchEnd) = (-1L, 0L);
+        foreach (var file in files)
         {
-            if (file.From != next)
+            var followsGap = fileEnd >= 0 && file.From != fileEnd;
+            if (followsGap)
             {
                 open.Clear(); // Their markers may be among the missing offsets.
             }
 
-            next = file.To;
-            foreach (var bytes in ReadFile(file))
+            fileEnd = file.To;
+            await foreach (var block in backup.ReadAsync(file, cancellation))
             {
-                cancellation.ThrowIfCancellationRequested();
-                yield return Classify(new SavedBatch(file, bytes), open);
+                for (var rest = block; !rest.IsEmpty; followsGap = false)
+                {
+                    // A batch's checksum does not cover its offset, and the file's checksum is known only at its end.
+                    var batch = Classify(file, rest, open) with { FollowsGap = followsGap };
+                    if (batch.BaseOffset < batchEnd || batch.NextOffset <= batch.BaseOffset || batch.BaseOffset >= file.To)
+                    {
+                        throw Damaged(file, $"has a batch with the unexpected offset {batch.BaseOffset}");
+                    }
+
+                    rest = rest[batch.Bytes.Length..];
+                    batchEnd = batch.NextOffset;
+                    yield return batch;
+                }
+
+                advance?.Invoke(block.Length);
             }
         }
     }
 
     /// <param name="open">The first offset of each producer's open transaction.</param>
-    private SavedBatch Classify(SavedBatch read, Dictionary<long, long> open)
+    private SavedBatch Classify(SavedFile file, ReadOnlyMemory<byte> bytes, Dictionary<long, long> open)
     {
-        if (read.Bytes.Span[RecordBatch.MagicAt] < RecordBatch.CurrentMagic)
+        if (!BatchEntry.TryRead(bytes.Span, out var entry, out _))
+        {
+            throw Damaged(file, "has a batch that cannot be read");
+        }
+
+        var read = new SavedBatch(file, bytes[..entry.SizeInBytes], entry.OffsetField, entry.LastOffset + 1);
+        if (entry.Magic < RecordBatch.CurrentMagic)
         {
             return read;
         }
 
-        if (!RecordBatchView.TryRead(read.Bytes.Span, out var batch, out _) || !batch.IsCrcValid)
+        if (!entry.TryGetBatch(out var batch, out _))
         {
-            throw Damaged(read.File, "has a batch that does not match its checksum");
+            throw Damaged(file, "has a batch that cannot be read");
         }
 
+        read = read with
+        {
+            Codec = batch.Codec, Records = batch.RecordCount, ProducerId = batch.ProducerId, Timestamp = batch.MaxTimestamp,
+        };
         if (batch.IsControl)
         {
             var isCommit = TransactionMarker.TryRead(batch, out var marker) && marker.Marker.IsCommit;
-            return read with
-            {
-                IsControl = true, IsCommit = isCommit, Transaction = open.Remove(batch.ProducerId, out var first) ? first : null,
-            };
+            long? ended = open.Remove(batch.ProducerId, out var first) ? first : null;
+            return read with { IsControl = true, IsCommit = isCommit, Transaction = ended };
         }
 
         if (batch.IsTransactional)
@@ -153,41 +220,18 @@ internal sealed class SavedLog(BackupDirectory directory, SavedPartition saved, 
             open.TryAdd(batch.ProducerId, batch.BaseOffset);
         }
 
-        return read with { Codec = batch.Codec, Transaction = batch.IsTransactional ? open[batch.ProducerId] : null };
+        return batch.IsTransactional ? read with { Transaction = open[batch.ProducerId] } : read;
     }
 
-    private IEnumerable<ReadOnlyMemory<byte>> ReadFile(SavedFile file)
-    {
-        directory.CheckSize(file);
-        using var stream = new FileStream(directory.PathOf(file.Id), FileMode.Open, FileAccess.Read, FileShare.Read, 64 * 1024);
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = new byte[4096];
-        while (file.Bytes - stream.Position is > 0 and var remaining)
-        {
-            stream.ReadExactly(buffer, 0, (int)Math.Min(remaining, RecordBatch.LogOverhead));
-            var size = RecordBatch.LogOverhead + (long)BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(RecordBatch.BatchLengthAt));
-            if (size <= RecordBatch.MagicAt || size > Math.Min(remaining, Array.MaxLength))
-            {
-                throw Damaged(file, $"has an invalid batch length at byte {file.Bytes - remaining}");
-            }
-
-            Array.Resize(ref buffer, Math.Max(buffer.Length, (int)size));
-            var bytes = buffer.AsMemory(0, (int)size);
-            stream.ReadExactly(bytes.Span[RecordBatch.LogOverhead..]);
-            hash.AppendData(bytes.Span);
-            yield return bytes;
-        }
-
-        if (Convert.ToHexStringLower(hash.GetCurrentHash()) != file.Sha256)
-        {
-            throw Damaged(file, "does not match its checksum");
-        }
-    }
-
-    private BackupException Damaged(SavedFile file, string reason) => BackupDirectory.Damaged(directory.PathOf(file.Id), reason);
+    private BackupException Damaged(SavedFile file, string reason) => BackupDirectory.Damaged(backup.NameOf(file), reason);
 }
 
-/// <summary>A batch in a backup. <paramref name="Transaction"/> is the first offset of the transaction it belongs to or ends.</summary>
+/// <summary>A batch in a backup.</summary>
+/// <param name="BaseOffset">For a compressed message set of an old format, its last offset.</param>
+/// <param name="Records">The number of records; -1 if the header does not have it.</param>
+/// <param name="Transaction">The first offset of the transaction that the batch belongs to or ends.</param>
+/// <param name="FollowsGap">Whether the offsets before the batch are missing from the backup.</param>
 internal readonly record struct SavedBatch(
-    SavedFile File, ReadOnlyMemory<byte> Bytes, CompressionCodec Codec = default, long? Transaction = null, bool IsControl = false,
-    bool IsCommit = false);
+    SavedFile File, ReadOnlyMemory<byte> Bytes, long BaseOffset, long NextOffset, int Records = -1, CompressionCodec Codec = default,
+    long ProducerId = -1, long Timestamp = -1, long? Transaction = null, bool IsControl = false, bool IsCommit = false,
+    bool FollowsGap = false);

@@ -107,7 +107,7 @@ internal sealed class BackupCommand(CommandContext context)
     private async Task VerifyAsync(ParseResult arguments, string root, TransferProgress progress, CancellationToken cancellation)
     {
         using var directory = BackupDirectory.OpenForReading(root);
-        var manifest = directory.RequireManifest();
+        var manifest = directory.Manifest;
         var selected = topics.Apply(arguments, manifest.Topics.Select(static topic => topic.Name), "the backup");
         manifest = manifest with { Topics = [.. manifest.Topics.Where(topic => selected.Contains(topic.Name))] };
         var logs = manifest.Topics.SelectMany(static topic => topic.Partitions).Select(saved => new SavedLog(directory, saved, 0));

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Backup;
+using ActorBroker.Backup.Restoring;
 using ActorBroker.Cli.Options;
 
 namespace ActorBroker.Cli.Backups;
@@ -8,9 +9,9 @@ namespace ActorBroker.Cli.Backups;
 internal sealed class RestoreCommand(CommandContext context)
 {
     private readonly ClusterAccess access = new();
+    private readonly BackupLocationOptions location = new();
     private readonly TopicSelection selection = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<string?> path = CommonOptions.Text("--dir", "directory", "The backup directory.");
     private readonly Option<string?> rename = CommonOptions.Text("--as", "name", "Restore a single topic under this name.");
     private readonly Option<int?> generation = CommonOptions.Number(
         "--generation", "Restore a single topic as it was before it was recreated or truncated. Default: the newest generation.");
@@ -19,9 +20,19 @@ internal sealed class RestoreCommand(CommandContext context)
     private readonly Option<string[]> configs = CommonOptions.Texts("--config", "name=value", "Override a setting of the restored topics.");
     private readonly Option<bool> deleted = CommonOptions.Flag(
         "--include-deleted", "Also restore records that retention or delete-records had removed from the source by the last backup.");
-    private readonly Option<bool> noGroups = CommonOptions.Flag("--no-groups", "Skip group offsets.");
+    private readonly Option<bool> keepOffsets = CommonOptions.Flag(
+        "--keep-offsets", "Fail if the cluster cannot preserve offsets, instead of renumbering the records.");
+    private readonly Option<bool> renumber = CommonOptions.Flag(
+        "--renumber", "Write only the committed records, from offset 0. Connectors and queries come back stopped.");
+    private readonly Option<bool> noGroups = CommonOptions.Flag("--no-groups", "Skip group offsets and group settings.");
     private readonly Option<bool> noUsers = CommonOptions.Flag("--no-users", "Skip users. Implied by --topic and --include.");
     private readonly Option<bool> noAcls = CommonOptions.Flag("--no-acls", "Skip ACLs. Implied by --topic and --include.");
+    private readonly Option<bool> noLinks = CommonOptions.Flag(
+        "--no-links", "Skip cluster links, so that their mirrors become writable. Implied by --topic and --include.");
+    private readonly Option<bool> noSettings = CommonOptions.Flag(
+        "--no-settings", "Skip quotas and dynamic broker settings. Implied by --topic and --include.");
+    private readonly Option<bool> abandon = CommonOptions.Flag(
+        "--abandon", "Delete the topics that an interrupted restore has left unfinished. Needs no backup.");
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Check the backup and the cluster without changing anything.");
 
     public static Command Build(CommandContext context)
@@ -29,92 +40,116 @@ internal sealed class RestoreCommand(CommandContext context)
         var self = new RestoreCommand(context);
         var command = new Command("restore", "Verify a backup and restore it to a cluster, or resume an interrupted restore.")
         {
-            self.path, self.selection.Names, self.selection.Include, self.selection.Exclude, self.rename, self.generation, self.replicas,
-            self.configs, self.deleted, self.noGroups, self.noUsers, self.noAcls, self.dryRun, self.access, self.json,
+            self.location, self.selection.Names, self.selection.Include, self.selection.Exclude, self.rename, self.generation,
+            self.replicas, self.configs, self.deleted, self.keepOffsets, self.renumber, self.noGroups, self.noUsers, self.noAcls,
+            self.noLinks, self.noSettings, self.abandon, self.dryRun, self.access, self.json,
         };
-        command.SetAction(self.RunAsync);
+        command.SetAction((arguments, cancellation) =>
+            arguments.GetValue(self.abandon) ? self.AbandonAsync(arguments, cancellation) : self.RunAsync(arguments, cancellation));
         return command;
     }
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var overrides = arguments.GetRequiredValue(configs).Select(text => CommonOptions.Assignment(text, configs.Name)).ToList();
+        var request = ReadRequest(arguments);
+        using var progress = new TransferProgress(context);
+        await using var backup = await location.OpenReaderAsync(arguments, progress, cancellation);
+        using var client = new BatchClient(access.Settings(arguments).Admin());
+        var saved = backup.Manifest.Topics.Select(static topic => topic.Name);
+        request = request with { Topics = selection.Apply(arguments, saved, "the backup") };
+        if (request.Topics.Count != 1 && (request.Generation is not null || request.NewName is not null))
+        {
+            throw CommandException.Usage("--as and --generation apply to a single topic. Select it with --topic.");
+        }
+
+        Print(arguments, backup.Manifest, await new RestoreRun(client, backup, progress, request).RunAsync(cancellation), progress);
+        return ExitCode.Ok;
+    }
+
+    private RestoreRequest ReadRequest(ParseResult arguments)
+    {
         if (arguments.GetValue(replicas) is < 1 or > short.MaxValue)
         {
             throw CommandException.Usage($"--replication-factor must be between 1 and {short.MaxValue}.");
         }
 
-        using var directory = BackupDirectory.OpenForReading(CommonOptions.Required(arguments, path));
-        using var progress = new TransferProgress(context);
-        using var client = new BatchClient(access.Settings(arguments).Admin());
-        var manifest = directory.RequireManifest();
-        var topics = Select(arguments, manifest, progress).Select(topic => new TopicRestore(
-            client, progress, topic, arguments.GetValue(rename) ?? topic.Name,
-            topic.Partitions.Select(saved => new SavedLog(directory, saved, arguments.GetValue(deleted) ? 0 : saved.StartOffset))))
-            .ToList();
-        var brokers = (await client.Admin.DescribeClusterAsync(cancellation)).Brokers.Count;
-        await SavedLog.VerifyAsync(
-            [.. topics.SelectMany(static topic => topic.Partitions).Select(static one => one.Log)], progress, cancellation);
-        foreach (var topic in topics)
+        if (arguments.GetValue(keepOffsets) && arguments.GetValue(renumber))
         {
-            await topic.PlanAsync(brokers, arguments.GetValue(replicas), overrides, cancellation);
+            throw CommandException.Usage("Use either --keep-offsets or --renumber.");
         }
 
-        var run = new RestoreRun(client, progress, topics, !arguments.GetValue(noGroups))
+        return new([])
         {
-            Users = selection.IsExplicit(arguments) || arguments.GetValue(noUsers) ? [] : [.. manifest.Users ?? []],
-            Acls = selection.IsExplicit(arguments) || arguments.GetValue(noAcls) ? [] : manifest.Acls ?? [],
+            IsExplicit = selection.IsExplicit(arguments),
+            NewName = arguments.GetValue(rename),
+            Generation = arguments.GetValue(generation),
+            ReplicationFactor = arguments.GetValue(replicas),
+            Configs = [.. arguments.GetRequiredValue(configs).Select(text => CommonOptions.Assignment(text, configs.Name))],
+            IncludesDeleted = arguments.GetValue(deleted),
+            PreservesOffsets = arguments.GetValue(keepOffsets) ? true : arguments.GetValue(renumber) ? false : null,
+            Skipped = If(noGroups, RestoreParts.Groups) | If(noUsers, RestoreParts.Users) | If(noAcls, RestoreParts.Acls)
+                | If(noLinks, RestoreParts.Links) | If(noSettings, RestoreParts.Settings),
+            IsDryRun = arguments.GetValue(dryRun),
         };
-        await run.CheckAsync(cancellation);
-        if (!arguments.GetValue(dryRun))
+
+        RestoreParts If(Option<bool> flag, RestoreParts part) => arguments.GetValue(flag) ? part : RestoreParts.None;
+    }
+
+    private async Task<int> AbandonAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        Option[] unrelated =
+            [rename, generation, replicas, configs, deleted, keepOffsets, renumber, noGroups, noUsers, noAcls, noLinks, noSettings];
+        if (Array.Find(unrelated, option => arguments.GetResult(option) is { Implicit: false }) is { } extra)
         {
-            await run.WriteAsync(cancellation);
+            throw CommandException.Usage($"{extra.Name} does not apply to --abandon. Select topics by their names in the cluster.");
         }
 
-        Print(arguments, topics, run, progress);
+        using var client = new BatchClient(access.Settings(arguments).Admin());
+        var names = selection.Apply(arguments, await UnfinishedRestore.ListAsync(client, cancellation), "an unfinished restore");
+        var isDryRun = arguments.GetValue(dryRun);
+        await UnfinishedRestore.DeleteAsync(client, isDryRun ? [] : names, cancellation);
+        if (arguments.GetValue(json))
+        {
+            context.Json(new { DryRun = isDryRun, Abandoned = names.ToList() });
+        }
+        else
+        {
+            context.Line(names.Count == 0
+                ? "No restore is unfinished."
+                : $"{(isDryRun ? "Would delete" : "Deleted")} the unfinished topics {string.Join(", ", names)}.");
+        }
+
         return ExitCode.Ok;
     }
 
-    private IEnumerable<SavedTopic> Select(ParseResult arguments, BackupManifest manifest, TransferProgress progress)
-    {
-        var names = selection.Apply(arguments, manifest.Topics.Select(static topic => topic.Name), "the backup");
-        var wanted = arguments.GetValue(generation);
-        if (names.Count != 1 && (wanted is not null || arguments.GetValue(rename) is not null))
-        {
-            throw CommandException.Usage("--as and --generation apply to a single topic. Select it with --topic.");
-        }
-
-        foreach (var name in names)
-        {
-            var newest = manifest.Newest(name)!;
-            var topic = wanted is null ? newest : manifest.Topics.FirstOrDefault(one => one.Name == name && one.Generation == wanted)
-                ?? throw new CommandException($"Topic {name} has no generation {wanted}. The newest is {newest.Generation}.");
-            if (!arguments.GetValue(deleted)
-                && topic.Partitions.Any(static saved => saved.Files.Any(file => file.From < saved.StartOffset)))
-            {
-                progress.Warn($"Skipping records of topic {name} that the source had deleted. To restore them, use --include-deleted.");
-            }
-
-            yield return topic;
-        }
-    }
-
-    private void Print(ParseResult arguments, List<TopicRestore> topics, RestoreRun run, TransferProgress progress)
+    private void Print(ParseResult arguments, BackupManifest manifest, RestoreReport report, TransferProgress progress)
     {
         var result = new
         {
             DryRun = arguments.GetValue(dryRun),
-            Topics = topics.Select(static topic => new
+            report.OffsetsPreserved,
+            Consistent = manifest.IsConsistent,
+            RecoveryPoint = manifest.CutAt ?? manifest.StartedAt,
+            Topics = report.Topics.Select(static topic => new
             {
                 Topic = topic.Name,
-                Partitions = topic.Partitions.Count,
+                Partitions = topic.Logs.Count,
                 topic.ReplicationFactor,
-                Records = topic.Partitions.Sum(static partition => partition.Log.Records),
-                AlreadyRestored = topic.Partitions.Sum(static partition => partition.Existing),
+                Records = topic.Logs.Sum(static log => log.Tally.Records),
+                topic.AlreadyRestored,
+                EndOffsets = topic.Logs.Select(static log => log.EndOffset),
+                AbortedTransactions = topic.Link is null ? topic.Logs.Sum(static log => log.Tally.UndecidedTransactions) : 0,
             }),
-            Groups = run.Groups.Count,
-            Users = run.Users.DistinctBy(static user => user.Name).Count(),
-            Acls = run.Acls.Count,
+            Missing = report.Topics.SelectMany(static topic => topic.Logs.SelectMany((log, index) =>
+                log.Gaps().Select(gap => new { Topic = topic.Name, Partition = index, gap.From, gap.To }))),
+            report.Groups,
+            report.Users,
+            report.Acls,
+            report.Quotas,
+            report.Settings,
+            report.Links,
+            report.Stopped,
+            report.NotRestored,
             progress.Warnings,
         };
         if (arguments.GetValue(json))
@@ -126,7 +161,13 @@ internal sealed class RestoreCommand(CommandContext context)
         context.Table(
             ["TOPIC", "#PARTITIONS", "#REPLICAS", "#RECORDS"],
             result.Topics.Select(static row => new[] { row.Topic, $"{row.Partitions}", $"{row.ReplicationFactor}", $"{row.Records}" }));
-        var outcome = result.DryRun ? "Dry run: nothing was changed." : "The restore is complete.";
-        context.Line($"{outcome} Groups: {result.Groups}. Users: {result.Users}. ACLs: {result.Acls}.");
+        context.Line($"Offsets are {(report.OffsetsPreserved ? "preserved" : "renumbered")}. Recovery point: {result.RecoveryPoint:u}; "
+            + $"--json lists the end offsets. Aborted open transactions: {result.Topics.Sum(static row => row.AbortedTransactions)}.");
+        var outcome = result.DryRun ? "Dry run: nothing was changed."
+            : report.NotRestored.Count + report.Stopped.Count == 0 ? "The restore is complete."
+            : $"The restore has finished with {report.NotRestored.Count} omission(s) and {report.Stopped.Count} stopped object(s); "
+                + "see the warnings.";
+        context.Line($"{outcome} Groups: {result.Groups}. Users: {result.Users}. ACLs: {result.Acls}. Quotas: {result.Quotas}. "
+            + $"Links: {result.Links.Count}.");
     }
 }

@@ -51,6 +51,24 @@ public sealed class BackupClusters : IAsyncLifetime
         Assert.Equal(1, run.ExitCode);
     }
 
+    /// <summary>Reads the committed records of a topic's first partition up to the record at an offset.</summary>
+    internal static async Task<List<ConsumeResult>> ReadCommitted(string address, string topic, long lastOffset)
+    {
+        await using var consumer = new KafkaConsumer(ConsumerOptions.FromProperties(new Dictionary<string, string>
+        {
+            ["bootstrap.servers"] = address, ["auto.offset.reset"] = "earliest", ["isolation.level"] = "read_committed",
+        }));
+        consumer.Assign([new TopicPartition(topic, 0)]);
+        using var deadline = new CancellationTokenSource(Eventually.Deadline);
+        var records = new List<ConsumeResult>();
+        while ((records.LastOrDefault()?.Offset ?? -1) < lastOffset)
+        {
+            records.Add(await consumer.ConsumeAsync(deadline.Token));
+        }
+
+        return records;
+    }
+
     /// <summary>Reads a partition whose last offset is a record.</summary>
     internal static async Task<List<ConsumeResult>> ReadAll(RunningNode node, string topic, int index = 0)
     {

@@ -4,38 +4,33 @@ using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
 
-namespace ActorBroker.Backup;
+namespace ActorBroker.Backup.Restoring;
 
 /// <summary>Writes the committed records of one partition at consecutive offsets from 0, and translates group offsets.</summary>
-internal sealed class PartitionRestore(BatchClient client, ITransferProgress progress, TopicPartition partition, SavedLog log)
+/// <param name="existing">The number of records that were in the target before this run.</param>
+internal sealed class PartitionRestore(
+    BatchClient client, ITransferProgress progress, TopicPartition partition, SavedLog log, long existing)
 {
     private readonly Dictionary<long, long> translated = [];
 
-    public TopicPartition Partition => partition;
-
-    public SavedLog Log => log;
-
-    /// <summary>Gets or sets the number of records that were in the target before this run.</summary>
-    public long Existing { get; set; }
-
     /// <summary>Returns the new offset of the first record at or after a saved group offset. Valid after writing.</summary>
-    public long Translate(SavedGroupOffset group) => translated.GetValueOrDefault(group.Offset, log.Records);
+    public long Translate(SavedGroupOffset group) => translated.GetValueOrDefault(group.Offset, log.Tally.Records);
 
     /// <summary>Checks that the existing records are the first records of the backup.</summary>
     public async ValueTask CompareAsync(Guid topicId, CancellationToken cancellation)
     {
         var (count, expected, actual) = (0L, 0u, 0u);
-        foreach (var batch in log.Committed(cancellation).TakeWhile(_ => count < Existing))
+        await foreach (var batch in log.ReadCommittedAsync(cancellation).TakeWhile(_ => count < existing))
         {
-            log.Visit(batch, record => expected = count++ < Existing ? Digest(expected, record) : expected);
+            log.Visit(batch, record => expected = count++ < existing ? Digest(expected, record) : expected);
         }
 
-        for (var position = 0L; position < Existing;)
+        for (var position = 0L; position < existing;)
         {
             var (fetched, _) = await client.FetchAsync(partition, topicId, position, cancellation);
             foreach (var entry in new BatchEntries(fetched.Span))
             {
-                if (!SavedLog.TryVisit(entry, position, record => actual = record.Offset < Existing ? Digest(actual, record) : actual))
+                if (!SavedLog.TryVisit(entry, position, record => actual = record.Offset < existing ? Digest(actual, record) : actual))
                 {
                     throw ForeignRecords();
                 }
@@ -45,7 +40,7 @@ internal sealed class PartitionRestore(BatchClient client, ITransferProgress pro
             }
         }
 
-        if (count < Existing || actual != expected)
+        if (count < existing || actual != expected)
         {
             throw ForeignRecords();
         }
@@ -62,7 +57,7 @@ internal sealed class PartitionRestore(BatchClient client, ITransferProgress pro
         var (next, codec) = (0L, CompressionCodec.None);
         using var builder = new RecordBatchBuilder();
         Action<Record> append = Append;
-        foreach (var batch in log.Committed(cancellation))
+        await foreach (var batch in log.ReadCommittedAsync(cancellation))
         {
             codec = batch.Codec;
             log.Visit(batch, append);
@@ -84,7 +79,7 @@ internal sealed class PartitionRestore(BatchClient client, ITransferProgress pro
                 Seal();
             }
 
-            if (next >= Existing)
+            if (next >= existing)
             {
                 if (builder.Count == 0)
                 {

@@ -1,0 +1,204 @@
+using ActorBroker.Client;
+using ActorBroker.Model.Inventories;
+using ActorBroker.Protocol;
+using HiddenTopicsEntry = ActorBroker.Model.Configs.HiddenTopicsEntry;
+
+namespace ActorBroker.Backup;
+
+/// <summary>Saves the links, quotas and dynamic settings of a cluster, and names everything that the backup lacks.</summary>
+internal sealed class ClusterCapture(BatchClient client, ITransferProgress progress)
+{
+    private readonly List<string> omissions = [];
+
+    /// <summary>Adds the cluster's objects to the manifest of a run whose topics, users and ACLs are complete.</summary>
+    /// <param name="copied">The topics of this run.</param>
+    /// <param name="isExplicit">Whether the user named the topics. Only what affects those topics is read then.</param>
+    public async Task<BackupManifest> AddToAsync(
+        BackupManifest manifest, SavedCluster? previous, IReadOnlyCollection<string> copied, bool isExplicit,
+        CancellationToken cancellation)
+    {
+        var inventory = await client.TryReadInventoryAsync(cancellation);
+        var visible = (await client.Admin.ListTopicsAsync(cancellation: cancellation))
+            .Where(BackupRun.IsCopyable).Select(static topic => topic.Name).ToList();
+        var links = await TryAsync("cluster links", "Describe", ReadLinksAsync, cancellation) ?? previous?.Links ?? [];
+        var groups = await TryAsync(
+            "group settings", "DescribeConfigs", token => ReadSettingsAsync(ConfigResourceType.Group, token), cancellation);
+        var (quotas, others) = (previous?.Quotas, previous?.Settings.Where(static saved => saved.Type != ConfigResourceType.Group));
+        if (!isExplicit)
+        {
+            quotas = await TryAsync("quotas", "DescribeConfigs", token => client.Admin.Quotas.DescribeAsync([], false, token), cancellation)
+                ?? quotas;
+            others = await TryAsync("broker settings", "DescribeConfigs", ReadClusterSettingsAsync, cancellation) ?? others;
+            await FindHiddenTopicsAsync(inventory, visible, cancellation);
+            await FindCredentialsAsync(manifest, cancellation);
+        }
+
+        var restored = (await new RestoreClient(client).ListAsync(cancellation)).Topics;
+        foreach (var topic in restored.Where(topic => topic.IsLoading && copied.Contains(topic.Name)))
+        {
+            Omit($"Topic {topic.Name} is being restored, so the backup has only a part of it.");
+        }
+
+        foreach (var (owner, topic) in (inventory ?? BatchClient.DefaultInventory).OwnedTopics())
+        {
+            if (topic.Secrets is not null && copied.Contains(topic.Name) && manifest.Newest(topic.Name)!.AllFiles().Any())
+            {
+                progress.Warn($"The backup contains the secrets of the {owner.Name} service unencrypted, in topic {topic.Name}. "
+                    + "Restrict access to it.");
+            }
+        }
+
+        var settings = (groups ?? previous?.Settings.Where(static saved => saved.Type == ConfigResourceType.Group) ?? [])
+            .Concat(others ?? []);
+        var skipped = visible.Except(copied).Order(StringComparer.Ordinal);
+        return manifest with
+        {
+            Cluster = new(links, quotas ?? [], [.. settings], [.. skipped]) { Inventory = inventory ?? previous?.Inventory },
+            Omissions = [.. manifest.Omissions ?? [], .. omissions],
+        };
+    }
+
+    private static bool IsDenied(ErrorCode error) => error is ErrorCode.ClusterAuthorizationFailed or ErrorCode.GroupAuthorizationFailed;
+
+    private void Omit(string omission)
+    {
+        omissions.Add(omission);
+        progress.Warn(omission);
+    }
+
+    private async Task<T?> TryAsync<T>(
+        string what, string permission, Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
+        where T : class
+    {
+        try
+        {
+            return await read(cancellation);
+        }
+        catch (KafkaException error) when (!error.IsRetriable)
+        {
+            var reason = IsDenied(error.Error) ? $"the principal needs {permission} on the cluster." : error.Message;
+            Omit($"The {what} were not backed up: {reason}");
+            return null;
+        }
+    }
+
+    private async Task<IReadOnlyList<SavedLink>> ReadLinksAsync(CancellationToken cancellation) =>
+    [
+        .. from link in await client.Admin.Links.IsSupportedAsync(cancellation) ? await client.Admin.Links.ListAsync(cancellation) : []
+           let mirrors = link.Topics.Where(static topic => topic.State != MirrorStateNames.Writable)
+           select new SavedLink(
+               link.Name, link.SourceClusterId, link.Settings,
+               [.. mirrors.Select(static topic => new SavedMirror(topic.Name, topic.SourceName, topic.SourceTopicId))]),
+    ];
+
+    private async Task<List<SavedSettings>> ReadClusterSettingsAsync(CancellationToken cancellation)
+    {
+        var brokers = (await client.Admin.DescribeClusterAsync(cancellation)).Brokers.Select(static broker => $"{broker.NodeId}");
+        var found = await DescribeAsync(ConfigResourceType.Broker, ["", .. brokers], cancellation);
+        foreach (var single in found.Where(static saved => saved.Name != ""))
+        {
+            Omit($"The dynamic settings of {single} were not backed up: {string.Join(", ", single.Values.Keys)}.");
+        }
+
+        found.RemoveAll(static saved => saved.Name != "");
+        return [.. found, .. await ReadSettingsAsync(ConfigResourceType.ClientMetrics, cancellation)];
+    }
+
+    private async Task<List<SavedSettings>> ReadSettingsAsync(ConfigResourceType type, CancellationToken cancellation)
+    {
+        try
+        {
+            return await DescribeAsync(type, await client.Admin.ListConfigResourcesAsync(type, cancellation), cancellation);
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.UnsupportedVersion)
+        {
+            return []; // The broker is older than these settings.
+        }
+    }
+
+    private async Task<List<SavedSettings>> DescribeAsync(
+        ConfigResourceType type, IEnumerable<string> names, CancellationToken cancellation)
+    {
+        var found = new List<SavedSettings>();
+        var resources = names.Select(name => new ConfigResource(type, name));
+        foreach (var described in await client.Admin.DescribeConfigsAsync(resources, cancellation: cancellation))
+        {
+            if (described.Error == ErrorCode.GroupAuthorizationFailed)
+            {
+                Omit($"The settings of group {described.Resource.Name} were not backed up: the principal needs DescribeConfigs on it.");
+                continue;
+            }
+
+            KafkaException.ThrowIf(described.Error, described.Message);
+            var isSecret = SavedSettings.OverridesOf(described).ToLookup(static entry => entry.Value is null);
+            var saved = new SavedSettings(
+                type, described.Resource.Name, isSecret[false].ToDictionary(static one => one.Name, static one => one.Value!));
+            if (isSecret[true].Any())
+            {
+                var secrets = string.Join(", ", isSecret[true].Select(static one => one.Name));
+                Omit($"The secret settings of {saved} were not backed up: {secrets}.");
+            }
+
+            found.AddRange(saved.Values.Count > 0 ? [saved] : []);
+        }
+
+        return found;
+    }
+
+    /// <summary>A wildcard ACL does not cover a privileged topic, so a principal with Read on all topics may not see it.</summary>
+    private async Task FindHiddenTopicsAsync(Inventory? inventory, List<string> visible, CancellationToken cancellation)
+    {
+        var hasHidden = await client.TryReadBrokerEntryAsync(HiddenTopicsEntry.Name, cancellation);
+        if (hasHidden is not null && !HiddenTopicsEntry.Parse(hasHidden))
+        {
+            return;
+        }
+
+        var owners = (inventory ?? BatchClient.DefaultInventory).OwnedTopics().Where(owned => !visible.Contains(owned.Topic.Name))
+            .ToLookup(static owned => owned.Topic.Name, static owned => owned.Owner.Name);
+        var described = owners.Count == 0
+            ? []
+            : await client.Admin.DescribeTopicsAsync(owners.Select(static topic => topic.Key), cancellation);
+        foreach (var topic in described.Where(static topic => topic.Error == ErrorCode.TopicAuthorizationFailed))
+        {
+            Omit($"The state of the {owners[topic.Name].First()} service, if it has any, was not backed up: topic {topic.Name} is hidden "
+                + "from the principal. Grant Read and DescribeConfigs on that topic by name.");
+        }
+
+        if (hasHidden is not null)
+        {
+            Omit("The cluster has topics that the principal may not describe. They were not backed up.");
+        }
+    }
+
+    private async Task FindCredentialsAsync(BackupManifest manifest, CancellationToken cancellation)
+    {
+        var admin = client.Admin;
+        if (manifest.Acls is null && await MayHaveAnyAsync(() => admin.Acls.DescribeAsync(new AclFilter(), cancellation)))
+        {
+            Omit("ACLs were not backed up. Add --acls.");
+        }
+
+        if (manifest.Users is null && await MayHaveAnyAsync(() => admin.Users.DescribeAsync(cancellation: cancellation)))
+        {
+            Omit("SCRAM users were not backed up. Add --users.");
+        }
+
+        if (await MayHaveAnyAsync(() => admin.Tokens.DescribeAsync(cancellation: cancellation)))
+        {
+            Omit("Delegation tokens are not backed up. Create them again after a restore.");
+        }
+
+        static async Task<bool> MayHaveAnyAsync<T>(Func<Task<IReadOnlyList<T>>> list)
+        {
+            try
+            {
+                return (await list()).Count > 0;
+            }
+            catch (KafkaException error) when (!error.IsRetriable)
+            {
+                return IsDenied(error.Error); // Otherwise the feature is disabled.
+            }
+        }
+    }
+}

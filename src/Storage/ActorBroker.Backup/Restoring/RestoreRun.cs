@@ -1,0 +1,255 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Backup.Restoring;
+
+/// <summary>Plans a restore, checks it against the target, and writes it. A second run continues an interrupted one.</summary>
+internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITransferProgress progress, RestoreRequest request)
+{
+    private readonly RestoreReport report = new(progress);
+
+    private BackupManifest Manifest => backup.Manifest;
+
+    private List<TopicRestore> Topics => report.Topics;
+
+    private List<TopicRestore> Unloaded => Topics.FindAll(static topic => !topic.IsLoaded);
+
+    /// <summary>Reading a remote backup twice would double the download, so it is checked while it is written.</summary>
+    private bool ScansFirst => !backup.IsRemote || request.IsDryRun || !report.OffsetsPreserved;
+
+    public async Task<RestoreReport> RunAsync(CancellationToken cancellation)
+    {
+        var brokers = (await client.Admin.DescribeClusterAsync(cancellation)).Brokers.Count;
+        var planner = new TopicPlanner(client, report, request, brokers);
+        var services = new ServiceRestore(backup, report, request, await client.TryReadInventoryAsync(cancellation));
+        var links = new LinkRestore(client, report, Manifest.Cluster?.Links ?? []);
+        Topics.AddRange(request.Topics.Select(Select));
+        var records = await InspectAsync(planner, cancellation);
+        services.Select(Topics);
+        await links.PlanAsync(Topics, FindObstacleToLinks(), request.IsExplicit, cancellation);
+        await services.StopDependentsAsync(Topics, cancellation);
+        CheckExisting(services);
+        await ScanAsync(cancellation);
+        await records.CheckAsync(Topics, cancellation);
+        foreach (var topic in Topics)
+        {
+            await planner.PlanAsync(topic, records, cancellation);
+        }
+
+        var groups = new GroupRestore(client, report, request.Includes(RestoreParts.Groups) ? Unloaded : []);
+        var security = new SecurityRestore(
+            client, report, request.Includes(RestoreParts.Users) ? [.. Manifest.Users ?? []] : [],
+            request.Includes(RestoreParts.Acls) ? Manifest.Acls ?? [] : []);
+        await groups.CheckAsync(cancellation);
+        await security.CheckAsync(cancellation);
+        NameOmissions();
+        WarnAboutContentsIf(ScansFirst);
+        if (request.IsDryRun)
+        {
+            await WriteSettingsAsync(groups, services, brokers, cancellation);
+            return report;
+        }
+
+        // Without preserved offsets, no service is dormant. It starts when the topic with its work exists, and then writes to its other
+        // topics and joins its groups, even for a paused query.
+        var isLate = Unloaded.ToLookup(topic => topic.DefinesWork && !report.OffsetsPreserved);
+        var advice = "Run the same command to resume it.";
+        try
+        {
+            await records.LoadAsync([.. isLate[false]], cancellation);
+            WarnAboutContentsIf(!ScansFirst);
+
+            // Quotas would slow down the load, and a group's settings must apply before it consumes.
+            await WriteSettingsAsync(groups, services, brokers, cancellation);
+            await groups.WriteAsync(records, cancellation);
+            await security.WriteUsersAsync(cancellation);
+            await links.WriteRemainingAsync(cancellation);
+            await (isLate[true].Any() ? records.LoadAsync([.. isLate[true]], cancellation) : Task.CompletedTask);
+
+            // ACLs can revoke the permissions that the other steps need, so only the services start after them.
+            var isLast = Topics.Where(static topic => topic is not { IsLoaded: true, Link: not null })
+                .ToLookup(topic => topic.IsServiceState && report.OffsetsPreserved);
+            await records.FinishAsync([.. isLast[false]], cancellation);
+            advice = isLast[true].Any() ? advice : "Everything but the ACLs was restored. Retry with --exclude '.*'.";
+            await security.WriteAclsAsync(cancellation);
+            await records.FinishAsync([.. isLast[true]], cancellation);
+        }
+        catch (Exception error) when (error is KafkaException or IOException or OperationCanceledException)
+        {
+            throw new BackupException($"{error.Message.TrimEnd('.', ' ')}. The restore is incomplete. {advice}");
+        }
+
+        await (request.IsExplicit ? Task.CompletedTask : backup.RecordRebuildAsync(client, cancellation));
+        return report;
+    }
+
+    private TopicRestore Select(string name)
+    {
+        var newest = Manifest.Newest(name)!;
+        var saved = request.Generation is not { } wanted ? newest
+            : Manifest.Topics.FirstOrDefault(one => one.Name == name && one.Generation == wanted)
+                ?? throw new BackupException($"Topic {name} has no generation {wanted}. The newest is {newest.Generation}.");
+        if (!request.IncludesDeleted
+            && saved.Partitions.Any(static partition => partition.Files.Any(file => file.From < partition.StartOffset)))
+        {
+            report.Warn($"Skipping records of topic {name} that the source had deleted. To restore them, use --include-deleted.");
+        }
+
+        var missing = backup.Missing.Where(range => range.Topic == name && range.Generation == saved.Generation)
+            .ToLookup(static range => range.Partition);
+        var logs = saved.Partitions.Select((partition, index) =>
+            new SavedLog(backup, partition, request.IncludesDeleted ? 0 : partition.StartOffset)
+            {
+                EndOffset = missing[index].Select(static range => range.To).Append(partition.NextOffset()).Max(),
+            });
+        return new(saved, request.NewName ?? name, [.. logs]);
+    }
+
+    /// <summary>Reads the state of the targets, and chooses how to write the records. An interrupted restore keeps its method.</summary>
+    private async Task<IRecordRestore> InspectAsync(TopicPlanner planner, CancellationToken cancellation)
+    {
+        var (restoring, obstacle, _) = await new RestoreClient(client).ListAsync(cancellation);
+        var isInterrupted = restoring.Any(state => !state.IsWritable && Topics.Exists(topic => topic.Name == state.Name));
+        foreach (var topic in Topics)
+        {
+            topic.Existing = await planner.InspectAsync(topic.Name, cancellation);
+            topic.Progress = isInterrupted ? restoring.FirstOrDefault(state => state.Id == topic.Existing?.Description.TopicId) : null;
+            topic.IsLoaded = topic.Progress is { IsLoading: false };
+            obstacle ??= RenumberingRestore.IsUnfinished(topic.Existing?.Configs ?? [])
+                ? $"an interrupted restore has renumbered topic {topic.Name}."
+                : null;
+        }
+
+        var others = restoring.Where(state => !state.IsWritable && !Topics.Exists(topic => topic.Name == state.Name)).ToList();
+        if (others is [var other, ..])
+        {
+            report.Warn($"Another restore has left {others.Count} topic(s) unfinished, such as {other.Name}. Resume it, or use --abandon.");
+        }
+
+        report.OffsetsPreserved = obstacle is null && request.PreservesOffsets != false;
+        if (!report.OffsetsPreserved && (request.PreservesOffsets == true || isInterrupted))
+        {
+            throw new BackupException(obstacle is null
+                ? "An interrupted restore has preserved offsets. Resume it without --renumber, or use --abandon first."
+                : $"Offsets cannot be preserved: {obstacle}");
+        }
+
+        if (obstacle is not null && request.PreservesOffsets is null && Topics.Count > 0)
+        {
+            report.Omit($"Offsets cannot be preserved: {obstacle} Each partition is renumbered from 0, so offsets that are stored outside "
+                + "the cluster or in commit metadata no longer apply.");
+        }
+
+        return report.OffsetsPreserved
+            ? new PreservingRestore(client, progress, request.IncludesDeleted)
+            : new RenumberingRestore(client, progress);
+    }
+
+    private string? FindObstacleToLinks() =>
+        request.IsExplicit ? "topics were selected by name"
+        : !request.Includes(RestoreParts.Links) ? "of --no-links"
+        : request.NewName is not null ? "the topic gets another name"
+        : report.OffsetsPreserved ? null : "offsets are renumbered";
+
+    private void CheckExisting(ServiceRestore services)
+    {
+        foreach (var topic in Topics)
+        {
+            if (topic.Existing is not { } existing)
+            {
+                continue;
+            }
+
+            if (existing.Ends.Count != topic.Logs.Count && !topic.IsLoaded)
+            {
+                throw new BackupException(
+                    $"Topic {topic.Name} exists with a partition count of {existing.Ends.Count}, not {topic.Logs.Count}. "
+                        + TopicPlanner.AdviceFor(topic));
+            }
+
+            if (topic.Progress is not null || topic.IsLoaded)
+            {
+                foreach (var (log, end) in topic.Logs.Zip(existing.Ends))
+                {
+                    log.LoadedOffset = topic.IsLoaded ? long.MaxValue : end;
+                }
+            }
+            else if (existing.IsWritten && !RenumberingRestore.IsUnfinished(existing.Configs))
+            {
+                var advice = services.OwnerOf(topic.Name) is { } owner
+                    ? $"It has the state of this cluster's {owner} service. Restore into a new cluster, or skip the topic with --exclude."
+                    : TopicPlanner.AdviceFor(topic);
+                throw new BackupException($"Topic {topic.Name} already exists and has been written to. {advice}");
+            }
+        }
+    }
+
+    private Task ScanAsync(CancellationToken cancellation) => SavedLog.ScanAsync(
+        [.. Topics.SelectMany(static topic => topic.Logs).Where(log => ScansFirst || log.Gaps().Any())],
+        decode: !report.OffsetsPreserved, progress, cancellation);
+
+    private void NameOmissions()
+    {
+        foreach (var (partition, log) in Topics.SelectMany(static topic => topic.Partitions.Zip(topic.Logs)))
+        {
+            foreach (var (from, to) in log.Gaps())
+            {
+                report.Omit($"Offsets {from} to {to - 1} of {partition} are missing from the backup.");
+            }
+        }
+
+        if (request.IsExplicit)
+        {
+            return;
+        }
+
+        const string Earlier = "An earlier release wrote the backup, so it has no links, quotas, group settings or broker settings.";
+        foreach (var omission in Manifest.Omissions ?? [Earlier])
+        {
+            report.Omit(omission);
+        }
+
+        var absent = (Manifest.Cluster?.SkippedTopics ?? []).Where(name => Manifest.Newest(name) is null).ToList();
+        if (absent.Count > 0)
+        {
+            report.Omit($"The backup does not have {absent.Count} topic(s) of the cluster, such as {string.Join(", ", absent.Take(10))}.");
+        }
+    }
+
+    private void WarnAboutContentsIf(bool areKnown)
+    {
+        foreach (var topic in areKnown ? Topics : [])
+        {
+            topic.AlreadyRestored = report.OffsetsPreserved ? topic.Logs.Sum(static log => log.Tally.LoadedRecords) : topic.AlreadyRestored;
+            var oldest = topic.Logs.Min(static log => log.Tally.OldestTimestamp);
+            if (topic.Number("retention.ms") is >= 0 and var retention
+                && oldest < DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - retention
+                && topic.Setting("cleanup.policy")?.Contains("delete", StringComparison.Ordinal) == true && topic.Link is null)
+            {
+                report.Warn($"Topic {topic.Name} has records older than its retention.ms={retention}, which can be deleted right after the "
+                    + "restore. To keep them, restore with --config retention.ms=-1.");
+            }
+        }
+
+        if (areKnown && Manifest.IsConsistent != true
+            && Topics.Exists(static topic => topic.Logs.Any(static log => log.Tally.HasTransactions)))
+        {
+            report.Warn("A transaction that committed while the backup started may be restored in only some of its partitions and groups. "
+                + "Check the results of exactly-once applications.");
+        }
+    }
+
+    private async Task WriteSettingsAsync(GroupRestore groups, ServiceRestore services, int brokers, CancellationToken cancellation)
+    {
+        var ids = groups.Ids.ToHashSet();
+        var settings = (Manifest.Cluster?.Settings ?? []).Where(saved => saved.Type == ConfigResourceType.Group
+            ? request.Includes(RestoreParts.Groups) && (!request.IsExplicit || ids.Contains(saved.Name))
+            : request.Includes(RestoreParts.Settings)).ToList();
+        var others = settings.Exists(static saved => saved.Type == ConfigResourceType.Broker)
+            ? await client.Admin.ListTopicsAsync(cancellation: cancellation)
+            : [];
+        var ownTopic = others.Where(BackupRun.IsCopyable).Select(static topic => topic.Name)
+            .FirstOrDefault(name => !services.Owns(name) && !Topics.Exists(topic => topic.Name == name));
+        await new SettingsRestore(client, report, settings, request.Includes(RestoreParts.Settings) ? Manifest.Cluster?.Quotas ?? [] : [])
+            .WriteAsync(brokers, ownTopic, request.IsDryRun, cancellation);
+    }
+}
