@@ -19,6 +19,7 @@ internal static class OptionsBinder
         ServiceBinder.Check(read, options.Sql);
         AuthorizerBinder.Check(read, options.Audit);
         GroupBinder.Check(read, options);
+        BackupBinder.Check(read, options.Backup, options.Tiering);
         options = options with
         {
             Node = node,

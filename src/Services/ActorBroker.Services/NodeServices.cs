@@ -87,9 +87,9 @@ internal sealed class NodeServices : IAsyncDisposable
         node = started;
         foreach (var service in services)
         {
-            if (service.ActivationTopic is not null)
+            if (service.StartsWithNode || service.ActivationTopic is not null)
             {
-                _ = ActivateAsync(started, service.Name);
+                _ = ActivateAsync(service.StartsWithNode ? started.Ready : started.Workers.WhenActivated(service.Name), service.Name);
             }
         }
     }
@@ -204,9 +204,9 @@ internal sealed class NodeServices : IAsyncDisposable
         }
     }
 
-    private async Task ActivateAsync(BrokerNode started, string service)
+    private async Task ActivateAsync(Task due, string service)
     {
-        await started.Workers.WhenActivated(service).ConfigureAwait(false);
+        await due.ConfigureAwait(false);
         await UseHostAsync(loaded => loaded.ActivateAsync(service), null).ConfigureAwait(false);
     }
 

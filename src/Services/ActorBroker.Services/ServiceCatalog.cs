@@ -1,5 +1,7 @@
+using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Rest;
 using ActorBroker.SchemaRegistry;
 using ActorBroker.Sql.Hosting;
@@ -25,6 +27,12 @@ internal static class ServiceCatalog
         {
             Listener = options.Sql.Listener,
             ActivationTopic = options.Sql.CommandTopic,
+        },
+        new("backup", null, options.Backup.Store is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
+            static node => new BackupService(() => node()?.Image?.Credentials
+                .Select(static one => new ExportedCredential(one.Key.User, one.Key.Mechanism, one.Value)).ToList()))
+        {
+            StartsWithNode = true,
         },
     ];
 }

@@ -17,6 +17,9 @@ internal sealed record ServiceEntry(string Name, string? Prefix, bool IsEnabled,
 
     /// <summary>Gets a topic whose existence starts the service without a request, so that it resumes background work.</summary>
     public string? ActivationTopic { get; init; }
+
+    /// <summary>Gets whether the service starts as soon as the node is ready, because its settings ask for background work.</summary>
+    public bool StartsWithNode { get; init; }
 }
 
 /// <summary>A service's own wire protocol.</summary>

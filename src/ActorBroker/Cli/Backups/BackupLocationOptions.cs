@@ -1,18 +1,113 @@
 using System.CommandLine;
 using ActorBroker.Backup;
+using ActorBroker.Backup.Remote.Points;
+using ActorBroker.Backup.Remote.Storage;
 using ActorBroker.Cli.Options;
+using ActorBroker.Configuration;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Cli.Backups;
 
-/// <summary>The options that locate a backup.</summary>
+/// <summary>The options that locate a backup: a directory, or a point in an object store.</summary>
 internal sealed class BackupLocationOptions
 {
-    private readonly Option<string?> directory = CommonOptions.Text("--dir", "directory", "The backup directory.");
+    private readonly Option<string?> store = CommonOptions.Text(
+        "--store", "url", "An object store with restore points: s3://BUCKET/PREFIX, or the path of an existing directory.");
+    private readonly Option<string[]> s3 = CommonOptions.Texts(
+        "--s3", "name=value", "A setting under backup.s3, such as endpoint=URL or region=NAME.");
+    private readonly Option<string?> nodeConfig = CommonOptions.Text(
+        "--node-config", "file", "A node's HOCON file, which supplies the stores and credentials under backup and tiering.");
 
-    public void AddTo(Command command) => command.Add(directory);
+    public Option<string?> Directory { get; } = CommonOptions.Text("--dir", "directory", "The backup directory.");
 
-    public Task<IBackupReader> OpenReaderAsync(ParseResult arguments, ITransferProgress progress, CancellationToken cancellation) =>
-        Task.FromResult<IBackupReader>(BackupDirectory.OpenForReading(CommonOptions.Required(arguments, directory)));
+    public Option<string?> Point { get; } = CommonOptions.Text(
+        "--point", "id|time", "The restore point to read, or the last one before a time such as 2030-01-31T12:00Z. Default: the latest.");
+
+    public Option<string?> TieredStore { get; } = CommonOptions.Text(
+        "--tiered-store", "url", "The store of the tiered segments that a point refers to. Default: as in the point, or tiering.store.");
+
+    /// <summary>Rejects the first of the options that is on the command line.</summary>
+    public static void Reject(ParseResult arguments, string reason, params Option[] options)
+    {
+        if (Array.Find(options, option => arguments.GetResult(option) is { Implicit: false }) is { } given)
+        {
+            throw CommandException.Usage($"{given.Name} {reason}.");
+        }
+    }
+
+    public void AddTo(Command command)
+    {
+        foreach (var option in new Option[] { Directory, store, s3, nodeConfig, Point, TieredStore })
+        {
+            command.Add(option);
+        }
+    }
+
+    /// <summary>Returns the backup directory; null if the options name an object store.</summary>
+    public string? FindDirectory(ParseResult arguments)
+    {
+        if (arguments.GetValue(Directory) is null && (arguments.GetValue(store) ?? arguments.GetValue(nodeConfig)) is not null)
+        {
+            return null;
+        }
+
+        var root = arguments.GetValue(Directory) is { Length: > 0 } path
+            ? path
+            : throw CommandException.Usage("--dir is required, or --store or --node-config for an object store.");
+        Reject(arguments, "cannot be combined with --dir", store, s3, nodeConfig, Point, TieredStore);
+        return root.StartsWith("s3://", StringComparison.Ordinal) ? throw CommandException.Usage("Use --store for a bucket.") : root;
+    }
+
+    public BackupStore OpenStore(ParseResult arguments)
+    {
+        var options = Load(arguments, arguments.GetValue(store)).Backup;
+        return options.Store is null
+            ? throw CommandException.Usage($"{arguments.GetValue(nodeConfig)} does not set backup.store. Add --store.")
+            : BackupStore.Open(options.Store, options.S3, TimeProvider.System);
+    }
+
+    /// <summary>Opens the tiered store with the node's S3 settings for tiering, or else with those of the backup.</summary>
+    /// <param name="recorded">The store that a point names; null for a new backup.</param>
+    public BackupStore OpenTieredStore(ParseResult arguments, string? recorded)
+    {
+        var tiering = Load(arguments, arguments.GetValue(store)).Tiering;
+        var location = arguments.GetValue(TieredStore) ?? recorded ?? tiering.Store
+            ?? throw CommandException.Usage("Name the cluster's tiered store with --tiered-store or --node-config.");
+        var parsed = Load(arguments, location).Backup;
+        return BackupStore.Open(parsed.Store!, BucketLocation.Parse(tiering.Store) is null ? parsed.S3 : tiering.S3, TimeProvider.System);
+    }
+
+    public async Task<IBackupReader> OpenReaderAsync(ParseResult arguments, ITransferProgress progress, CancellationToken cancellation) =>
+        FindDirectory(arguments) is { } root
+            ? BackupDirectory.OpenForReading(root)
+            : await PointReader.OpenAsync(
+                OpenStore(arguments), arguments.GetValue(Point), recorded => OpenTieredStore(arguments, recorded), progress, cancellation);
+
+    /// <summary>Reads the settings as a node does, so that environment variables can supply the secrets.</summary>
+    private BrokerOptions Load(ParseResult arguments, string? location)
+    {
+        var sets = arguments.GetRequiredValue(s3).Select(text => CommonOptions.Assignment(text, s3.Name))
+            .Select(static setting => $"backup.s3.{setting.Key}={setting.Value}").ToList();
+        if (location is not null)
+        {
+            sets.Add($"backup.store={(location.Contains("://", StringComparison.Ordinal) ? location : Path.GetFullPath(location))}");
+        }
+
+        try
+        {
+            var sources = new SettingSources
+            {
+                ConfigFile = arguments.GetValue(nodeConfig), Sets = sets, Environment = Environment.GetEnvironmentVariables(),
+            };
+            return OptionsLoader.Load(sources).Options;
+        }
+        catch (OptionsException error)
+        {
+            throw CommandException.Usage(error.Message
+                .Replace("--set backup.s3.", "--s3 ", StringComparison.Ordinal)
+                .Replace("--set backup.store=", "--store ", StringComparison.Ordinal));
+        }
+    }
 }
 
 internal static class BackupLocationExtensions

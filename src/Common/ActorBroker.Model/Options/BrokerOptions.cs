@@ -117,6 +117,9 @@ public sealed record BrokerOptions
     [NodeSection("tiering")]
     internal TieringOptions Tiering { get; init; } = new();
 
+    [NodeSection("backup")]
+    internal BackupOptions Backup { get; init; } = new();
+
     [NodeSection("producers")]
     public ProducerIdOptions Producers { get; init; } = new();
 

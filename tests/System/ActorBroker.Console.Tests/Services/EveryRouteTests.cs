@@ -81,7 +81,8 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
     {
         using var client = new ScriptClient(cluster.Address);
         var documents = await Task.WhenAll(
-            ServiceCatalog.Of(new BrokerOptions()).Select(service => client.GetStringAsync($"{service.Prefix}/openapi.json")));
+            ServiceCatalog.Of(new BrokerOptions()).Where(static service => service.Prefix is not null)
+                .Select(service => client.GetStringAsync($"{service.Prefix}/openapi.json")));
 
         Assert.All(Declared.Keys, route => Assert.Contains(documents, document => document.Contains($"\"{route.Split(' ')[1]}\"")));
     }

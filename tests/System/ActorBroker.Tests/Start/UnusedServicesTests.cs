@@ -71,7 +71,7 @@ public sealed partial class UnusedServicesTests
         return ports.Distinct();
     }
 
-    [GeneratedRegex(@"/(ActorBroker\.(Balancing|Client|Connect|Console|Http|Mirroring|Rest|Schema|Sql|Streams|Tiering)"
+    [GeneratedRegex(@"/(ActorBroker\.(Backup|Balancing|Client|Connect|Console|Http|Mirroring|Rest|Schema|Sql|Streams|Tiering)"
         + @"|ActorBroker\.Services\.Runtime|AWSSDK|Microsoft\.AspNetCore)[\w.]*\.dll")]
     private static partial Regex ServiceAssembly();
 }
