@@ -173,6 +173,19 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "Objects in the remote store are corrupt or missing: actorbroker doctor names them" }
 
+      # By cluster, because every broker reports the same backups. The age is absent while no broker can read the status.
+      - alert: BackupStale
+        expr: max by (job) (actorbroker_backup_max_age_seconds) unless min by (job) (actorbroker_backup_age_seconds) <= max by (job) (actorbroker_backup_max_age_seconds)
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "The last good backup is older than backup.max-age: actorbroker doctor shows the reason" }
+
+      - alert: BackupFailing
+        expr: max by (job) (actorbroker_backup_consecutive_failures) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "Scheduled backups keep failing: actorbroker doctor shows the error" }
+
       - alert: FilesUsedUp
         expr: process_open_fds > 0.85 * process_max_fds
         for: 5m

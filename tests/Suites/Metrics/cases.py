@@ -73,6 +73,14 @@ CASES = {
     "RemoteObjectsDamaged": (
         {f"actorbroker_tiering_objects_damaged{{{NODE}}}": "0x55 1x4"},
         {f"actorbroker_tiering_objects_damaged{{{NODE}}}": "1x55 0x4"}, "node"),
+    # An old age and then no age are one alert. A node with an outdated status causes none.
+    "BackupStale": (
+        {f"actorbroker_backup_max_age_seconds{{{NODE}}}": "10800x60", f"actorbroker_backup_age_seconds{{{NODE}}}": "20000x55 stale"},
+        {f"actorbroker_backup_max_age_seconds{{{NODE}}}": "10800x60", f"actorbroker_backup_age_seconds{{{NODE}}}": "20000x60",
+         f"actorbroker_backup_age_seconds{{{NODE.replace('node-1', 'node-2')}}}": "0+60x60"}, "cluster"),
+    "BackupFailing": (
+        {f"actorbroker_backup_consecutive_failures{{{NODE}}}": "0x40 1+1x20"},
+        {f"actorbroker_backup_consecutive_failures{{{NODE}}}": "0x50 1+1x10"}, "cluster"),
     "FilesUsedUp": (
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "1024x60"},
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "65536x60"}, "node"),
@@ -82,7 +90,7 @@ CASES = {
 def labels_of(kind):
     """The labels that the rule's expression leaves."""
     known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
-             "link": 'job="kafka",link="east"'}
+             "link": 'job="kafka",link="east"', "cluster": 'job="kafka"'}
     text = known.get(kind, f"{NODE},{kind}")
     return dict(re.findall(r'(\w+)="([^"]*)"', text))
 

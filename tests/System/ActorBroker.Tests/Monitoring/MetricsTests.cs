@@ -84,6 +84,9 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
         // Nor has it a remote store. StoreHealthTests reads those metrics on a node that has one.
         var tiering = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "tiered-storage.md"));
         known.UnionWith(Metric().Matches(tiering).Select(static name => name.Value));
+        // Nor does it run backups. BackupScheduleTests reads those metrics.
+        var backups = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "bucket-backups.md"));
+        known.UnionWith(Metric().Matches(backups).Select(static name => name.Value));
         var files = new[] { "grafana", "prometheus" }.SelectMany(static folder => Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", folder), "*", SearchOption.AllDirectories)).ToList();
 
         var asked = files.SelectMany(static file => Expression().Matches(File.ReadAllText(file))).SelectMany(static expression => Metric().Matches(expression.Groups[1].Value)).Select(static name => name.Value).ToHashSet();
