@@ -124,17 +124,6 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
         return Task.CompletedTask;
     }
 
-    public string PathOf(Guid id) => Path.Combine(Data, $"{id}.batches");
-
-    public void CheckSize(SavedFile file)
-    {
-        var found = new FileInfo(PathOf(file.Id));
-        if (!found.Exists || found.Length != file.Bytes)
-        {
-            throw Damaged(PathOf(file.Id), found.Exists ? $"has {found.Length} bytes instead of {file.Bytes}" : "is missing");
-        }
-    }
-
     public void Dispose() => lockFile?.Dispose();
 
     public ValueTask DisposeAsync() => lockFile?.DisposeAsync() ?? ValueTask.CompletedTask;
@@ -152,6 +141,17 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
         }
 
         return new FileStream(path, options);
+    }
+
+    private string PathOf(Guid id) => Path.Combine(Data, $"{id}.batches");
+
+    private void CheckSize(SavedFile file)
+    {
+        var found = new FileInfo(PathOf(file.Id));
+        if (!found.Exists || found.Length != file.Bytes)
+        {
+            throw Damaged(PathOf(file.Id), found.Exists ? $"has {found.Length} bytes instead of {file.Bytes}" : "is missing");
+        }
     }
 
     private void DeleteAllExcept(IEnumerable<SavedFile> files)

@@ -68,6 +68,12 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
                 + "This run copies its records again.");
         }
 
+        if (index == 0 && Tiered is not null && topic.Setting("remote.storage.enable") == "true"
+            && !await Tiered.HasAsync(topic, cancellation))
+        {
+            progress.Warn($"{Tiered.Store.Location} has no segments of the tiered topic {topic.Name}, so all its records are copied.");
+        }
+
         var references = Tiered is null || topic.IsCompacted() ? [] : await Tiered.ReferAsync(client, topic, index, end, cancellation);
         return FileReuse.Choose(saved, topic.IsCompacted(), references, storedFiles);
     }

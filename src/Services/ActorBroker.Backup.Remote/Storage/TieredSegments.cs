@@ -18,13 +18,15 @@ internal sealed class TieredSegments(BackupStore store)
 
     public BackupStore Store => store;
 
+    /// <summary>Returns whether the store has anything of a topic.</summary>
+    public async Task<bool> HasAsync(SavedTopic topic, CancellationToken cancellation) =>
+        (topicFolders ??= await store.ListAsync("", cancellation)).Contains(KeyOf(topic).Folder);
+
     /// <summary>Returns the partition's segments that have both of their objects, by the key of their batches.</summary>
     public async Task<Dictionary<string, SegmentKey>> ListAsync(SavedTopic topic, int index, CancellationToken cancellation)
     {
-        var key = new TopicKey(topic.Name, new TopicId(topic.TopicId));
-        topicFolders ??= await store.ListAsync("", cancellation);
-        var folder = key.FolderOf(index);
-        var names = topicFolders.Contains(key.Folder) ? await store.ListAsync(folder, cancellation) : [];
+        var folder = KeyOf(topic).FolderOf(index);
+        var names = await HasAsync(topic, cancellation) ? await store.ListAsync(folder, cancellation) : [];
         return names.Select(name => SegmentKey.Parse(folder + name)).OfType<SegmentKey>().CountBy(static segment => segment)
             .Where(static objects => objects.Value == 2).ToDictionary(static objects => objects.Key.Log, static objects => objects.Key);
     }
@@ -104,6 +106,8 @@ internal sealed class TieredSegments(BackupStore store)
             }
         }
     }
+
+    private static TopicKey KeyOf(SavedTopic topic) => new(topic.Name, new TopicId(topic.TopicId));
 
     /// <summary>Removes the batches outside a file's range. Segments overlap, because replicas roll at different offsets.</summary>
     private static ReadOnlyMemory<byte> Trim(ReadOnlyMemory<byte> batches, SavedFile file)

@@ -148,6 +148,8 @@ public sealed class BackupSafetyTests : IAsyncLifetime
         await cluster.ProduceAsync("orders", 35);
         await cluster.WhenStoredAsync("orders", 30);
         Assert.Equal(0, (await Backups.SucceedAsync("backup", Source)).GetProperty("topics")[0].GetProperty("tieredBytes").GetInt64());
+        var mistaken = await Backups.SucceedAsync($"backup --refer-to-tiered-segments --tiered-store {store.Root}", Source);
+        Assert.Contains("has no segments of the tiered topic orders", $"{mistaken.GetProperty("warnings")}");
 
         // The copy of offsets 0 to 34 is replaced once the tiered store has all of them.
         await cluster.ProduceAsync("orders", 10, first: 35);
