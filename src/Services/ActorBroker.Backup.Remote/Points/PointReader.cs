@@ -89,9 +89,10 @@ internal sealed class PointReader : IBackupReader
     private async Task LoadAsync(string? wanted, CancellationToken cancellation)
     {
         // A listed point can be absent: it has just expired, or its write to a directory was interrupted.
-        for (var points = await BackupSeries.ListAllPointsAsync(store, cancellation); ; points.Remove(Point))
+        for (HashSet<RestorePoint> absent = []; ; absent.Add(Point))
         {
-            Point = RestorePoint.Choose(points, wanted, store.Location);
+            var points = await BackupSeries.ListAllPointsAsync(store, cancellation);
+            Point = RestorePoint.Choose([.. points.Except(absent)], wanted, store.Location);
             await ReleaseAsync();
             try
             {

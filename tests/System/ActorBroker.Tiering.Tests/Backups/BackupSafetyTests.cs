@@ -74,6 +74,21 @@ public sealed class BackupSafetyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_reader_whose_point_expires_before_its_lease_takes_the_newer_point()
+    {
+        await ProduceAsync(Source, "orders", "a");
+        await Backups.BackUpAsync(Source);
+        string? newer = null;
+        store.Before = async (access, _, _) =>
+            newer ??= access == StoreAccess.Write ? await Backups.BackUpAsync(Source, "--keep-points 1") : null;
+
+        await using var reader = await PointReader.OpenAsync(
+            new(store, store.Root, TimeProvider.System), null, static _ => throw new InvalidOperationException(), progress, default);
+
+        Assert.Equal(newer, reader.Point.Id);
+    }
+
+    [Fact]
     public async Task A_failed_run_leaves_the_last_point_and_no_orphans()
     {
         await ProduceAsync(Source, "orders", "a");
