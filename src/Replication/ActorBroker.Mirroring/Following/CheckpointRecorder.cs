@@ -49,6 +49,12 @@ internal sealed class CheckpointRecorder(FollowingSession session)
     {
         await OpenAsync(cancellation).ConfigureAwait(false);
         var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
+        if (!services.Any(service => ServiceSelection.IsAtSource(session.Image, session.Link, service, source)))
+        {
+            // Every mirror would seem to be ahead of this checkpoint, and a takeover would rewind the services to nothing.
+            return;
+        }
+
         var mirrored = session.Image.MirrorsOf(session.Link.Id).Select(static mirror => mirror.SourceName).ToHashSet();
         var topics = source.Topics.Values.Where(topic => mirrored.Contains(topic.Name) || session.Scope.LocalNameOf(topic.Name) is not null)
             .OrderBy(static topic => topic.Name, StringComparer.Ordinal).ToList();

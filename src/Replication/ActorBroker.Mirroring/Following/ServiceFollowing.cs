@@ -67,6 +67,15 @@ internal sealed class ServiceFollowing(FollowingSession session)
             .ToList();
         if (obsolete is not [])
         {
+            // If the source has lost the whole service, the mirrors are the only copy of its state.
+            var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
+            var intact = new Inventory([.. ServiceSelection.Candidates(inventory)
+                .Where(service => ServiceSelection.IsAtSource(image, session.Link, service, source))]);
+            obsolete.RemoveAll(name => intact.FindOwned(name) is null);
+        }
+
+        if (obsolete is not [])
+        {
             using var admin = new KafkaAdmin(session.Context.LocalClientOptions(CallerIdentity.Node));
             var results = await admin.DeleteTopicsAsync(obsolete, cancellation).ConfigureAwait(false);
             foreach (var deleted in results.Where(static result => result.Succeeded))

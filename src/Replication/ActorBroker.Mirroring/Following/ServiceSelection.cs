@@ -1,5 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model.Inventories;
+using ClusterSnapshot = ActorBroker.Client.ClusterSnapshot;
 
 namespace ActorBroker.Mirroring.Following;
 
@@ -26,6 +27,11 @@ internal sealed class ServiceSelection(
     /// <summary>Returns the mirror of a service's main state topic, in any state; null unless it belongs to the link.</summary>
     public static MirrorTopic? MainMirrorOf(ClusterImage image, ClusterLink link, InventoryObject service) =>
         image.FindMirror(service.StateTopics().First()) is { } mirror && mirror.LinkId == link.Id ? mirror : null;
+
+    /// <summary>Returns whether the source still has a carried service's state. One that lost its disks can return empty.</summary>
+    public static bool IsAtSource(ClusterImage image, ClusterLink link, InventoryObject service, ClusterSnapshot source) =>
+        MainMirrorOf(image, link, service) is { } mirror && source.Topics.GetValueOrDefault(mirror.SourceName) is { } topic
+        && (mirror.SourceId.Value == Guid.Empty || topic.TopicId == Guid.Empty || mirror.SourceId.Value == topic.TopicId);
 
     public void Add(InventoryObject service)
     {
