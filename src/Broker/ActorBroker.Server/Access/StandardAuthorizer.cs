@@ -62,7 +62,7 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             return new AccessExplanation(true, AccessReason.SuperUser);
         }
 
-        if (resource.Type == ResourceType.Topic && Array.Exists(ProtectedTopics, topic => Inventory.IsCopyOf(resource.Name, topic))
+        if (resource.Type == ResourceType.Topic && IsProtected(resource.Name)
             && !IsGrantedByName(name, operation, resource.Name)
             && !Explain(table, principal, host, AclOperation.Alter, Resource.Cluster).IsAllowed)
         {
@@ -73,6 +73,10 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             : hasAcls ? new AccessExplanation(false, AccessReason.NoMatchingAcl)
             : new AccessExplanation(options.AllowEveryoneIfNoAclFound, AccessReason.NoAclOnResource);
     }
+
+    /// <summary>The checkpoints are never copied, so a name such as orders__standby belongs to a user.</summary>
+    private bool IsProtected(string name) =>
+        Array.Exists(ProtectedTopics, topic => topic == Inventory.StandbyTopic ? name == topic : Inventory.IsCopyOf(name, topic));
 
     private bool IsGrantedByName(string principal, AclOperation operation, string topic) => Current().Of(principal).Any(acl =>
         acl is { Permission: AclPermission.Allow, ResourceType: ResourceType.Topic } && acl.ResourceName == topic

@@ -162,6 +162,19 @@ public sealed class StandardAuthorizerTests
     public void A_name_that_a_client_chose_cannot_do_harm_in_the_command(string group, string word) => Assert.EndsWith(
         $" --group {word}", AclText.CommandToAllow("User:alice", AclOperation.Read, Resource.Group(group), new AccessExplanation(false, AccessReason.NoMatchingAcl)));
 
+    [Theory]
+    [InlineData("_configs", false)]
+    [InlineData("east._configs", false)]
+    [InlineData("__standby", false)]
+    [InlineData("orders__standby", true)]
+    public void A_wildcard_covers_all_topics_but_the_protected_ones_and_their_copies(string topic, bool isAllowed)
+    {
+        var table = AclLines.Table(["Allow Read Topic * User:alice"]);
+        var authorizer = new StandardAuthorizer(new AuthorizerOptions(), () => table) { ProtectedTopics = ["_configs", "__standby"] };
+
+        Assert.Equal(isAllowed, authorizer.Allows(Alice, Host, AclOperation.Read, new Resource(ResourceType.Topic, topic)));
+    }
+
     private static (AclOperation Operation, Resource Resource) Read(string text)
     {
         var words = text.Split(' ');
