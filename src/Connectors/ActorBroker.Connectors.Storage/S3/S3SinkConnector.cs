@@ -92,6 +92,10 @@ internal sealed class S3SinkConnector : StorageSink<S3SinkOptions>
             // Without keys, a connector needs connect.allow-ambient-credentials. That also protects the worker's token files.
             (!hasToken || Options.AccessKey == "", Sts + "web.identity.token.file", "Set either this file or aws.access.key.id."),
             (!hasToken || Options.RoleExternalId == "", Sts + "role.external.id", "A web identity cannot have an external id."),
+
+            // The file is opened by this path, which must name the file that was checked against connect.allowed-paths.
+            (!hasToken || (Path.IsPathFullyQualified(Options.TokenFile) && !Options.TokenFile.Split('/', '\\').Contains("..")),
+                Sts + "web.identity.token.file", "Expected an absolute path without '..'."),
         ];
     }
 

@@ -56,6 +56,20 @@ public sealed class S3SinkStoreTests : IDisposable
         Assert.Equal(("projected", "role-1"), (server.Calls.First().Form["WebIdentityToken"], server.Calls.Last().AccessKey));
     }
 
+    [Theory]
+    [InlineData("etc/token")]
+    [InlineData("/allowed/link/../../token")]
+    public void A_token_file_cannot_be_checked_in_one_place_and_read_from_another(string path)
+    {
+        var settings = SettingsOf(
+            "aws.access.key.id=", "aws.secret.access.key=", Role, $"{Sts}endpoint={server.Url}", $"{Sts}web.identity.token.file={path}");
+
+        var error = Assert.Throws<PluginSettingsException>(
+            () => PluginHarness.Create<S3SinkConnector>(settings, new PluginContext { AllowsAmbientCredentials = true }));
+
+        Assert.Contains("Expected an absolute path", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Repeated_offsets_keep_different_records_and_add_nothing_for_the_same()
     {
