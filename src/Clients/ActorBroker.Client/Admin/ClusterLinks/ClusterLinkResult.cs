@@ -18,9 +18,6 @@ internal sealed record ClusterLinkResult(
     public DateTimeOffset? LastContact { get; init; }
 }
 
-/// <summary>A producer's records from <paramref name="FirstOffset"/> up to the partition's switch offset.</summary>
-internal sealed record MirrorTransaction(string Topic, int Partition, long ProducerId, long FirstOffset);
-
 /// <summary>The effect of a switch on one partition. A value is null when it is unknown.</summary>
 /// <param name="SwitchOffset">The offset up to which both clusters have the same records.</param>
 /// <param name="SourceEndOffset">The end offset of the old source, as last seen.</param>
