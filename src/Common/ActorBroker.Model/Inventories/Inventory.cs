@@ -9,6 +9,9 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
 {
     public const string Registry = "registry";
 
+    /// <summary>The length from which a user's topic is unlikely to end in a service's topic name by chance.</summary>
+    private const int MinDistinctiveLength = 24;
+
     /// <summary>The topic with the checkpoints of this cluster's links. It is valid only here, so the inventory does not list it.</summary>
     public const string StandbyTopic = "__standby";
 
@@ -48,8 +51,10 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
     public static string QueryPrefixOf(SqlOptions sql) => $"_confluent-ksql-{sql.ServiceId}query_";
 
     /// <summary>Returns whether a name is a service's topic, or looks like a copy of it with a prefix.</summary>
+    /// <remarks>After a short name, the prefix must end with a separator: <c>app_configs</c> is no copy of <c>_configs</c>.</remarks>
     public static bool IsCopyOf(string name, string topic) =>
-        name == topic || (topic is ['_', ..] && name.EndsWith(topic, StringComparison.Ordinal));
+        name == topic || (topic is ['_', ..] && name.EndsWith(topic, StringComparison.Ordinal)
+            && (topic.Length >= MinDistinctiveLength || !char.IsLetterOrDigit(name[^(topic.Length + 1)])));
 
     /// <summary>Returns the names of the topics that are marked as privileged or as holding secrets.</summary>
     public IEnumerable<string> SensitiveTopics() => OwnedTopics().Select(static owned => owned.Topic)

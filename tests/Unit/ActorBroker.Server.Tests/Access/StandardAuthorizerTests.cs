@@ -165,6 +165,7 @@ public sealed class StandardAuthorizerTests
     [Theory]
     [InlineData("_configs", false)]
     [InlineData("east._configs", false)]
+    [InlineData("app_configs", true)]
     [InlineData("__standby", false)]
     [InlineData("orders__standby", true)]
     public void A_wildcard_covers_all_topics_but_the_protected_ones_and_their_copies(string topic, bool isAllowed)
