@@ -74,9 +74,19 @@ internal sealed class CheckpointRecorder(FollowingSession session)
     private static async Task<CheckpointGroup> LoadGroupAsync(BrokerConnection coordinator, string group, CancellationToken cancellation)
     {
         var offsets = await SourceGroups.FetchAsync(coordinator, group, isShare: false, cancellation).ConfigureAwait(false);
-        var stable = await GroupOffsets.FetchAsync(coordinator, group, null, requireStable: true, cancellation).ConfigureAwait(false);
-        var isStable = stable.All(static one => one.Error == ErrorCode.None)
-            && stable.Where(static one => one.Offset >= 0).Select(Convert).ToHashSet().SetEquals(offsets.Select(Convert));
+        bool isStable;
+        try
+        {
+            var stable = await GroupOffsets.FetchAsync(coordinator, group, null, requireStable: true, cancellation).ConfigureAwait(false);
+            isStable = stable.All(static one => one.Error == ErrorCode.None)
+                && stable.Where(static one => one.Offset >= 0).Select(Convert).ToHashSet().SetEquals(offsets.Select(Convert));
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.UnstableOffsetCommit)
+        {
+            // With many busy queries, one is always committing.
+            isStable = false;
+        }
+
         var sorted = offsets.Select(Convert).OrderBy(static one => one.Topic, StringComparer.Ordinal).ThenBy(static one => one.Partition);
         return new([.. sorted], isStable);
 

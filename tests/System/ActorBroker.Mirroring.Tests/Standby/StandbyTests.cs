@@ -104,6 +104,24 @@ public sealed class StandbyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_commit_in_progress_does_not_prevent_a_checkpoint()
+    {
+        var (group, offsets) = (Groups + "BUSY", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(0) });
+        await East.SqlAsync(Orders);
+        await East.Admin.AlterGroupOffsetsAsync(group, offsets);
+        await using var producer = new KafkaProducer(
+            new ProducerOptions { BootstrapServers = East.BootstrapServers, TransactionalId = "busy", TransactionTimeoutMs = 600_000 });
+        await producer.InitTransactionsAsync();
+        producer.BeginTransaction();
+        await producer.SendOffsetsToTransactionAsync(offsets, new(group));
+
+        await LinkAsync();
+
+        await Eventually.Holds(() => clusters.Image.FindTopic(StandbyLog.Topic) is not null);
+        await West.ExpectAsync(StandbyLog.Topic, static one => one.ValueText!.Contains("\"isStable\":false", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_promotion_stops_a_sink_that_the_source_still_runs()
     {
         var query = await StartSinkAndQueryAsync();
