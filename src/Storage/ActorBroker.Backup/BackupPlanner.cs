@@ -37,7 +37,7 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
             {
                 var partition = new TopicPartition(topic.Name, index);
                 var before = earlier?.Partitions.ElementAtOrDefault(index);
-                if (before?.NextOffset() < starts[partition])
+                if (before?.NextOffset() < starts[partition] && !PartitionBackup.IsPurged(saved))
                 {
                     progress.Warn(PartitionBackup.Missed(partition, before.NextOffset(), starts[partition]));
                 }
@@ -69,13 +69,15 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
 
     /// <summary>Records the point at which the run ends.</summary>
     /// <param name="passedEnd">Whether a partition was copied beyond its planned end.</param>
-    public BackupManifest Complete(BackupManifest manifest, bool passedEnd)
+    /// <param name="isOutrun">Whether records are missing that a group had yet to process.</param>
+    public BackupManifest Complete(BackupManifest manifest, bool passedEnd, bool isOutrun)
     {
-        var isConsistent = passedEnd ? false : cut!.IsConsistent;
+        var isConsistent = passedEnd || isOutrun ? false : cut!.IsConsistent;
         if (isConsistent == false)
         {
             var cause = passedEnd
                 ? "Compaction kept removing records during the run. Raise min.compaction.lag.ms, and run the backup again."
+                : isOutrun ? "Records that a group had yet to process kept being deleted during the run. Run the backup again."
                 : "Commits could not be held. That needs Alter on the cluster, and this release on all brokers.";
             progress.Warn($"The backup may have only a part of some transactions, so a restore will stop connectors and queries. {cause}");
         }

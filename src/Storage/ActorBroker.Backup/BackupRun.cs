@@ -124,8 +124,8 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
     }
 
     /// <summary>
-    /// Copies up to the planner's cut. If compaction may have removed records that the cut needs, it continues to a later cut. That
-    /// round has only recent records, which are rarely compacted.
+    /// Copies up to the planner's cut. If compaction or a deletion may have removed records that the cut needs, it continues to a
+    /// later cut. That round has only recent records, which are rarely removed.
     /// </summary>
     private async Task<BackupManifest> CopyAsync(
         IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, CancellationToken cancellation)
@@ -135,7 +135,7 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         {
             var isLast = round == MaxRounds;
             var copies = (
-                from topic in manifest.Topics
+                from topic in manifest.Topics.OrderByDescending(PartitionBackup.IsPurged)
                 from index in Enumerable.Range(0, topic.Partitions.Length)
                 let end = planner.Ends[new TopicPartition(topic.Name, index)]
                 select new PartitionBackup(client, writer, progress, topic, index, end) { MayPassEnd = isLast }).ToList();
@@ -144,9 +144,10 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
                 (copy, token) => copy.RunAsync(manifest.StartedAt, () => CheckpointIfDueAsync(writer, manifest, token), token),
                 cancellation);
             var isOvertaken = copies.Exists(static copy => copy.IsOvertaken);
-            if (!isOvertaken || isLast)
+            var isOutrun = copies.Exists(static copy => copy.IsOutrun);
+            if (!(isOvertaken || isOutrun) || isLast)
             {
-                return planner.Complete(manifest, passedEnd: isOvertaken);
+                return planner.Complete(manifest, passedEnd: isOvertaken, isOutrun);
             }
 
             await planner.AdvanceAsync(manifest.Topics, cancellation);

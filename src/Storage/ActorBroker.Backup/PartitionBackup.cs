@@ -21,10 +21,16 @@ internal sealed class PartitionBackup(
     /// <summary>Gets whether the cleaner may have removed a record in favor of one beyond the end. The key needs one of the two.</summary>
     public bool IsOvertaken { get; private set; }
 
+    /// <summary>Gets whether records were deleted that a group had yet to process at the cut.</summary>
+    public bool IsOutrun { get; private set; }
+
     public long Remaining => Math.Max(0, end - position);
 
     public static string Missed(TopicPartition partition, long from, long to) =>
         $"Offsets {from} to {to - 1} of {partition} were deleted before they were backed up. Back up more often, or raise the retention.";
+
+    /// <summary>Returns whether a streams application deletes the topic's records soon after it has processed them.</summary>
+    public static bool IsPurged(SavedTopic topic) => topic.Name.EndsWith("-repartition", StringComparison.Ordinal);
 
     /// <param name="onFile">Called after a durable file was added to the topic.</param>
     public async ValueTask RunAsync(DateTimeOffset startedAt, Func<Task> onFile, CancellationToken cancellation)
@@ -114,13 +120,18 @@ internal sealed class PartitionBackup(
             throw new BackupException($"{partition} was truncated during the backup. Run the backup again.");
         }
 
-        progress.Warn(Missed(partition, position, start));
+        IsOutrun |= topic.Partitions[index].Groups.Any(group => group.Offset < Math.Min(start, end));
+        if (!IsPurged(topic))
+        {
+            progress.Warn(Missed(partition, position, start));
+        }
+
         progress.Advance(start - position);
         position = start;
-        if (start >= end)
+        if (start >= end || IsPurged(topic))
         {
-            // No file will show where the partition ends.
-            topic.Partitions[index] = topic.Partitions[index] with { StartOffset = start };
+            // Otherwise no file would show where the partition ends, or the purged records would count as missing.
+            topic.Partitions[index] = topic.Partitions[index] with { StartOffset = IsPurged(topic) ? Math.Min(start, end) : start };
         }
     }
 }

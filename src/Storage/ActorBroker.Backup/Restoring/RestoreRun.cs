@@ -88,7 +88,7 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
         var saved = request.Generation is not { } wanted ? newest
             : Manifest.Topics.FirstOrDefault(one => one.Name == name && one.Generation == wanted)
                 ?? throw new BackupException($"Topic {name} has no generation {wanted}. The newest is {newest.Generation}.");
-        if (!request.IncludesDeleted
+        if (!request.IncludesDeleted && !PartitionBackup.IsPurged(saved)
             && saved.Partitions.Any(static partition => partition.Files.Any(file => file.From < partition.StartOffset)))
         {
             report.Warn($"Skipping records of topic {name} that the source had deleted. To restore them, use --include-deleted.");

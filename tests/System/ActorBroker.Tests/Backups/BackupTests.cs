@@ -516,6 +516,30 @@ public sealed class BackupTests(BackupClusters clusters) : IClassFixture<BackupC
     }
 
     [Fact]
+    public async Task A_backup_takes_a_later_cut_if_records_are_deleted_that_a_group_had_yet_to_process()
+    {
+        await Create();
+        await Produce("a", "b", "c");
+        await Commit(1);
+        var rounds = 0;
+        var progress = new QuietProgress(async () =>
+        {
+            if (++rounds == 1)
+            {
+                await Commit(2);
+                await source.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [First] = 2 });
+            }
+        });
+        using var client = new BatchClient(new() { BootstrapServers = clusters.Source.Address });
+        using var writer = BackupDirectory.OpenForWriting(directory);
+
+        var (manifest, _) = await new BackupRun(client, () => writer, progress).RunAsync(new(_ => [topic]) { IsExplicit = true }, default);
+
+        Assert.True(manifest.IsConsistent);
+        Assert.Equal((2, 2), (rounds, Assert.Single(manifest.Topics[0].Partitions[0].Groups).Offset));
+    }
+
+    [Fact]
     public async Task A_share_group_keeps_its_settings_and_the_state_of_its_records()
     {
         await Create();
