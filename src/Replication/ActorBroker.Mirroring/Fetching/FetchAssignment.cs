@@ -12,7 +12,12 @@ internal sealed record FetchAssignment(
     public bool IsStopped => State.StopReason != MirrorStopReason.None;
 
     /// <summary>Gets the offset up to which missing records are not a gap. A truncation can empty a log that already had them.</summary>
-    public long SkipTo => Math.Max(State.SkipTo, State.TruncateTo);
+    public long SkipTo => IsPurged ? long.MaxValue : Math.Max(State.SkipTo, State.TruncateTo);
 
     public bool IsActive => IsWanted && !IsStopped;
+
+    /// <summary>Gets whether a SQL query deletes the records within seconds of processing them, after which nothing needs them.</summary>
+    private bool IsPurged =>
+        SourceName.StartsWith("_confluent-ksql-", StringComparison.Ordinal)
+        && SourceName.EndsWith("-repartition", StringComparison.Ordinal);
 }

@@ -122,6 +122,26 @@ public sealed class StandbyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_mirror_of_a_repartition_topic_continues_after_the_query_has_purged_it()
+    {
+        await East.SqlAsync(Orders);
+        var query = await StartAsync(East, Totals);
+        await East.OrderAsync(1);
+        await LinkAsync();
+        await SettleAsync(query, 1);
+        var topic = clusters.Image.Topics.Keys.Single(static name => name.EndsWith("-repartition", StringComparison.Ordinal));
+        await West.Nodes[0].KillAsync();
+        await East.OrderAsync(2);
+        await East.ExpectTotalsAsync("tea=3");
+        await East.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new(topic, 0)] = -1 });
+
+        await West.Nodes[0].StartAsync();
+        await East.OrderAsync(1);
+
+        await SettleAsync(query, 4);
+    }
+
+    [Fact]
     public async Task A_promotion_stops_a_sink_that_the_source_still_runs()
     {
         var query = await StartSinkAndQueryAsync();
