@@ -57,7 +57,7 @@ public sealed class ShareGroupAdmin
     /// available.
     /// </summary>
     public async Task<IReadOnlyList<SharePartitionState>> DescribeStatesAsync(string groupId, IReadOnlyCollection<TopicIdPartition> partitions, CancellationToken cancellation = default) =>
-        await Task.WhenAll(partitions.Select(partition => DescribeStateAsync(groupId, partition, -1, cancellation))).ConfigureAwait(false);
+        await Task.WhenAll(partitions.Select(partition => DescribeStateAsync(groupId, partition, cancellation))).ConfigureAwait(false);
 
     /// <summary>Returns the persisted state of one partition.</summary>
     /// <param name="leaderEpoch">The stored epoch, because a higher one fences the leader. Only ActorBroker accepts -1 for any.</param>
@@ -121,6 +121,36 @@ public sealed class ShareGroupAdmin
             KafkaException.ThrowIf(response.Results[0].Partitions[0].ErrorCode, response.Results[0].Partitions[0].ErrorMessage);
             return true;
         }
+    }
+
+    /// <summary>Apache Kafka rejects a read without a leader epoch, so it is repeated with the stored one.</summary>
+    private async Task<SharePartitionState> DescribeStateAsync(string groupId, TopicIdPartition partition, CancellationToken cancellation)
+    {
+        var state = await DescribeStateAsync(groupId, partition, -1, cancellation).ConfigureAwait(false);
+        if (state.Error != ErrorCode.InvalidRequest)
+        {
+            return state;
+        }
+
+        var request = new ReadShareGroupStateSummaryRequest
+        {
+            GroupId = groupId,
+            Topics = [new() { TopicId = partition.TopicId.Value, Partitions = [new() { Partition = partition.Partition }] }],
+        };
+        var summary = await cluster.AtCoordinatorAsync(
+            $"{groupId}:{partition.TopicId}:{partition.Partition}",
+            CoordinatorKind.Share,
+            async (connection, token) =>
+            {
+                var response = await connection.SendAsync<ReadShareGroupStateSummaryResponse>(request, token).ConfigureAwait(false);
+                var result = response.Results.Single().Partitions.Single();
+                KafkaAdmin.ThrowIfMoved(result.ErrorCode);
+                return result;
+            },
+            cancellation).ConfigureAwait(false);
+        return summary.ErrorCode == ErrorCode.None
+            ? await DescribeStateAsync(groupId, partition, Math.Max(0, summary.LeaderEpoch), cancellation).ConfigureAwait(false)
+            : state with { Error = summary.ErrorCode };
     }
 }
 
