@@ -2,14 +2,27 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Diagnosis;
 
-/// <summary>Checks cluster links for stopped partitions, failing fetches, lag, pauses and unfinished switches.</summary>
+/// <summary>Checks cluster links for stopped partitions, failing fetches, lag, pauses, and unfinished switches and restores.</summary>
 internal static class ClusterLinkHealth
 {
     private const int MaxLagSeconds = 60;
 
     /// <summary>Returns no findings for a cluster without links, such as Apache Kafka.</summary>
-    public static async Task<IEnumerable<Finding>> RunAsync(KafkaAdmin admin, CancellationToken cancellation) =>
-        await admin.Links.IsSupportedAsync(cancellation) ? (await admin.Links.DescribeAsync(null, cancellation)).SelectMany(Of) : [];
+    public static async Task<IEnumerable<Finding>> RunAsync(KafkaAdmin admin, CancellationToken cancellation)
+    {
+        if (!await admin.Links.IsSupportedAsync(cancellation))
+        {
+            return [];
+        }
+
+        var found = (await admin.Links.DescribeAsync(null, cancellation)).SelectMany(Of);
+        return await admin.Links.ListRestoringAsync(cancellation) is [var first, ..] topics
+            ? found.Append(Finding.Problem(
+                $"a restore has not finished {topics.Count} topic(s), including {first}. They reject producers, and services that "
+                + "store their state in them are dormant",
+                "Wait for actorbroker restore. If it was interrupted, run it again, or run actorbroker restore --abandon"))
+            : found;
+    }
 
     public static IEnumerable<Finding> Of(ClusterLinkDescription link)
     {

@@ -24,6 +24,25 @@ internal sealed class ClusterLinkAdmin(ClusterClient cluster)
     public Task<IReadOnlyList<ClusterLinkDescription>> DescribeAsync(string? link, CancellationToken cancellation = default) =>
         ReadAsync(ClusterLinkAction.Describe, link, cancellation);
 
+    /// <summary>Returns the topics that a restore has not made writable yet. They are mirrors of a link that is not listed.</summary>
+    public Task<List<string>> ListRestoringAsync(CancellationToken cancellation = default) => cluster.RetryAsync<List<string>>(
+        async token =>
+        {
+            var connection = await cluster.ConnectAnyAsync(token).ConfigureAwait(false);
+            if (!connection.Versions.Features.Any(static feature => feature is { Name: FeatureName, MaxLevel: >= BackupApis.Level }))
+            {
+                return [];
+            }
+
+            var json = JsonSerializer.SerializeToUtf8Bytes(new BackupArguments([]), BackupApiJson.Default.BackupArguments);
+            var request = new BackupControlRequest { Action = BackupAction.List, Json = json };
+            var response = await connection.SendAsync<BackupControlResponse>(request, 0, token).ConfigureAwait(false);
+            KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
+            var topics = JsonSerializer.Deserialize(response.Json, BackupApiJson.Default.BackupReply)!.Topics;
+            return [.. topics.Where(static topic => !topic.IsWritable).Select(static topic => topic.Name).Order(StringComparer.Ordinal)];
+        },
+        cancellation);
+
     /// <summary>Creates, alters, pauses, resumes, promotes, fails over, reverses or deletes a link.</summary>
     public Task<ClusterLinkResult> ChangeAsync(
         ClusterLinkAction action, ClusterLinkRequest request, CancellationToken cancellation = default) =>
