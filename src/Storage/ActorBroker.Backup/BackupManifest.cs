@@ -17,7 +17,7 @@ internal sealed record BackupManifest(string ClusterId, int Run, DateTimeOffset 
     /// </summary>
     public SavedCluster? Cluster { get; init; }
 
-    /// <summary>Gets a sentence for each part of the cluster that the backup lacks.</summary>
+    /// <summary>Gets a sentence for each part of the cluster that the backup lacks. One about a topic starts with "Topic NAME".</summary>
     public IReadOnlyList<string>? Omissions { get; init; }
 
     /// <summary>Gets the time at which the run read the offsets at which it ends.</summary>

@@ -20,7 +20,14 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
         var inventory = await client.TryReadInventoryAsync(cancellation);
         var visible = (await client.Admin.ListTopicsAsync(cancellation: cancellation))
             .Where(BackupRun.IsCopyable).Select(static topic => topic.Name).ToList();
-        var links = await TryAsync("cluster links", "Describe", ReadLinksAsync, cancellation) ?? previous?.Links ?? [];
+        var links = await TryAsync("cluster links", "Describe", token => ReadLinksAsync(copied, token), cancellation)
+            ?? previous?.Links ?? [];
+        var access = await ProbeAccessAsync(cancellation);
+        if (access == ErrorCode.ClusterAuthorizationFailed)
+        {
+            Omit("Groups that the principal may not describe, if there are any, were not backed up. Grant Describe on the cluster.");
+        }
+
         var groups = await TryAsync(
             "group settings", "DescribeConfigs", token => ReadSettingsAsync(ConfigResourceType.Group, token), cancellation);
         var (quotas, others) = (previous?.Quotas, previous?.Settings.Where(static saved => saved.Type != ConfigResourceType.Group));
@@ -29,7 +36,7 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
             quotas = await TryAsync("quotas", "DescribeConfigs", token => client.Admin.Quotas.DescribeAsync([], false, token), cancellation)
                 ?? quotas;
             others = await TryAsync("broker settings", "DescribeConfigs", ReadClusterSettingsAsync, cancellation) ?? others;
-            await FindHiddenTopicsAsync(inventory, visible, cancellation);
+            await FindHiddenTopicsAsync(inventory, visible, access != ErrorCode.SecurityDisabled, cancellation);
             await FindCredentialsAsync(manifest, cancellation);
         }
 
@@ -58,6 +65,14 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
         };
     }
 
+    /// <summary>Returns a sentence for each copied topic of a link that may have missed tombstones or transaction markers.</summary>
+    public static IEnumerable<string> NameMissedTombstones(ClusterLinkDescription link, IReadOnlyCollection<string> copied) =>
+        from topic in link.Topics
+        let missed = topic.Partitions.Where(static one => one.MissedFromOffset is not null).Select(static one => one.Partition).ToList()
+        where missed.Count > 0 && copied.Contains(topic.Name)
+        select $"Topic {topic.Name} may have keys that the source of cluster link {link.Name} deleted, because it missed tombstones in "
+            + $"partition(s) {string.Join(", ", missed)}. After a restore, the link no longer reports this.";
+
     private static bool IsDenied(ErrorCode error) => error is ErrorCode.ClusterAuthorizationFailed or ErrorCode.GroupAuthorizationFailed;
 
     private void Omit(string omission)
@@ -82,14 +97,37 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
         }
     }
 
-    private async Task<IReadOnlyList<SavedLink>> ReadLinksAsync(CancellationToken cancellation) =>
-    [
-        .. from link in await client.Admin.Links.IsSupportedAsync(cancellation) ? await client.Admin.Links.ListAsync(cancellation) : []
-           let mirrors = link.Topics.Where(static topic => topic.State != MirrorStateNames.Writable)
-           select new SavedLink(
-               link.Name, link.SourceClusterId, link.Settings,
-               [.. mirrors.Select(static topic => new SavedMirror(topic.Name, topic.SourceName, topic.SourceTopicId))]),
-    ];
+    /// <summary>Returns whether the cluster has no authorizer, or denies Describe on itself. Brokers list all groups otherwise.</summary>
+    private async Task<ErrorCode> ProbeAccessAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await client.Admin.Acls.DescribeAsync(AclFilter.Of(new(AclResource.Cluster, "User:*", AclOperation.Describe)), cancellation);
+            return ErrorCode.None;
+        }
+        catch (KafkaException error) when (!error.IsRetriable)
+        {
+            return error.Error;
+        }
+    }
+
+    private async Task<IReadOnlyList<SavedLink>> ReadLinksAsync(IReadOnlyCollection<string> copied, CancellationToken cancellation)
+    {
+        var links = await client.Admin.Links.IsSupportedAsync(cancellation) ? await client.Admin.Links.ListAsync(cancellation) : [];
+        foreach (var omission in links.SelectMany(link => NameMissedTombstones(link, copied)))
+        {
+            Omit(omission);
+        }
+
+        return
+        [
+            .. from link in links
+               let mirrors = link.Topics.Where(static topic => topic.State != MirrorStateNames.Writable)
+               select new SavedLink(
+                   link.Name, link.SourceClusterId, link.Settings,
+                   [.. mirrors.Select(static topic => new SavedMirror(topic.Name, topic.SourceName, topic.SourceTopicId))]),
+        ];
+    }
 
     private async Task<List<SavedSettings>> ReadClusterSettingsAsync(CancellationToken cancellation)
     {
@@ -146,7 +184,7 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
     }
 
     /// <summary>A wildcard ACL does not cover a privileged topic, so a principal with Read on all topics may not see it.</summary>
-    private async Task FindHiddenTopicsAsync(Inventory? inventory, List<string> visible, CancellationToken cancellation)
+    private async Task FindHiddenTopicsAsync(Inventory? inventory, List<string> visible, bool hasAcls, CancellationToken cancellation)
     {
         var hasHidden = await client.TryReadBrokerEntryAsync(HiddenTopicsEntry.Name, cancellation);
         if (hasHidden is not null && !HiddenTopicsEntry.Parse(hasHidden))
@@ -168,6 +206,11 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
         if (hasHidden is not null)
         {
             Omit("The cluster has topics that the principal may not describe. They were not backed up.");
+        }
+        else if (hasAcls)
+        {
+            Omit("Topics that the principal may not describe, if there are any, were not backed up. ActorBroker reports whether there "
+                + "are to a principal with DescribeConfigs on the cluster.");
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class ClusterCutReader(BatchClient client, ITransferProgress pro
 
     public IReadOnlyList<TopicPartition> Partitions => partitions;
 
-    /// <summary>Gets a sentence for each group that could not be read.</summary>
+    /// <summary>Gets a sentence for each group that could not be read, and for each topic that has outgrown the plan.</summary>
     public List<string> Omissions { get; } = [];
 
     public async Task<ClusterCut> ReadAsync(CancellationToken cancellation)
@@ -55,7 +55,22 @@ internal sealed class ClusterCutReader(BatchClient client, ITransferProgress pro
                     groups.Concat(shares).ToLookup(static one => one.Partition, static one => one.Offset), null);
             },
             cancellation);
+        await NameNewPartitionsAsync(cancellation);
         return cut with { IsConsistent = isConsistent };
+    }
+
+    /// <summary>The positions in a cut can be past records that were written to partitions which the run does not copy.</summary>
+    private async Task NameNewPartitionsAsync(CancellationToken cancellation)
+    {
+        var counts = (await client.Admin.ListTopicsAsync(cancellation: cancellation))
+            .ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Count);
+        var omissions = topics.Where(topic => counts.GetValueOrDefault(topic.Name) > topic.Partitions.Count).Select(static topic =>
+            $"Topic {topic.Name} got new partitions during the backup, and their records are not in it. Run the backup again.");
+        foreach (var omission in omissions.Except(Omissions).ToList())
+        {
+            Omissions.Add(omission);
+            progress.Warn(omission);
+        }
     }
 
     private async Task<List<GroupPosition>> ReadGroupsAsync(

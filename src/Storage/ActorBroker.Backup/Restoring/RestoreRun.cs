@@ -199,6 +199,12 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
 
         if (request.IsExplicit)
         {
+            foreach (var omission in (Manifest.Omissions ?? []).Where(
+                omission => Topics.Exists(topic => omission.StartsWith($"Topic {topic.Saved.Name} ", StringComparison.Ordinal))))
+            {
+                report.Omit(omission);
+            }
+
             return;
         }
 
