@@ -70,6 +70,10 @@ public sealed class CdcWorkerTests(CdcServer server) : CdcTestBase(server)
             await producer.ProduceAsync(new("west", record.Key, record.Value, record.Partition.Partition, Headers: [.. record.Headers]));
         }
 
+        // Another connector's numbers say nothing about this one's changes.
+        var foreign = System.Text.Encoding.ASCII.GetBytes($"{UInt128.MaxValue}");
+        await producer.ProduceAsync(new("west", null, "42") { Partition = 2, Headers = [new("__actorbroker.sequence.other", foreign)] });
+
         offsets["offsets"]![0]!["offset"]!["offset_topic_id"] = "east";
         await Eventually.Holds(async () => (await http.PatchAsJsonAsync("offsets", offsets)).IsSuccessStatusCode);
         Set("transforms=unwrap,id,route", "transforms.route.type=org.apache.kafka.connect.transforms.RegexRouter",
@@ -77,9 +81,9 @@ public sealed class CdcWorkerTests(CdcServer server) : CdcTestBase(server)
         (await http.PutAsJsonAsync("config", Settings)).EnsureSuccessStatusCode();
         await SqlAsync("INSERT INTO t VALUES (41)");
         (await http.PutAsync("resume", null)).EnsureSuccessStatusCode();
-        await ExpectAsync("west", 42);
+        await ExpectAsync("west", 43);
 
-        Assert.Equal(Enumerable.Range(0, 42), (await kafka.RecordsAsync("west", committed: true)).Select(Id).Order());
+        Assert.Equal(Enumerable.Range(0, 43), (await kafka.RecordsAsync("west", committed: true)).Select(Id).Order());
 
         Task ExpectAsync(string topic, int count) =>
             Eventually.Holds(async () => (await kafka.RecordsAsync(topic, committed: true)).DistinctBy(Id).Count() == count);

@@ -12,16 +12,17 @@ namespace ActorBroker.Connect.Runtime;
 /// </summary>
 internal sealed class ReplayFilter(ConnectorClients clients, Partitioner partitioner)
 {
-    private const string Header = "__actorbroker.sequence";
     private const int BatchRecords = 1000;
     private const int WaitMs = 100;
 
+    // Several connectors can write to one topic, and their numbers are unrelated.
+    private readonly string headerName = $"__actorbroker.sequence.{clients.Spec.Name}";
     private readonly Dictionary<string, UInt128[]> lastSequences = [];
 
     /// <summary>Adds the header. Its value is a decimal number, which every header converter can read.</summary>
-    public static ProducerRecord Stamp(ProducerRecord record, UInt128 sequence) => record with
+    public ProducerRecord Stamp(ProducerRecord record, UInt128 sequence) => record with
     {
-        Headers = [.. record.Headers ?? [], new(Header, Encoding.ASCII.GetBytes(sequence.ToString(CultureInfo.InvariantCulture)))],
+        Headers = [.. record.Headers ?? [], new(headerName, Encoding.ASCII.GetBytes(sequence.ToString(CultureInfo.InvariantCulture)))],
     };
 
     public async ValueTask<bool> IsStoredAsync(ProducerRecord record, UInt128 sequence, CancellationToken cancellation)
@@ -41,12 +42,12 @@ internal sealed class ReplayFilter(ConnectorClients clients, Partitioner partiti
             && sequence <= (PartitionOf(record, last.Length) is { } partition ? last.ElementAtOrDefault(partition) : last.Min());
     }
 
-    private static UInt128? SequenceOf(ConsumeResult record) =>
-        record.Headers.LastOrDefault(static header => header.Key == Header).Value is { } text
+    private UInt128? SequenceOf(ConsumeResult record) =>
+        record.Headers.LastOrDefault(header => header.Key == headerName).Value is { } text
         && UInt128.TryParse(text.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var sequence) ? sequence : null;
 
     /// <summary>Searches backwards in growing ranges, past markers, aborted records and records without the header.</summary>
-    private static async Task<UInt128> ReadLastSequenceAsync(
+    private async Task<UInt128> ReadLastSequenceAsync(
         KafkaConsumer consumer, TopicPartition partition, long start, long end, CancellationToken cancellation)
     {
         var records = new List<ConsumeResult>();
@@ -62,7 +63,7 @@ internal sealed class ReplayFilter(ConnectorClients clients, Partitioner partiti
                 await consumer.WaitForRecordsAsync(WaitMs, cancellation);
                 records.Clear();
                 consumer.Drain(records, BatchRecords);
-                found = records.Select(SequenceOf).Append(found).Max();
+                found = records.Select(SequenceOf).LastOrDefault(static one => one is not null) ?? found;
             }
 
             end = from;

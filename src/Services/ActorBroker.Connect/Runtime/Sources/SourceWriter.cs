@@ -78,7 +78,7 @@ internal sealed class SourceWriter(
 
             if (staged.Count > before && batch.Sequences?[next] is { } sequence && sequence != UInt128.Zero)
             {
-                staged[before] = ReplayFilter.Stamp(staged[before], sequence);
+                staged[before] = replay.Stamp(staged[before], sequence);
                 if (batch.IsReplay && await replay.IsStoredAsync(staged[before], sequence, run.Stopping))
                 {
                     staged.RemoveAt(before);
