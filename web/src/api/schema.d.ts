@@ -143,6 +143,9 @@ export interface components {
             partitions: components["schemas"]["MirrorPartitionOutcome"][];
             pending: string[];
             warnings: string[];
+            abortedTransactions?: null | components["schemas"]["MirrorTransaction"][];
+            /** Format: date-time */
+            lastContact?: null | string;
         };
         ClusterLinkResumeBody: {
             topic?: null | string;
@@ -360,6 +363,8 @@ export interface components {
             switchOffset?: null | number;
             stopReason?: null | string;
             error?: null | string;
+            /** Format: int64 */
+            missedFromOffset?: null | number;
             remedy?: null | string;
         };
         MirrorPartitionOutcome: {
@@ -387,6 +392,15 @@ export interface components {
             topic: string;
             link: string;
             state: string;
+        };
+        MirrorTransaction: {
+            topic: string;
+            /** Format: int32 */
+            partition: number;
+            /** Format: int64 */
+            producerId: number;
+            /** Format: int64 */
+            firstOffset: number;
         };
         MovesBody: {
             moves: components["schemas"]["WantedMove"][];
