@@ -79,7 +79,7 @@ public sealed class WorkerSecurityTests(SecuredWorker worker)
             await api.GetAsync("/connectors?expand=info&expand=status"), await api.GetAsync("/connectors/leaky/tasks"),
             await api.GetAsync("/connectors/leaky/errors"),
             await api.SendAsync("PUT", "/connector-plugins/CarelessSource/config/validate", WorkerApi.Settings("pin=swordfish1")),
-            (await console.GetAsync($"/topics/{ConfigTopic}/messages")).Expect(200, "connector-leaky"),
+            await console.UntilAsync($"/topics/{ConfigTopic}/messages", "connector-leaky"), // A page ends early on a busy machine.
         ];
         (await api.SendAsync("DELETE", "/connectors/leaky")).Expect(204);
 
