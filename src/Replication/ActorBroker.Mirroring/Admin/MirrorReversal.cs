@@ -190,6 +190,12 @@ internal sealed class MirrorReversal(MirroringContext context, MirrorSurvey surv
             warnings.Add("The link has a prefix, so only its existing topics are mirrored back.");
         }
 
+        if (topics.Exists(topic => topic.Local.Name == context.BrokerOptions.Registry.Topic && topic.Remote.Name != topic.Local.Name))
+        {
+            warnings.Add("The other cluster has its own schemas, and they are not mirrored back. This cluster decodes records that use "
+                + "them with the wrong schema. Keep topics with such records out of the link's --topics.");
+        }
+
         if (outcomes.Exists(static outcome => outcome.LostRecords > 0))
         {
             warnings.Add("The discarded offsets are reused for other records. Reset the groups of this cluster that have read them.");

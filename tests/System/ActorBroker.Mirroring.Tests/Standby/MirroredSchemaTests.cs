@@ -50,6 +50,22 @@ public sealed class MirroredSchemaTests
     }
 
     [Fact]
+    public async Task A_reversal_warns_that_the_other_clusters_own_schemas_stay_there()
+    {
+        await using var clusters = await LinkedClusters.StartAsync(
+            static source => source.Topic("orders").Http = true, static target => target.Http = true);
+        await RegisterAsync(clusters.Target, "people-value", "age");
+        await RegisterAsync(clusters.Source, "orders-value", "price");
+        await clusters.LinkAsync("orders");
+        await ExpectFieldAsync(clusters.Target, "1?subject=orders-value", "price");
+
+        var run = await new LinksShell(clusters.Source)
+            .LinksAsync($"--reverse --dry-run --json --source {clusters.Target.BootstrapServers}");
+
+        Assert.Contains("has its own schemas", $"{run}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_prefixed_mirror_finds_its_subjects_in_a_registry_that_mirrors_the_same_source()
     {
         await using var clusters = await LinkedClusters.StartAsync(
