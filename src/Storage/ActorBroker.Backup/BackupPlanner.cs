@@ -70,19 +70,25 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
     /// <summary>Records the point at which the run ends.</summary>
     /// <param name="passedEnd">Whether a partition was copied beyond its planned end.</param>
     /// <param name="isOutrun">Whether records are missing that a group had yet to process.</param>
-    public BackupManifest Complete(BackupManifest manifest, bool passedEnd, bool isOutrun)
+    public BackupManifest Complete(BackupManifest manifest, BackupRequest request, bool passedEnd, bool isOutrun)
     {
-        var isConsistent = passedEnd || isOutrun ? false : cut!.IsConsistent;
+        // The cut's positions can be past records in a topic or partition that did not exist when the run was planned.
+        var counts = reader!.PartitionCounts;
+        var planned = manifest.Topics.ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Length);
+        var grown = (request.IsExplicit ? planned.Keys : request.SelectTopics(counts.Keys))
+            .FirstOrDefault(name => counts.GetValueOrDefault(name) > planned.GetValueOrDefault(name));
+        var isConsistent = passedEnd || isOutrun || grown is not null ? false : cut!.IsConsistent;
         if (isConsistent == false)
         {
             var cause = passedEnd
                 ? "Compaction kept removing records during the run. Raise min.compaction.lag.ms, and run the backup again."
                 : isOutrun ? "Records that a group had yet to process kept being deleted during the run. Run the backup again."
-                : "Commits could not be held. That needs Alter on the cluster, and this release on all brokers.";
+                : grown is not null ? $"Topic {grown} was created or got new partitions during the run. Run the backup again."
+                : "Commits could not be held. That needs Alter on the cluster, this release on all brokers, and a reply within 5 s.";
             progress.Warn($"The backup may have only a part of some transactions, so a restore will stop connectors and queries. {cause}");
         }
 
-        return manifest with { CutAt = cut!.Time, IsConsistent = isConsistent, Omissions = reader!.Omissions };
+        return manifest with { CutAt = cut!.Time, IsConsistent = isConsistent, Omissions = reader.Omissions };
     }
 
     /// <summary>An increment that misses a tombstone would bring the deleted key back on restore.</summary>

@@ -74,7 +74,7 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         var manifest = new BackupManifest(
             clusterId, (previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, cancellation));
         await ChooseFilesAsync(writer, manifest, planner, cancellation);
-        manifest = await CopyAsync(writer, manifest, planner, cancellation);
+        manifest = await CopyAsync(writer, manifest, planner, request, cancellation);
         await CheckTopicIdsAsync(topics, cancellation);
 
         var copied = manifest.Topics.Select(static topic => (topic.Name, topic.Generation)).ToHashSet();
@@ -128,7 +128,7 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
     /// later cut. That round has only recent records, which are rarely removed.
     /// </summary>
     private async Task<BackupManifest> CopyAsync(
-        IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, CancellationToken cancellation)
+        IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, BackupRequest request, CancellationToken cancellation)
     {
         await CheckpointIfDueAsync(writer, manifest, cancellation);
         for (var round = 1; ; round++)
@@ -147,7 +147,7 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
             var isOutrun = copies.Exists(static copy => copy.IsOutrun);
             if (!(isOvertaken || isOutrun) || isLast)
             {
-                return planner.Complete(manifest, passedEnd: isOvertaken, isOutrun);
+                return planner.Complete(manifest, request, passedEnd: isOvertaken, isOutrun);
             }
 
             await planner.AdvanceAsync(manifest.Topics, cancellation);

@@ -28,6 +28,9 @@ internal sealed class ClusterCutReader(BatchClient client, ITransferProgress pro
     /// <summary>Gets a sentence for each group that could not be read, and for each topic that has outgrown the plan.</summary>
     public List<string> Omissions { get; } = [];
 
+    /// <summary>Gets the partition counts of the cluster's copyable topics, as they were just after the last cut.</summary>
+    public Dictionary<string, int> PartitionCounts { get; private set; } = [];
+
     public async Task<ClusterCut> ReadAsync(CancellationToken cancellation)
     {
         var owners = (await client.TryReadInventoryAsync(cancellation) ?? BatchClient.DefaultInventory).OwnedTopics()
@@ -62,7 +65,7 @@ internal sealed class ClusterCutReader(BatchClient client, ITransferProgress pro
     /// <summary>The positions in a cut can be past records that were written to partitions which the run does not copy.</summary>
     private async Task NameNewPartitionsAsync(CancellationToken cancellation)
     {
-        var counts = (await client.Admin.ListTopicsAsync(cancellation: cancellation))
+        var counts = PartitionCounts = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).Where(BackupRun.IsCopyable)
             .ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Count);
         var omissions = topics.Where(topic => counts.GetValueOrDefault(topic.Name) > topic.Partitions.Count).Select(static topic =>
             $"Topic {topic.Name} got new partitions during the backup, and their records are not in it. Run the backup again.");

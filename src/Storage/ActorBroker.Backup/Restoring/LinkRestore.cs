@@ -70,8 +70,10 @@ internal sealed class LinkRestore(BatchClient client, RestoreReport report, IRea
             return;
         }
 
-        report.Warn($"Cluster link {link.Name} is restored paused, and its mirrors are read-only. "
-            + $"Run 'actorbroker links --link {link.Name}' with --resume or --failover.");
+        report.Warn(mirrors is []
+            ? $"Cluster link {link.Name} is restored paused, without mirrors. Resume it, or delete it if its source is gone."
+            : $"Cluster link {link.Name} is restored paused, and its mirrors are read-only. "
+                + $"Run 'actorbroker links --link {link.Name}' with --resume or --failover.");
         if (link.Settings.Where(static setting => setting.Value is null).Select(static setting => setting.Key).ToList() is [_, ..] secrets)
         {
             report.Omit($"The secrets of cluster link {link.Name} are not in the backup: {string.Join(", ", secrets)}. "

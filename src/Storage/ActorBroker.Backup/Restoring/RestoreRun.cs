@@ -42,6 +42,7 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
         await groups.CheckAsync(cancellation);
         await security.CheckAsync(cancellation);
         NameOmissions();
+        await services.WarnAboutSchemasAsync(client, Topics, cancellation);
         WarnAboutContentsIf(ScansFirst);
         if (request.IsDryRun)
         {
@@ -178,7 +179,10 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
                 var advice = services.OwnerOf(topic.Name) is { } owner
                     ? $"It has the state of this cluster's {owner} service. Restore into a new cluster, or skip the topic with --exclude."
                     : TopicPlanner.AdviceFor(topic);
-                throw new BackupException($"Topic {topic.Name} already exists and has been written to. {advice}");
+                var others = Topics.Where(other => other != topic && other is { Existing.IsWritten: true, Progress: null })
+                    .Select(static other => other.Name).ToList();
+                throw new BackupException($"Topic {topic.Name} already exists and has been written to. {advice}"
+                    + (others is [] ? "" : $" The same applies to {others.Count} other topic(s): {string.Join(", ", others.Take(20))}."));
             }
         }
     }

@@ -83,6 +83,29 @@ internal sealed class ServiceRestore(IBackupReader backup, RestoreReport report,
             missing.FirstOrDefault(uses) is { } name ? $"topic {name} is not restored with it" : null;
     }
 
+    /// <summary>Warns if records come back without the registry that their schema ids refer to.</summary>
+    public async Task WarnAboutSchemasAsync(BatchClient client, List<TopicRestore> topics, CancellationToken cancellation)
+    {
+        var manifest = backup.Manifest;
+        var name = source.OwnedTopics().First(static owned => owned.Owner.Name == Inventory.Registry).Topic.Name;
+        var saved = manifest.Newest(name);
+        var hasSchemas = saved?.AllFiles().Any() ?? manifest.Cluster?.SkippedTopics.Contains(name) == true;
+        if (!hasSchemas || topics is [] || topics.Exists(topic => topic.Saved.Name == name))
+        {
+            return;
+        }
+
+        var isSameRegistry = saved is null
+            ? (await client.Admin.DescribeClusterAsync(cancellation)).ClusterId == manifest.ClusterId
+            : (await client.Admin.ListTopicsAsync(cancellation: cancellation)).Any(topic => topic.TopicId == saved.TopicId);
+        if (!isSameRegistry)
+        {
+            report.Omit($"The source's schemas (topic {name}) are not restored. Records keep their schema ids, so a registry with "
+                + "other schemas decodes them wrongly. If this cluster has its own, restore the whole backup into an empty cluster and "
+                + "copy the topics with a cluster link, which keeps both registries apart.");
+        }
+    }
+
     private static async Task<List<DefinitionRecord>> ReadAsync(SavedLog log, CancellationToken cancellation)
     {
         var records = new List<DefinitionRecord>();

@@ -68,7 +68,20 @@ internal sealed class TopicPlanner(BatchClient client, RestoreReport report, Res
         Override(request.Configs);
         var removed = (topic.Existing?.Configs ?? []).Where(entry => records.IsTemporary(entry.Name))
             .Select(static entry => new KeyValuePair<string, string?>(entry.Name, null));
-        await topic.ApplyAsync(
+        var unknown = topic.Settings.Keys.Except(defaults.Keys).Except(request.Configs.Select(static config => config.Key)).ToList();
+        try
+        {
+            await ValidateAsync();
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.InvalidConfig && defaults.Count > 0 && unknown.Count > 0)
+        {
+            // Apache Kafka and earlier releases lack some settings.
+            unknown.ForEach(key => topic.Settings.Remove(key));
+            await ValidateAsync();
+            report.Omit($"Topic {name} is restored without the settings that this cluster does not have: {string.Join(", ", unknown)}.");
+        }
+
+        Task ValidateAsync() => topic.ApplyAsync(
             client.Admin, topic.Settings.UnionBy(removed, static one => one.Key).ToDictionary(), validateOnly: true, cancellation);
 
         void Override(IEnumerable<KeyValuePair<string, string>> values)

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using ActorBroker.Backup;
+using ActorBroker.Backup.Restoring;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 using ActorBroker.Model;
@@ -50,10 +51,49 @@ public sealed class BackupOmissionTests : IDisposable
         {
             var result = await new BackupRun(client, () => writer, new QuietProgress()).RunAsync(request, default);
             Assert.StartsWith("Topic orders got new partitions", Assert.Single(result.Manifest.Omissions!));
+            Assert.False(result.Manifest.IsConsistent);
         }
 
         var restored = Succeeded(await Run(kafka, "restore", "--dir", scratch.FullName, "--topic", "orders", "--as", "copy"));
         Assert.Contains("got new partitions", restored.GetProperty("notRestored").ToString());
+    }
+
+    [Fact]
+    public async Task A_setting_that_the_target_does_not_have_is_left_out_and_named()
+    {
+        await using var kafka = await TestKafka.StartAsync();
+        using var client = new BatchClient(new() { BootstrapServers = kafka.BootstrapServers });
+        var configs = new Dictionary<string, string> { ["later.setting"] = "1", ["retention.ms"] = "5000" };
+        var saved = new SavedTopic("orders", 1, Guid.NewGuid(), 1, configs, new Dictionary<string, string>(), []);
+        var (topic, report) = (new TopicRestore(saved, "orders", [null!]), new RestoreReport(new QuietProgress()));
+
+        await new TopicPlanner(client, report, new RestoreRequest(["orders"]), brokers: 1)
+            .PlanAsync(topic, new RenumberingRestore(client, new QuietProgress()), default);
+
+        Assert.Equal(["retention.ms"], topic.Settings.Keys);
+        Assert.Contains("later.setting", Assert.Single(report.NotRestored));
+    }
+
+    [Theory]
+    [InlineData("selected", false)]
+    [InlineData("skipped", true)]
+    public async Task A_backup_is_not_consistent_without_a_topic_that_was_created_before_its_cut(string topic, bool isConsistent)
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders", 1));
+        using var client = new BatchClient(new() { BootstrapServers = kafka.BootstrapServers });
+        var request = new BackupRequest(static names => names.Except(["skipped"]))
+        {
+            ReadUsers = _ =>
+            {
+                Task.Run(() => kafka.Admin.CreateTopicsAsync([new NewTopic(topic, 1, 1)])).GetAwaiter().GetResult();
+                return [];
+            },
+        };
+        await using var writer = BackupDirectory.OpenForWriting(scratch.FullName);
+
+        var result = await new BackupRun(client, () => writer, new QuietProgress()).RunAsync(request, default);
+
+        Assert.Equal(isConsistent, result.Manifest.IsConsistent);
     }
 
     [Fact]

@@ -71,7 +71,8 @@ public sealed class ServiceBackup : IAsyncLifetime
     internal Task<TestKafka> StartAsync(string name, Action<TestKafkaOptions>? configure = null) => TestKafka.StartAsync(options =>
     {
         options.Config("connect.allowed-paths", scratch.CreateSubdirectory(name).FullName).Config("connect.offset-partitions", "1")
-            .Config("connect.offset-flush-interval", "100ms").Config("sql.exactly-once", "true").Http = true;
+            .Config("connect.offset-flush-interval", "100ms").Config("sql.exactly-once", "true")
+            .Config("registry.request-timeout", "60s").Http = true;
         configure?.Invoke(options);
     });
 }
@@ -95,6 +96,16 @@ public sealed class ServiceRestoreTests(ServiceBackup backup) : IClassFixture<Se
         await Eventually.Holds(async () => await target.Admin.ListGroupOffsetsAsync("connect-archive") is [{ Offset: 4 }]);
         Assert.Equal(["""{"n":4}"""], await File.ReadAllLinesAsync(backup.ArchiveOf("continued")));
         await Eventually.Holds(async () => (await ServiceBackup.CallAsync(target, "registry/subjects")).GetArrayLength() == 1);
+    }
+
+    [Fact]
+    public async Task Records_without_their_schemas_are_named()
+    {
+        await using var target = await backup.StartAsync("other-registry");
+
+        var result = Succeeded(await Run(target, "restore", "--dir", backup.Location, "--topic", "orders"));
+
+        Assert.Contains("schemas (topic _schemas) are not restored", result.GetProperty("notRestored").ToString());
     }
 
     [Theory]
