@@ -57,6 +57,7 @@ public sealed class MirroredSchemaTests
         await RegisterAsync(clusters.Target, "people-value", "age");
         await RegisterAsync(clusters.Source, "orders-value", "price");
         await clusters.LinkAsync("orders");
+        await clusters.CaughtUpAsync("orders");
         await ExpectFieldAsync(clusters.Target, "1?subject=orders-value", "price");
 
         var run = await new LinksShell(clusters.Source)
