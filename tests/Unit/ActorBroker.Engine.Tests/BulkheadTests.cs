@@ -60,6 +60,9 @@ public sealed class BulkheadTests
         var actor = system.ActorOf(Props.Create(static () => new Runner()).WithDispatcher("nearby"));
         await actor.Ask<ActorIdentity>(new Identify(null), Eventually.Deadline);
         Bulkhead.Assign(actor, resource);
+
+        // A run that was scheduled before the assignment takes this message, and not the test's.
+        await actor.Ask<ActorIdentity>(new Identify(null), Eventually.Deadline);
         return actor;
     }
 

@@ -56,25 +56,28 @@ public sealed class RepairTests
     /// <summary>Where batches lie that were just written is known without a look at the file. The length is broken, as in the file of a disk that wrote
     /// something else. Readers get what is in front, and come to the broken batch with their next read.</summary>
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task A_read_of_a_just_written_segment_that_meets_damage_has_it_repaired_and_is_served_then(int damaged)
+    [InlineData(0, 0)]
+    [InlineData(1, 0)]
+    [InlineData(1, 1)]
+    [InlineData(2, 0)]
+    [InlineData(2, 1)]
+    [InlineData(2, 2)]
+    public async Task A_read_of_a_just_written_segment_that_meets_damage_has_it_repaired_and_is_served_then(int damaged, int from)
     {
         await using var cluster = await Filled();
-        var leader = cluster[1].Partition;
+        var (leader, intact) = (cluster[1].Partition, File.ReadAllBytes(LogOf(cluster, 3)));
         Overwrite(cluster, 1, bytes => bytes.AsSpan(PositionOf(bytes, damaged) + RecordBatch.BatchLengthAt, sizeof(int)).Fill(0xff));
-        for (var offset = 0; offset < damaged; offset++)
+
+        // Any read that reaches the damage starts the repair, so a second one would race with it.
+        var read = leader.Read(new Offset(from), int.MaxValue, ReadIsolation.HighWatermark, true, LeaderEpoch.Unknown);
+
+        Assert.Equal(from == damaged ? ReplicaError.Unreadable : ReplicaError.None, read.Error);
+        if (from < damaged)
         {
-            var whole = leader.Read(new Offset(offset), int.MaxValue, ReadIsolation.HighWatermark, true, LeaderEpoch.Unknown);
-            Assert.Equal(ReplicaError.None, whole.Error);
-            Assert.Equal(PositionOf(File.ReadAllBytes(LogOf(cluster, 3)), damaged) - PositionOf(File.ReadAllBytes(LogOf(cluster, 3)), offset), whole.Records.Size);
-            whole.Records.Release();
+            Assert.Equal(PositionOf(intact, damaged) - PositionOf(intact, from), read.Records.Size);
+            read.Records.Release();
         }
 
-        var first = leader.Read(new Offset(damaged), int.MaxValue, ReadIsolation.HighWatermark, true, LeaderEpoch.Unknown);
-
-        Assert.Equal(ReplicaError.Unreadable, first.Error);
         await Eventually.Holds(() => cluster[1].Repaired == 1);
         await cluster.HasOnAll("a", "b", "c");
         Assert.Equal(File.ReadAllBytes(LogOf(cluster, 3)), File.ReadAllBytes(LogOf(cluster, 1)));
