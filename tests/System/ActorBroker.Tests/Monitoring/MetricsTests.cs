@@ -53,8 +53,11 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
         var page = Path.Combine(Checkout.Root, "docs", "reference", "metrics.md");
         var text = File.ReadAllText(page);
         var begin = text.IndexOf(TableBegins, StringComparison.Ordinal) + TableBegins.Length;
+
+        // Streams has one meter for the process, so the queries of other tests can appear here.
+        var own = monitored.Metrics.Where(static metric => !metric.Name.StartsWith("streams_", StringComparison.Ordinal));
         var table = "\n| metric | kind | what |\n|---|---|---|\n"
-            + string.Concat(monitored.Metrics.Select(static metric => $"| `{metric.Name}` | {metric.Kind.ToString().ToLowerInvariant()} | {metric.Description} |\n"));
+            + string.Concat(own.Select(static metric => $"| `{metric.Name}` | {metric.Kind.ToString().ToLowerInvariant()} | {metric.Description} |\n"));
         if (Environment.GetEnvironmentVariable("ACTORBROKER_WRITE_DOCS") is not null)
         {
             File.WriteAllText(page, text[..begin] + table);
