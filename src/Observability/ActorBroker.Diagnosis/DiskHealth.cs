@@ -77,7 +77,8 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
             .ToDictionary(static one => one, one => (double)(end[one] - then[one]) / (end[one] - first[one]));
 
         async Task<Dictionary<TopicPartition, long>> OffsetsAsync(IEnumerable<TopicPartition> wanted, OffsetSpec spec) =>
-            (await admin.ListOffsetsAsync(wanted.ToDictionary(static one => one, _ => spec), cancellation: cancellation)).Where(static one => one.Error == ErrorCode.None)
+            (await admin.ListOffsetsAsync(wanted.ToDictionary(static one => one, _ => spec), cancellation: cancellation))
+            .Where(static one => one.Error == ErrorCode.None)
             .ToDictionary(static one => one.Partition, static one => one.Offset);
     }
 
@@ -88,7 +89,9 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
         return described.ToDictionary(static one => one.Resource.Name, static one =>
         {
             var values = one.Entries.ToDictionary(static entry => entry.Name, static entry => entry.Value);
-            return new TopicLimits(values.GetValueOrDefault("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true, Number("retention.ms"), Number("retention.bytes"), Number("segment.bytes"))
+            return new TopicLimits(
+                values.GetValueOrDefault("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true,
+                Number("retention.ms"), Number("retention.bytes"), Number("segment.bytes"))
             {
                 IsTiered = bool.TryParse(values.GetValueOrDefault("remote.storage.enable"), out var isTiered) && isTiered,
             };

@@ -51,7 +51,7 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
     public static string QueryPrefixOf(SqlOptions sql) => $"_confluent-ksql-{sql.ServiceId}query_";
 
     /// <summary>Returns whether a name is a service's topic, or looks like a copy of it with a prefix.</summary>
-    /// <remarks>After a short name, the prefix must end with a separator: <c>app_configs</c> is no copy of <c>_configs</c>.</remarks>
+    /// <remarks>A short name needs a separator before it, so <c>app_configs</c> is not a copy of <c>_configs</c>.</remarks>
     public static bool IsCopyOf(string name, string topic) =>
         name == topic || (topic is ['_', ..] && name.EndsWith(topic, StringComparison.Ordinal)
             && (topic.Length >= MinDistinctiveLength || !char.IsLetterOrDigit(name[^(topic.Length + 1)])));
