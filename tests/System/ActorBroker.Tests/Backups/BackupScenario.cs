@@ -10,19 +10,19 @@ namespace ActorBroker.Tests.Backups;
 /// <summary>A topic and a backup directory of its own for each test, on a shared source and target.</summary>
 public abstract class BackupScenario(BackupClusters clusters) : IClassFixture<BackupClusters>, IDisposable
 {
-    private protected readonly string directory = clusters.NewDirectory();
-    private protected readonly string topic = $"t{Guid.NewGuid():N}";
-    private protected readonly KafkaAdmin source = AdminOf(clusters.Source.Address);
-    private protected readonly KafkaAdmin target = AdminOf(clusters.Target.Address);
+    private protected string BackupPath { get; } = clusters.NewDirectory();
+    private protected string Topic { get; } = $"t{Guid.NewGuid():N}";
+    private protected KafkaAdmin SourceAdmin { get; } = AdminOf(clusters.Source.Address);
+    private protected KafkaAdmin TargetAdmin { get; } = AdminOf(clusters.Target.Address);
 
     private protected BackupClusters Clusters { get; } = clusters;
 
-    private protected TopicPartition First => new(topic, 0);
+    private protected TopicPartition First => new(Topic, 0);
 
     public void Dispose()
     {
-        source.Dispose();
-        target.Dispose();
+        SourceAdmin.Dispose();
+        TargetAdmin.Dispose();
         GC.SuppressFinalize(this);
     }
 
@@ -33,7 +33,7 @@ public abstract class BackupScenario(BackupClusters clusters) : IClassFixture<Ba
     private protected async Task<List<(long, uint)>> Batches(RunningNode node, long from, long to)
     {
         using var client = new BatchClient(new() { BootstrapServers = node.Address });
-        var (fetched, _) = await client.FetchAsync(First, (await client.Admin.DescribeTopicsAsync([topic]))[0].TopicId, from, default);
+        var (fetched, _) = await client.FetchAsync(First, (await client.Admin.DescribeTopicsAsync([Topic]))[0].TopicId, from, default);
         var batches = new List<(long, uint)>();
         while (Records.RecordBatchView.TryRead(fetched.Span, out var batch, out _) && batch.BaseOffset < to)
         {
@@ -52,25 +52,25 @@ public abstract class BackupScenario(BackupClusters clusters) : IClassFixture<Ba
 
     private protected static string Warnings(CommandRun run) => Succeeded(run).GetProperty("warnings").ToString();
 
-    private protected string[] DataFiles() => Directory.GetFiles(Path.Combine(directory, "data"));
+    private protected string[] DataFiles() => Directory.GetFiles(Path.Combine(BackupPath, "data"));
 
     private protected Task<CommandRun> BackUp(params string[] options) =>
-        Clusters.Source.Run("", ["backup", "--dir", directory, "--topic", topic, "--json", .. options]);
+        Clusters.Source.Run("", ["backup", "--dir", BackupPath, "--topic", Topic, "--json", .. options]);
 
     private protected Task<CommandRun> Restore(params string[] options) =>
-        Clusters.Target.Run("", ["restore", "--dir", directory, "--json", .. options]);
+        Clusters.Target.Run("", ["restore", "--dir", BackupPath, "--json", .. options]);
 
     private protected async Task<string> Values(string suffix = "") =>
-        string.Join(' ', (await ReadAll(Clusters.Target, topic + suffix)).Select(static record => record.ValueText));
+        string.Join(' ', (await ReadAll(Clusters.Target, Topic + suffix)).Select(static record => record.ValueText));
 
     private protected async Task<IEnumerable<string>> Overrides() =>
-        (await target.DescribeConfigsAsync([ConfigResource.Topic(topic)]))[0].Entries
+        (await TargetAdmin.DescribeConfigsAsync([ConfigResource.Topic(Topic)]))[0].Entries
         .Where(static entry => entry.Source == ConfigSource.TopicConfig).Select(static entry => $"{entry.Name}={entry.Value}").Order();
 
     private protected async Task Create(params string[] settings)
     {
         var configs = settings.Select(static one => one.Split('=')).ToDictionary(static pair => pair[0], static string? (pair) => pair[1]);
-        (await source.CreateTopicsAsync([new(topic, 1) { Configs = configs }]))[0].ThrowIfFailed();
+        (await SourceAdmin.CreateTopicsAsync([new(Topic, 1) { Configs = configs }]))[0].ThrowIfFailed();
     }
 
     private protected async Task Produce(params string[] values)
@@ -78,14 +78,14 @@ public abstract class BackupScenario(BackupClusters clusters) : IClassFixture<Ba
         await using var producer = new KafkaProducer(new() { BootstrapServers = Clusters.Source.Address });
         foreach (var value in values)
         {
-            await producer.ProduceAsync(new(topic, value, value));
+            await producer.ProduceAsync(new(Topic, value, value));
         }
     }
 
     private protected async Task Commit(long offset, string? metadata = null)
     {
         var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [First] = new(offset, -1, metadata) };
-        (await source.AlterGroupOffsetsAsync(topic, offsets))[0].ThrowIfFailed();
+        (await SourceAdmin.AlterGroupOffsetsAsync(Topic, offsets))[0].ThrowIfFailed();
     }
 
     private protected async Task<KafkaProducer> Begin(string value)
@@ -93,7 +93,7 @@ public abstract class BackupScenario(BackupClusters clusters) : IClassFixture<Ba
         var producer = new KafkaProducer(new() { BootstrapServers = Clusters.Source.Address, TransactionalId = value });
         await producer.InitTransactionsAsync();
         producer.BeginTransaction();
-        await producer.ProduceAsync(new(topic, null, value));
+        await producer.ProduceAsync(new(Topic, null, value));
         return producer;
     }
 }

@@ -16,10 +16,10 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
     public async Task Errors_explain_how_to_correct_the_options()
     {
         await Create();
-        Failed(await Clusters.Source.Run("", ["backup", "--dir", directory, "--acls"]), "without --acls");
-        Succeeded(await Clusters.Source.Run("", ["backup", "--dir", directory, "--topic", topic, "--json"]));
+        Failed(await Clusters.Source.Run("", ["backup", "--dir", BackupPath, "--acls"]), "without --acls");
+        Succeeded(await Clusters.Source.Run("", ["backup", "--dir", BackupPath, "--topic", Topic, "--json"]));
 
-        Failed(await Clusters.Source.Run("", ["backup", "--dir", Path.Combine(directory, "backup.json")]), "is a file");
+        Failed(await Clusters.Source.Run("", ["backup", "--dir", Path.Combine(BackupPath, "backup.json")]), "is a file");
         Failed(await Restore("--as", "a b"), "is not a valid topic name");
         Assert.Contains("requires a regular expression", (await Restore("--include", "*")).Error, StringComparison.Ordinal);
     }
@@ -31,7 +31,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         await three.InitializeAsync();
         await using var admin = AdminOf(three.Bootstrap);
         var configs = new Dictionary<string, string?> { ["min.insync.replicas"] = "2" };
-        await Eventually.Holds(async () => (await admin.CreateTopicsAsync([new(topic, 3, 3) { Configs = configs }]))[0].Succeeded);
+        await Eventually.Holds(async () => (await admin.CreateTopicsAsync([new(Topic, 3, 3) { Configs = configs }]))[0].Succeeded);
         await using var producer = new KafkaProducer(new() { BootstrapServers = three.Bootstrap });
         using var stop = new CancellationTokenSource();
         var rounds = 0;
@@ -40,7 +40,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
             for (; !stop.IsCancellationRequested; Interlocked.Increment(ref rounds))
             {
                 await Task.WhenAll(Enumerable.Range(0, 3)
-                    .Select(index => producer.ProduceAsync(new(topic, null, $"{rounds}") { Partition = index })));
+                    .Select(index => producer.ProduceAsync(new(Topic, null, $"{rounds}") { Partition = index })));
             }
         });
         var committed = 0;
@@ -48,7 +48,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         {
             await Eventually.Holds(() => load.IsCompleted || Volatile.Read(ref rounds) > committed + 30);
             committed = Volatile.Read(ref rounds);
-            Succeeded(await CommandRun.Of("backup", "--dir", directory, "--json", "--bootstrap-server", three.Bootstrap));
+            Succeeded(await CommandRun.Of("backup", "--dir", BackupPath, "--json", "--bootstrap-server", three.Bootstrap));
         }
 
         await stop.CancelAsync();
@@ -58,7 +58,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         Assert.Contains("min.insync.replicas=1", await Overrides());
         for (var index = 0; index < 3; index++)
         {
-            var records = await ReadAll(Clusters.Target, topic, index);
+            var records = await ReadAll(Clusters.Target, Topic, index);
             Assert.InRange(records.Count, committed, rounds);
             Assert.All(records, static record => Assert.Equal($"{record.Offset}", record.ValueText));
         }
@@ -73,18 +73,18 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         await other.AbortTransactionAsync();
         await Produce("plain");
         other.BeginTransaction();
-        await Commit((await other.ProduceAsync(new(topic, null, "committed"))).Offset, "note");
+        await Commit((await other.ProduceAsync(new(Topic, null, "committed"))).Offset, "note");
         await other.CommitTransactionAsync();
         Succeeded(await BackUp());
 
         Assert.Equal(2, Row(await Restore("--renumber")).GetProperty("records").GetInt32());
         Assert.Equal("plain committed", await Values());
-        var offset = Assert.Single(await target.ListGroupOffsetsAsync(topic));
+        var offset = Assert.Single(await TargetAdmin.ListGroupOffsetsAsync(Topic));
         Assert.Equal((1, "note"), (offset.Offset, offset.Metadata));
 
         await open.CommitTransactionAsync();
         Succeeded(await BackUp());
-        Succeeded(await Restore("--renumber", "--as", $"{topic}-2"));
+        Succeeded(await Restore("--renumber", "--as", $"{Topic}-2"));
         Assert.Equal("open plain committed", await Values("-2"));
     }
 
@@ -100,13 +100,13 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
             ["bootstrap.servers"] = Clusters.Source.Address, ["max.request.size"] = "4000000", ["compression.type"] = codec,
         }));
         await producer.ProduceAsync(
-            new(topic, "key", null) { TimestampMs = 1000, Headers = [new("h", null), new("h", new byte[] { 255 })] });
-        await producer.ProduceAsync(new(topic, Key: null, Value: RandomNumberGenerator.GetBytes(3_000_000)));
-        await producer.ProduceAsync(new(topic, "", "") { TimestampMs = 9_000_000_000_000 });
+            new(Topic, "key", null) { TimestampMs = 1000, Headers = [new("h", null), new("h", new byte[] { 255 })] });
+        await producer.ProduceAsync(new(Topic, Key: null, Value: RandomNumberGenerator.GetBytes(3_000_000)));
+        await producer.ProduceAsync(new(Topic, "", "") { TimestampMs = 9_000_000_000_000 });
         Succeeded(await BackUp());
         Succeeded(await Restore(offsets));
 
-        Assert.Equal((await ReadAll(Clusters.Source, topic)).Select(Content), (await ReadAll(Clusters.Target, topic)).Select(Content));
+        Assert.Equal((await ReadAll(Clusters.Source, Topic)).Select(Content), (await ReadAll(Clusters.Target, Topic)).Select(Content));
         Assert.Equal(["max.message.bytes=4000000", $"message.timestamp.type={timestamps}", "retention.ms=-1"], await Overrides());
 
         static string Content(ConsumeResult record) =>
@@ -122,19 +122,19 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         await Produce("a", "gone", "b");
         Succeeded(await BackUp());
         await using var producer = new KafkaProducer(new() { BootstrapServers = Clusters.Source.Address });
-        await producer.ProduceAsync(new(topic, "gone", null));
+        await producer.ProduceAsync(new(Topic, "gone", null));
         await Produce("c", "d");
         await Commit(3);
         await Eventually.Holds(async () =>
         {
-            await producer.ProduceAsync(new(topic, "d", "d")); // The cleaner only revisits a log with new records.
-            return (await ReadAll(Clusters.Source, topic)).TrueForAll(static record => record.KeyText != "gone");
+            await producer.ProduceAsync(new(Topic, "d", "d")); // The cleaner only revisits a log with new records.
+            return (await ReadAll(Clusters.Source, Topic)).TrueForAll(static record => record.KeyText != "gone");
         });
         Succeeded(await BackUp());
         Succeeded(await Restore(offsets));
 
         Assert.Matches("^a b c( d)+$", await Values());
-        Assert.Equal(committed, Assert.Single(await target.ListGroupOffsetsAsync(topic)).Offset);
+        Assert.Equal(committed, Assert.Single(await TargetAdmin.ListGroupOffsetsAsync(Topic)).Offset);
         Assert.Single(DataFiles());
     }
 
@@ -148,19 +148,19 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         Succeeded(await BackUp());
         Assert.Equal(0, Row(await BackUp()).GetProperty("newBytes").GetInt32());
         await Produce("missed", "b", "c");
-        await source.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [First] = 2 });
-        await source.CreatePartitionsAsync([new(topic, 2)]);
+        await SourceAdmin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [First] = 2 });
+        await SourceAdmin.CreatePartitionsAsync([new(Topic, 2)]);
         await Commit(4);
-        (await source.ShareGroups.AlterOffsetsAsync($"share-{topic}", new Dictionary<TopicPartition, long> { [First] = 3 }))[0]
+        (await SourceAdmin.ShareGroups.AlterOffsetsAsync($"share-{Topic}", new Dictionary<TopicPartition, long> { [First] = 3 }))[0]
             .ThrowIfFailed();
 
         Assert.Contains("Offsets 1 to 1", Warnings(await BackUp()));
         Assert.Equal(2, Row(await Restore(offsets)).GetProperty("partitions").GetInt32());
         Assert.Equal("b c", await Values());
-        Assert.Equal(start + 2, Assert.Single(await target.ListGroupOffsetsAsync(topic)).Offset);
+        Assert.Equal(start + 2, Assert.Single(await TargetAdmin.ListGroupOffsetsAsync(Topic)).Offset);
         Assert.Equal(
-            start + 1, (await target.ListShareGroupOffsetsAsync($"share-{topic}")).Single(one => one.Partition == First).StartOffset);
-        Succeeded(await Restore(offsets, "--include-deleted", "--as", $"{topic}-2"));
+            start + 1, (await TargetAdmin.ListShareGroupOffsetsAsync($"share-{Topic}")).Single(one => one.Partition == First).StartOffset);
+        Succeeded(await Restore(offsets, "--include-deleted", "--as", $"{Topic}-2"));
         Assert.Equal("a b c", await Values("-2"));
     }
 
@@ -170,13 +170,13 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         await Create();
         await Produce("old");
         Succeeded(await BackUp());
-        await source.DeleteTopicsAsync([topic]);
+        await SourceAdmin.DeleteTopicsAsync([Topic]);
         await Create();
         await Produce("a", "b");
 
         Assert.Contains("recreated", Warnings(await BackUp()));
         Succeeded(await Restore());
-        Succeeded(await Restore("--generation", "1", "--as", $"{topic}-2"));
+        Succeeded(await Restore("--generation", "1", "--as", $"{Topic}-2"));
         Assert.Equal(("a b", "old"), (await Values(), await Values("-2")));
     }
 
@@ -186,7 +186,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         await Create();
         await Produce("a");
         Succeeded(await BackUp());
-        foreach (var path in DataFiles().Append(Path.Combine(directory, "backup.json")))
+        foreach (var path in DataFiles().Append(Path.Combine(BackupPath, "backup.json")))
         {
             var intact = File.ReadAllBytes(path);
             var flipped = Enumerable.Range(0, intact.Length / 7)
@@ -206,7 +206,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         File.Delete(DataFiles()[0]);
         Failed(await BackUp("--verify"), "is missing");
         Failed(await BackUp(), "is missing");
-        Assert.DoesNotContain(await target.ListTopicsAsync(), found => found.Name == topic);
+        Assert.DoesNotContain(await TargetAdmin.ListTopicsAsync(), found => found.Name == Topic);
     }
 
     [Theory]
@@ -224,7 +224,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         Succeeded(await BackUp());
         if (otherClientWrites)
         {
-            await Clusters.Target.Run("x\n", "produce", "--topic", topic);
+            await Clusters.Target.Run("x\n", "produce", "--topic", Topic);
             Failed(await Restore(), "do not match this backup");
             return;
         }
@@ -232,7 +232,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         Assert.Equal(2, Row(await Restore()).GetProperty("alreadyRestored").GetInt32());
         Failed(await Restore(), "already exists");
         Assert.Equal("a b c", await Values());
-        Assert.Equal(1, Assert.Single(await target.ListGroupOffsetsAsync(topic)).Offset);
+        Assert.Equal(1, Assert.Single(await TargetAdmin.ListGroupOffsetsAsync(Topic)).Offset);
         Assert.Equal(["retention.ms=-1"], await Overrides());
     }
 
@@ -242,8 +242,8 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         await Create();
         await Produce("a");
         Succeeded(await BackUp());
-        var (finished, torn) = (DataFiles()[0], Path.Combine(directory, "data", $"{Guid.NewGuid()}.batches"));
-        File.Move(Path.Combine(directory, "backup.json"), Path.Combine(directory, "checkpoint.json"));
+        var (finished, torn) = (DataFiles()[0], Path.Combine(BackupPath, "data", $"{Guid.NewGuid()}.batches"));
+        File.Move(Path.Combine(BackupPath, "backup.json"), Path.Combine(BackupPath, "checkpoint.json"));
         File.WriteAllText(torn, "torn");
         Failed(await Restore(), "interrupted");
         await Produce("b");
@@ -258,14 +258,14 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
     {
         await Create();
         Succeeded(await BackUp());
-        using (BackupDirectory.OpenForWriting(directory))
+        using (BackupDirectory.OpenForWriting(BackupPath))
         {
             Failed(await BackUp(), "another backup or restore");
             Failed(await Restore(), "another backup or restore");
         }
 
-        Failed(await Clusters.Target.Run("", "backup", "--dir", directory), "is a backup of cluster");
-        Failed(await Clusters.Source.Run("", "backup", "--dir", Path.GetDirectoryName(directory)!), "is not empty");
+        Failed(await Clusters.Target.Run("", "backup", "--dir", BackupPath), "is a backup of cluster");
+        Failed(await Clusters.Source.Run("", "backup", "--dir", Path.GetDirectoryName(BackupPath)!), "is not empty");
     }
 
     [Fact]
@@ -275,11 +275,11 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         await Produce("a");
         await Commit(0);
         Succeeded(await BackUp());
-        await target.CreateTopicsAsync([new(topic, 1)]);
-        await using (var consumer = new KafkaConsumer(new() { BootstrapServers = Clusters.Target.Address, GroupId = topic }))
+        await TargetAdmin.CreateTopicsAsync([new(Topic, 1)]);
+        await using (var consumer = new KafkaConsumer(new() { BootstrapServers = Clusters.Target.Address, GroupId = Topic }))
         {
             using var stop = new CancellationTokenSource();
-            await consumer.SubscribeAsync(topic);
+            await consumer.SubscribeAsync(Topic);
             var polling = Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await consumer.ConsumeAsync(stop.Token));
             await Eventually.Holds(() => consumer.Assignment.Count > 0);
             Failed(await Restore(), "has active members");
@@ -287,7 +287,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
             await polling;
         }
 
-        var manifest = Path.Combine(directory, "backup.json");
+        var manifest = Path.Combine(BackupPath, "backup.json");
         File.WriteAllText(manifest, File.ReadAllText(manifest).ReplaceLineEndings("\r\n"), Encoding.Unicode);
         Assert.Contains("older than its retention", Warnings(await Restore("--dry-run", "--config", "retention.ms=1")));
         Succeeded(await Restore());
