@@ -57,6 +57,13 @@ internal static class OffsetLookup
             cluster.UseTopic(one.Partition.Topic); // So that one request loads them all.
         }
 
+        if (partitions.Exists(one => cluster.Snapshot.Topics.GetValueOrDefault(one.Partition.Topic)
+            is { Partitions.Count: > 0 and var count } && one.Partition.Partition >= count))
+        {
+            // The partition may have been added since the metadata was cached.
+            await cluster.RefreshAsync(cancellation).ConfigureAwait(false);
+        }
+
         var byLeader = new Dictionary<BrokerAddress, List<Wanted>>();
         foreach (var one in partitions)
         {
