@@ -67,23 +67,29 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
         }
     }
 
+    /// <summary>Returns a topic with partitions that the plan omits. The cut's positions can be past their records.</summary>
+    public string? FindGrown(BackupManifest manifest, BackupRequest request)
+    {
+        var counts = reader!.PartitionCounts;
+        var planned = manifest.Topics.ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Length);
+        return (request.IsExplicit ? planned.Keys : request.SelectTopics(counts.Keys))
+            .FirstOrDefault(name => counts.GetValueOrDefault(name) > planned.GetValueOrDefault(name));
+    }
+
     /// <summary>Records the point at which the run ends.</summary>
     /// <param name="passedEnd">Whether a partition was copied beyond its planned end.</param>
     /// <param name="isOutrun">Whether records are missing that a group had yet to process.</param>
     public BackupManifest Complete(BackupManifest manifest, BackupRequest request, bool passedEnd, bool isOutrun)
     {
-        // The cut's positions can be past records in a topic or partition that did not exist when the run was planned.
-        var counts = reader!.PartitionCounts;
-        var planned = manifest.Topics.ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Length);
-        var grown = (request.IsExplicit ? planned.Keys : request.SelectTopics(counts.Keys))
-            .FirstOrDefault(name => counts.GetValueOrDefault(name) > planned.GetValueOrDefault(name));
+        reader!.NameNewPartitions();
+        var grown = FindGrown(manifest, request);
         var isConsistent = passedEnd || isOutrun || grown is not null ? false : cut!.IsConsistent;
         if (isConsistent == false)
         {
             var cause = passedEnd
                 ? "Compaction kept removing records during the run. Raise min.compaction.lag.ms, and run the backup again."
                 : isOutrun ? "Records that a group had yet to process kept being deleted during the run. Run the backup again."
-                : grown is not null ? $"Topic {grown} was created or got new partitions during the run. Run the backup again."
+                : grown is not null ? $"Topics such as {grown} kept being created or expanded during the run. Run the backup again."
                 : "Commits could not be held. That needs Alter on the cluster, this release on all brokers, and a reply within 5 s.";
             progress.Warn($"The backup may have only a part of some transactions, so a restore will stop connectors and queries. {cause}");
         }

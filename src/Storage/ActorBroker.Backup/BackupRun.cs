@@ -43,6 +43,7 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
 
     private const int CheckpointIntervalMs = 5000;
     private const int MaxRounds = 5;
+    private const int MaxPlans = 4;
 
     /// <summary>The time of the next checkpoint; <see cref="long.MaxValue"/> while one is being written.</summary>
     private long checkpointAtMs;
@@ -69,13 +70,26 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
 
         var writer = open();
         var (previous, interrupted) = await writer.BeginAsync(clusterId, all, cancellation);
-        var topics = selected.ConvertAll(name => available[name]);
-        var planner = new BackupPlanner(client, progress, previous, interrupted);
-        var manifest = new BackupManifest(
-            clusterId, (previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, cancellation));
-        await ChooseFilesAsync(writer, manifest, planner, cancellation);
-        manifest = await CopyAsync(writer, manifest, planner, request, cancellation);
-        await CheckTopicIdsAsync(topics, cancellation);
+        BackupManifest manifest;
+        for (var plan = 1; ; plan++)
+        {
+            var topics = selected.ConvertAll(name => available[name]);
+            var planner = new BackupPlanner(client, progress, previous, interrupted);
+            manifest = new(clusterId, (previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, cancellation));
+            await ChooseFilesAsync(writer, manifest, planner, cancellation);
+            var (passedEnd, isOutrun) = await CopyAsync(writer, manifest, planner, cancellation);
+            await CheckTopicIdsAsync(topics, cancellation);
+            if (passedEnd || plan == MaxPlans || planner.FindGrown(manifest, request) is null)
+            {
+                manifest = planner.Complete(manifest, request, passedEnd, isOutrun);
+                break;
+            }
+
+            // The next plan continues like a resumed run, with the files that are copied so far.
+            available = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).Where(IsCopyable)
+                .ToDictionary(static topic => topic.Name);
+            (selected, interrupted) = ([.. request.SelectTopics(available.Keys)], manifest);
+        }
 
         var copied = manifest.Topics.Select(static topic => (topic.Name, topic.Generation)).ToHashSet();
         var earlier = (previous?.Topics ?? []).Where(topic => !copied.Contains((topic.Name, topic.Generation)) && writer.Retains(topic));
@@ -127,8 +141,8 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
     /// Copies up to the planner's cut. If compaction or a deletion may have removed records that the cut needs, it continues to a
     /// later cut. That round has only recent records, which are rarely removed.
     /// </summary>
-    private async Task<BackupManifest> CopyAsync(
-        IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, BackupRequest request, CancellationToken cancellation)
+    private async Task<(bool PassedEnd, bool IsOutrun)> CopyAsync(
+        IBackupWriter writer, BackupManifest manifest, BackupPlanner planner, CancellationToken cancellation)
     {
         await CheckpointIfDueAsync(writer, manifest, cancellation);
         for (var round = 1; ; round++)
@@ -147,7 +161,7 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
             var isOutrun = copies.Exists(static copy => copy.IsOutrun);
             if (!(isOvertaken || isOutrun) || isLast)
             {
-                return planner.Complete(manifest, request, passedEnd: isOvertaken, isOutrun);
+                return (isOvertaken, isOutrun);
             }
 
             await planner.AdvanceAsync(manifest.Topics, cancellation);

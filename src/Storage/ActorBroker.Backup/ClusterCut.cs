@@ -58,15 +58,15 @@ internal sealed class ClusterCutReader(BatchClient client, ITransferProgress pro
                     groups.Concat(shares).ToLookup(static one => one.Partition, static one => one.Offset), null);
             },
             cancellation);
-        await NameNewPartitionsAsync(cancellation);
+        PartitionCounts = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).Where(BackupRun.IsCopyable)
+            .ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Count);
         return cut with { IsConsistent = isConsistent };
     }
 
     /// <summary>The positions in a cut can be past records that were written to partitions which the run does not copy.</summary>
-    private async Task NameNewPartitionsAsync(CancellationToken cancellation)
+    public void NameNewPartitions()
     {
-        var counts = PartitionCounts = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).Where(BackupRun.IsCopyable)
-            .ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Count);
+        var counts = PartitionCounts;
         var omissions = topics.Where(topic => counts.GetValueOrDefault(topic.Name) > topic.Partitions.Count).Select(static topic =>
             $"Topic {topic.Name} got new partitions during the backup, and their records are not in it. Run the backup again.");
         foreach (var omission in omissions.Except(Omissions).ToList())

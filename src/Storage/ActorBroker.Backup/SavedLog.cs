@@ -118,6 +118,20 @@ internal sealed class SavedLog(IBackupReader backup, SavedPartition saved, long 
         }
     }
 
+    /// <summary>Returns whether a batch of the target is a copy of a saved one. Only the batches before it are read.</summary>
+    public async Task<bool> HasAsync(long baseOffset, uint crc, CancellationToken cancellation)
+    {
+        await foreach (var batch in ReadAsync(Files.Where(file => file.To > baseOffset), null, cancellation))
+        {
+            if (batch.NextOffset > baseOffset)
+            {
+                return batch.Records < 0 || (RecordBatchView.TryRead(batch.Bytes.Span, out var view, out _) && view.Crc == crc);
+            }
+        }
+
+        return false;
+    }
+
     public void Visit(SavedBatch batch, Action<Record> visit)
     {
         if (!BatchEntry.TryRead(batch.Bytes.Span, out var entry, out _) || !TryVisit(entry, Math.Max(startOffset, batch.File.From), visit))

@@ -175,6 +175,12 @@ internal sealed class BackupCommand(CommandContext context)
             return;
         }
 
+        if (points.Count == 0)
+        {
+            context.Line($"{store.Location} has no restore points. If you expect some, check the bucket and the prefix.");
+            return;
+        }
+
         context.Table(
             ["POINT", "STARTED", "CLUSTER", "SERIES"],
             points.Select(static row => new[] { row.Point, $"{row.StartedAt:u}", row.ClusterId ?? "-", row.Series }));

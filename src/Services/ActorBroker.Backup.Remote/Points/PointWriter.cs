@@ -60,8 +60,13 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
 
     public async Task<IReadOnlyList<SavedFile>> ChooseFilesAsync(SavedTopic topic, int index, long end, CancellationToken cancellation)
     {
+        // A run that plans again also reuses the files of its earlier plan.
         var saved = topic.Partitions[index];
-        copiedTopics.Add(topic.Name);
+        if (!copiedTopics.Add(topic.Name) && index == 0 && !storedFiles.IsSupersetOf(topic.AllFiles().Select(static file => file.Id)))
+        {
+            storedFiles = await Series.ListFilesAsync(cancellation);
+        }
+
         if (saved.Files.FirstOrDefault(file => file.To > saved.StartOffset && IsMissing(file)) is { } missing)
         {
             progress.Warn($"{store.NameOf(Series.KeyOf(missing.Id))} is missing, so earlier points of {topic.Name}-{index} may be damaged. "

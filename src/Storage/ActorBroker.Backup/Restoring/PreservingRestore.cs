@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using ActorBroker.Records;
 
 namespace ActorBroker.Backup.Restoring;
 
@@ -13,7 +14,7 @@ internal sealed class PreservingRestore(BatchClient client, ITransferProgress pr
 
     private readonly RestoreClient restores = new(client);
 
-    public Task CheckAsync(IReadOnlyList<TopicRestore> topics, CancellationToken cancellation)
+    public async Task CheckAsync(IReadOnlyList<TopicRestore> topics, CancellationToken cancellation)
     {
         foreach (var topic in topics)
         {
@@ -36,9 +37,9 @@ internal sealed class PreservingRestore(BatchClient client, ITransferProgress pr
                 throw new BackupException(
                     $"Topic {topic.Name} was restored from another run of the backup. Resume with that run, or delete the topic.");
             }
-        }
 
-        return Task.CompletedTask;
+            await (state.IsLoading ? RequireOwnRecordsAsync(topic, cancellation) : Task.CompletedTask);
+        }
     }
 
     public bool IsTemporary(string setting) => false;
@@ -98,6 +99,22 @@ internal sealed class PreservingRestore(BatchClient client, ITransferProgress pr
             throw new BackupException(
                 $"Topic {topic.Name} was written to while the restore started. Stop its producers, delete it, and run the "
                     + "same command again.");
+        }
+    }
+
+    /// <summary>The interrupted run may have ended before <see cref="RequireEmptyAsync"/>. A client's records would come first.</summary>
+    private async Task RequireOwnRecordsAsync(TopicRestore topic, CancellationToken cancellation)
+    {
+        var starts = await client.OffsetsAsync(topic.Partitions, OffsetSpec.Earliest, cancellation);
+        foreach (var (partition, log) in topic.Partitions.Zip(topic.Logs).Where(one => starts[one.First] < one.Second.LoadedOffset))
+        {
+            var (batches, _) = await client.FetchAsync(partition, topic.Progress!.Id, starts[partition], cancellation);
+            if (RecordBatchView.TryRead(batches.Span, out var first, out _) && first.RecordCount > 0
+                && !await log.HasAsync(first.BaseOffset, first.Crc, cancellation))
+            {
+                throw new BackupException(
+                    $"{partition} has records that a client wrote before the restore started. Copy them if you need them. {StartOver}");
+            }
         }
     }
 

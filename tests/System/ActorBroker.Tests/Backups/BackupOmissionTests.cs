@@ -33,7 +33,7 @@ public sealed class BackupOmissionTests : IDisposable
     }
 
     [Fact]
-    public async Task Partitions_that_are_added_before_the_cut_are_named_by_the_backup_and_by_a_restore_of_the_topic()
+    public async Task A_backup_includes_the_partitions_that_are_added_before_its_cut()
     {
         await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders", 1));
         using var client = new BatchClient(new() { BootstrapServers = kafka.BootstrapServers });
@@ -43,10 +43,31 @@ public sealed class BackupOmissionTests : IDisposable
         {
             ReadUsers = _ =>
             {
-                AddPartition(kafka);
+                AddPartition(kafka, 2);
                 return [];
             },
         };
+        await using var writer = BackupDirectory.OpenForWriting(scratch.FullName);
+
+        var (manifest, _) = await new BackupRun(client, () => writer, new QuietProgress()).RunAsync(request, default);
+
+        Assert.Equal((true, 2), (manifest.IsConsistent, Assert.Single(manifest.Topics).Partitions.Length));
+        Assert.Empty(manifest.Omissions!);
+    }
+
+    [Fact]
+    public async Task Partitions_that_keep_being_added_are_named_by_the_backup_and_by_a_restore_of_the_topic()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders", 1));
+        using var client = new BatchClient(new() { BootstrapServers = kafka.BootstrapServers });
+
+        // The run selects the topics after it has listed them.
+        var count = 1;
+        var request = new BackupRequest(names =>
+        {
+            AddPartition(kafka, ++count);
+            return names;
+        });
         await using (var writer = BackupDirectory.OpenForWriting(scratch.FullName))
         {
             var result = await new BackupRun(client, () => writer, new QuietProgress()).RunAsync(request, default);
@@ -75,9 +96,9 @@ public sealed class BackupOmissionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("selected", false)]
-    [InlineData("skipped", true)]
-    public async Task A_backup_is_not_consistent_without_a_topic_that_was_created_before_its_cut(string topic, bool isConsistent)
+    [InlineData("selected", "orders selected")]
+    [InlineData("skipped", "orders")]
+    public async Task A_backup_includes_a_selected_topic_that_was_created_before_its_cut(string topic, string saved)
     {
         await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders", 1));
         using var client = new BatchClient(new() { BootstrapServers = kafka.BootstrapServers });
@@ -93,7 +114,8 @@ public sealed class BackupOmissionTests : IDisposable
 
         var result = await new BackupRun(client, () => writer, new QuietProgress()).RunAsync(request, default);
 
-        Assert.Equal(isConsistent, result.Manifest.IsConsistent);
+        Assert.True(result.Manifest.IsConsistent);
+        Assert.Equal(saved, string.Join(' ', result.Manifest.Topics.Select(static one => one.Name).Order(StringComparer.Ordinal)));
     }
 
     [Fact]
@@ -148,10 +170,10 @@ public sealed class BackupOmissionTests : IDisposable
         Assert.Equal(states, Assert.Single(await admin.ShareGroups.DescribeStatesAsync("workers", [id])).Records);
     }
 
-    private static void AddPartition(TestKafka kafka) => Task.Run(async () =>
+    private static void AddPartition(TestKafka kafka, int count) => Task.Run(async () =>
     {
-        (await kafka.Admin.CreatePartitionsAsync([new("orders", 2)]))[0].ThrowIfFailed();
-        await Eventually.Holds(async () => (await kafka.Admin.DescribeTopicsAsync(["orders"]))[0].Partitions.Count == 2);
+        (await kafka.Admin.CreatePartitionsAsync([new("orders", count)]))[0].ThrowIfFailed();
+        await Eventually.Holds(async () => (await kafka.Admin.DescribeTopicsAsync(["orders"]))[0].Partitions.Count == count);
     }).GetAwaiter().GetResult();
 
     /// <summary>Changes the client's software name, so that the broker validates leader epochs as Apache Kafka does.</summary>
