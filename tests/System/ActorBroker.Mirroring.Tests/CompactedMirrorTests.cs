@@ -39,7 +39,9 @@ public sealed class CompactedMirrorTests
     {
         await using var clusters = await MissTombstoneAsync();
 
-        await clusters.Target.CallAsync(ClusterLinkAction.Resume, East with { Resolution = ClusterLinkResolution.SkipGap });
+        Assert.Contains("--topic orders", await new LinksShell(clusters.Target).LinksAsync("--resume --skip-gap --yes", exitCode: 1));
+        await clusters.Target.CallAsync(
+            ClusterLinkAction.Resume, East with { Resolution = ClusterLinkResolution.SkipGap, Topics = "orders" });
         await clusters.Target.CompleteAsync(ClusterLinkAction.Promote);
 
         Assert.Contains("gone", await KeysAsync(clusters.Target));

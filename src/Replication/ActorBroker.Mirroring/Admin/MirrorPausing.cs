@@ -44,9 +44,11 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
     private static MirrorPartitionChange Restart(MirrorView topic, TopicPartition id) =>
         new(id.Partition, topic.StateOf(id), topic.StateOf(id).Resumed());
 
-    private static bool Resolves(ClusterLinkResolution resolution, MirrorStopReason reason) => (resolution, reason)
+    /// <summary>Skipping the gaps of a whole link must not also accept the missed tombstones of its other topics.</summary>
+    private static bool Resolves(ClusterLinkResolution resolution, MirrorStopReason reason, bool isForWholeLink) =>
+        (resolution, reason, isForWholeLink) is (ClusterLinkResolution.SkipGap, MirrorStopReason.None, false) || (resolution, reason)
         is (ClusterLinkResolution.Retry, not MirrorStopReason.None)
-        or (ClusterLinkResolution.SkipGap, MirrorStopReason.RetentionGap or MirrorStopReason.None)
+        or (ClusterLinkResolution.SkipGap, MirrorStopReason.RetentionGap)
         or (ClusterLinkResolution.Truncate, MirrorStopReason.SourceTruncated or MirrorStopReason.TopicRecreated
             or MirrorStopReason.TopicDeleted or MirrorStopReason.MissedMarker or MirrorStopReason.None);
 
@@ -112,10 +114,13 @@ internal sealed class MirrorPausing(MirroringContext context, MirrorSurvey surve
         foreach (var topic in call.TopicsIn(image))
         {
             var isResolved = UnresolvedPartitionsOf(topic).Where(id => (call.Request.Partition ?? id.Partition) == id.Partition)
-                .ToLookup(id => Resolves(resolution, topic.StateOf(id).StopReason));
+                .ToLookup(id => Resolves(resolution, topic.StateOf(id).StopReason, call.IsForWholeLink));
             foreach (var id in isResolved[false].Take(1))
             {
-                problem = $"{id} stopped for another reason. Run: {ClusterLinkDescriber.RemedyOf(link, id, topic.StateOf(id).StopReason)}";
+                var reason = topic.StateOf(id).StopReason;
+                problem = reason == MirrorStopReason.None
+                    ? $"{id} may have missed tombstones. To keep the deleted keys, name the topic with --topic {topic.Name}."
+                    : $"{id} stopped for another reason. Run: {ClusterLinkDescriber.RemedyOf(link, id, reason)}";
             }
 
             if (isResolved.Contains(true))
