@@ -35,6 +35,9 @@ internal sealed class DirectoryPartitioner
         PluginSettingsException Missing(string setting) => new(setting, $"{kind} needs {setting}.");
     }
 
+    /// <summary>Gets whether the records of one Kafka partition can go to different directories.</summary>
+    public bool HasSeveralDirectories => byField || format is not null;
+
     public long TimeOf(ConnectRecord record, long now) => options.TimestampExtractor switch
     {
         _ when format is null && options.RotateIntervalMs <= 0 => now,

@@ -23,9 +23,14 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     // Brokers allow 4,096 characters by default.
     private const int MaxInlineLength = 4000;
 
+    private const int MaxStarts = 64;
+
     private static readonly JsonSerializerOptions Json = JsonSerializerOptions.Web;
 
     private List<StagedFile> abandoned = [];
+
+    /// <summary>The first offsets of the latest ranges. If a range can have several directories, file names do not reveal them.</summary>
+    private long[] starts = [];
     private Intent? intent;
     private string? manifest;
     private string? topicId;
@@ -46,7 +51,7 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
         var (offset, metadata) = await task.GetCheckpointAsync(partition, cancellationToken) ?? new(0, "");
         FirstCheckpoint = Math.Min(FirstCheckpoint, offset);
         Reset();
-        (topicId, HasRewound) = (currentTopicId, false);
+        (topicId, HasRewound, starts) = (currentTopicId, false, []);
         var (writtenFor, writtenAt) = (topicId, offset);
         if (metadata.StartsWith(InlinePrefix, StringComparison.Ordinal))
         {
@@ -61,16 +66,17 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
             }
             catch (FileNotFoundException) when (topicId is not null)
             {
-                // The cluster from which this offset was copied has finished the commit.
-                writtenFor = "unknown";
+                // The cluster from which this offset was copied has finished the commit. A link may have lowered the offset.
+                (writtenFor, writtenAt) = ("unknown", long.MaxValue);
             }
         }
         else if (metadata.StartsWith(TopicPrefix, StringComparison.Ordinal) && metadata[TopicPrefix.Length..].Split('@') is [var id, var at]
-            && long.TryParse(at, CultureInfo.InvariantCulture, out var described))
+            && ParseOffsets(at) is [var described, .. var earlier])
         {
-            (writtenFor, writtenAt) = (id, described);
+            (writtenFor, writtenAt, starts) = (id, described, earlier);
         }
 
+        starts = this.intent?.Starts ?? starts;
         (writtenFor, writtenAt) = (this.intent?.Topic ?? writtenFor, this.intent?.First ?? writtenAt);
         if (topicId is not null && writtenFor != topicId)
         {
@@ -88,10 +94,22 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
         return offset;
     }
 
+    /// <summary>Call it when offsets repeat. With the id of a deleted topic, the next owner would take the offset for a copy.</summary>
+    public async Task RefreshTopicAsync(CancellationToken cancellationToken) =>
+        topicId = await task.GetTopicIdAsync(partition.Topic, cancellationToken);
+
     /// <summary>After a retriable failure, call it again with the same arguments.</summary>
     public async Task CommitAsync(long first, long next, StagedFile[] files, CancellationToken cancellationToken)
     {
-        intent ??= await RecordAsync(first, new Intent(next, files, topicId, topicId is null ? null : first), cancellationToken);
+        if (intent is null)
+        {
+            starts = topicId is null || !layout.Partitioner.HasSeveralDirectories
+                ? []
+                : [first, .. starts.Where(start => start < first).Take(MaxStarts - 1)];
+            var planned = new Intent(next, files, topicId, topicId is null ? null : first, starts is [] ? null : starts);
+            intent = await RecordAsync(first, planned, cancellationToken);
+        }
+
         published = published || await PublishAsync(intent, cancellationToken);
         if (!published)
         {
@@ -119,7 +137,14 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentRequests, CancellationToken = cancellationToken },
             (item, _) => call(item, cancellationToken));
 
-    private static string Describe(string topicId, long offset) => $"{TopicPrefix}{topicId}@{offset}";
+    private static long[]? ParseOffsets(string text)
+    {
+        var offsets = text.Split(',').Select(static one => long.TryParse(one, CultureInfo.InvariantCulture, out var offset) ? offset : -1);
+        return offsets.Contains(-1) ? null : [.. offsets];
+    }
+
+    private string Describe(string id, long offset) =>
+        $"{TopicPrefix}{id}@{string.Join(',', starts.Where(start => start < offset).Prepend(offset))}";
 
     /// <summary>
     /// Moves away the files that another cluster wrote after this offset was copied. Their offsets may be reused for other
@@ -130,7 +155,13 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
         PublishedFiles all, string writtenFor, long offset, bool isInsideFile, CancellationToken cancellationToken)
     {
         var files = await all.OfAsync(partition, cancellationToken);
-        if (isInsideFile && files.Max(file => file.First <= offset ? file.First : default(long?)) is { } first && first < offset)
+        var start = starts.Max(one => one <= offset ? one : default(long?));
+        if (isInsideFile && start is null && layout.Partitioner.HasSeveralDirectories && files.Exists(file => file.First < offset))
+        {
+            StorageSinkTrace.UnknownRange(logger, partition, offset);
+        }
+
+        if (isInsideFile && (start ?? files.Max(file => file.First <= offset ? file.First : default(long?))) is { } first && first < offset)
         {
             (offset, HasRewound) = (first, true);
             task.Seek(partition, offset);
@@ -216,5 +247,6 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
         long Next,
         StagedFile[] Files,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Topic = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? First = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? First = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long[]? Starts = null);
 }

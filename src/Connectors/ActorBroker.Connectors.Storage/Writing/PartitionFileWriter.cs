@@ -61,6 +61,8 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
             {
                 await CommitAsync(cancellationToken);
             }
+
+            await committer.RefreshTopicAsync(cancellationToken);
         }
 
         OutputFile[] files = [];

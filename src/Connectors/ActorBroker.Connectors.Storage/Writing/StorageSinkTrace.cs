@@ -21,4 +21,8 @@ internal static partial class StorageSinkTrace
     [LoggerMessage(7584, LogLevel.Warning,
         "The offset of {Partition} is from another cluster. Moved {Files} files from offset {Offset} on to {Directory}, and writing again")]
     public static partial void Superseded(ILogger logger, SinkPartition partition, int files, long offset, string directory);
+
+    [LoggerMessage(7585, LogLevel.Warning,
+        "The mirror of {Partition} ended at offset {Offset}, inside a commit whose start is unknown. Records near it may be stored twice")]
+    public static partial void UnknownRange(ILogger logger, SinkPartition partition, long offset);
 }

@@ -44,6 +44,12 @@ public sealed class S3SinkTests(S3Fixture fixture) : IClassFixture<S3Fixture>
         Scenarios.FilesAheadOfARecoveredTopicAreMovedAwayAsync(isLowered, killedAfter);
 
     [Fact]
+    public Task ACommitOfSeveralDirectoriesIsMovedAwayWhole() => Scenarios.ACommitOfSeveralDirectoriesIsMovedAwayWholeAsync();
+
+    [Fact]
+    public Task TheFilesOfARecreatedTopicStay() => Scenarios.TheFilesOfARecreatedTopicStayAsync();
+
+    [Fact]
     public async Task AFileOfSeveralPartsIsMovedWhole()
     {
         var (site, content) = (Site(), RandomNumberGenerator.GetBytes(6 << 20));

@@ -94,6 +94,41 @@ internal sealed class StoreScenarios(Func<string[], StoreSite> create)
         Assert.Equal(new SinkCheckpoint(4, "topic:west@4"), site.Group.Committed[Origin]);
     }
 
+    /// <summary>The mirror ends in the second of three commits, each of which has a file in two directories.</summary>
+    public async Task ACommitOfSeveralDirectoriesIsMovedAwayWholeAsync()
+    {
+        var site = create([.. ByField, "flush.size=4"]);
+        var log = Enumerable.Range(0, 12).Select(static i => Entry(i, new(null, new ConnectMap { ["f"] = $"{i % 2}", ["n"] = (long)i })))
+            .ToArray();
+        site.Group.TopicId = "east";
+        await using var east = await site.Group.JoinAsync();
+        await east.WriteAsync(log);
+        var stored = await site.LinesAsync();
+        (site.Group.TopicId, site.Group.Committed[Origin]) = ("west", site.Group.Committed[Origin] with { Offset = 7 });
+
+        await using var west = await site.Group.JoinAsync();
+        await west.WriteAsync(log[7..]);
+        Assert.Equal(4, west.Sought);
+        await west.WriteAsync(log[4..]);
+
+        Assert.Equal(stored, await site.LinesAsync());
+    }
+
+    public async Task TheFilesOfARecreatedTopicStayAsync()
+    {
+        var site = create(["flush.size=2"]);
+        site.Group.TopicId = "old";
+        await using var first = await site.Group.JoinAsync();
+        await first.WriteAsync(Numbers(0, 6));
+        site.Group.TopicId = "new";
+        await first.WriteAsync(Entry(0, new(null, 10L)), Entry(1, new(null, 11L)));
+
+        await using var second = await site.Group.JoinAsync();
+        await second.WriteAsync();
+
+        Assert.Equal(["0", "1", "10", "11", "2", "3", "4", "5"], await site.LinesAsync());
+    }
+
     public async Task AFileLargerThanTheBudgetIsUploadedInPartsAsync()
     {
         var site = create(["flush.size=14"]);
