@@ -13,8 +13,11 @@ public abstract class SourceConnector : Connector
     /// <summary>Whether batches set <see cref="SourceBatch.Transaction"/>, as <c>transaction.boundary=connector</c> requires.</summary>
     public virtual bool DefinesTransactions => false;
 
-    /// <summary>Gets whether a task resumes exactly after a failover by itself. See <see cref="SourceBatch.IsReplay"/>.</summary>
-    internal virtual bool FiltersReplays => false;
+    /// <summary>
+    /// Gets the test for whether a task that resumes at an earlier offset skips what its topics already have; null if it never does.
+    /// See <see cref="SourceBatch.IsReplay"/>.
+    /// </summary>
+    internal virtual Func<IReadOnlyDictionary<string, object?>, bool>? Replays => null;
 
     /// <summary>
     /// Reads until cancelled. The worker stops asking for batches while the task is paused or Kafka is slow. If the stream

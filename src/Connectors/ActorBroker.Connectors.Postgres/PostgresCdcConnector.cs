@@ -28,7 +28,10 @@ internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
 
     public override bool DefinesTransactions => true;
 
-    internal override bool FiltersReplays => Options.FlushDelay > TimeSpan.Zero;
+    /// <summary>The slot has the changes, but not the rows of a snapshot.</summary>
+    internal override Func<IReadOnlyDictionary<string, object?>, bool>? Replays => Options.FlushDelay > TimeSpan.Zero
+        ? static stored => CaptureOffset.Parse(stored) is { Snapshot: null, Incremental: { Active: null, IsPaused: false } }
+        : null;
 
     public override async Task ValidateAsync(CancellationToken cancellationToken)
     {

@@ -88,14 +88,22 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
             return Stop($"the link did not copy the offsets of its group {group}", "Set its offsets, and resume it.");
         }
 
-        return takeover.IsSourceLive && WasRunning(connector)
-            ? Stop($"{StillRunning}, and both would write to the same system", "Stop it there, and resume it here.")
+        if (takeover.IsSourceLive && WasRunning(connector))
+        {
+            return Stop($"{StillRunning}, and both would write to the same system", "Stop it there, and resume it here.");
+        }
+
+        var aborted = takeover.Topics.Where(takeover.HasAborted).Order(StringComparer.Ordinal)
+            .Where(topic => resources.Exists(one => one.Use == InventoryUse.Reads && one.Covers(topic)));
+        return WasRunning(connector) && string.Join(", ", aborted) is { Length: > 0 } topics
+            ? new($"continues. The switch aborted transactions in {topics}. If the source cluster had committed them, the connector "
+                + "may have delivered their records already.")
             : null;
     }
 
     private async Task<Verdict?> RecoverSourceAsync(StoredConnector connector, CancellationToken cancellation)
     {
-        if (await InspectAsync(connector).ConfigureAwait(false) is not var (acknowledges, filtersReplays))
+        if (await InspectAsync(connector).ConfigureAwait(false) is not var (acknowledges, replays))
         {
             return Stop("its settings are not valid in this cluster", "Validate them, check its offsets, and resume it.");
         }
@@ -122,7 +130,7 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
             return Stop($"{StillRunning}, and both would take data from the same system", "Stop it there, and resume it here.");
         }
 
-        if (filtersReplays || !rewind.HasOffsets)
+        if (!rewind.HasOffsets)
         {
             return null;
         }
@@ -133,7 +141,10 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
         }
 
         await rewind.WriteAsync(access, cancellation).ConfigureAwait(false);
-        return Judge(connector, checkpoint, outputs, rewind, acknowledges);
+        return replays is null || rewind.Resets
+            ? Judge(connector, checkpoint, outputs, rewind, acknowledges && replays is null)
+            : rewind.Offsets.All(replays) ? null
+            : new("continues its snapshot from the last rows that were mirrored. It may write later rows and changes again.");
 
         void Accept(ConsumeResult record)
         {
@@ -165,8 +176,9 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
             : new($"continues at an earlier offset, because {Torn}. It may write {effect} again.");
     }
 
-    /// <returns>Whether it confirms its offsets to its system, and whether it recovers by itself; null if it is invalid.</returns>
-    private async Task<(bool Acknowledges, bool FiltersReplays)?> InspectAsync(StoredConnector connector)
+    /// <returns>Whether it confirms its offsets to its system, and its <see cref="SourceConnector.Replays"/>; null if invalid.</returns>
+    private async Task<(bool Acknowledges, Func<IReadOnlyDictionary<string, object?>, bool>? Replays)?> InspectAsync(
+        StoredConnector connector)
     {
         try
         {
@@ -175,7 +187,7 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
             await using (source.ConfigureAwait(false))
             {
                 var acknowledge = source.OnCommittedAsync;
-                return (acknowledge.Method.DeclaringType != typeof(SourceConnector), source.FiltersReplays);
+                return (acknowledge.Method.DeclaringType != typeof(SourceConnector), source.Replays);
             }
         }
         catch (Exception error) when (error is not OutOfMemoryException)

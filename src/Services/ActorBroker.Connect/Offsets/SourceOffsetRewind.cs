@@ -15,6 +15,12 @@ internal sealed class SourceOffsetRewind(string connector)
     /// <summary>Gets whether a partition has no earlier offset, so that the connector reads it from the beginning.</summary>
     public bool Resets => Changes.Any(static one => one.Value is null);
 
+    /// <summary>Gets the offsets at which the connector resumes.</summary>
+    public IEnumerable<IReadOnlyDictionary<string, object?>> Offsets =>
+        from one in offsets
+        where one.Value is { Latest: not null, Safe: not null }
+        select OffsetJson.ReadValue(new(one.Key.Key, one.Value.Safe))!;
+
     /// <summary>Gets the records to write. An offset that was reset stays reset.</summary>
     private IEnumerable<ProducerRecord> Changes =>
         from one in offsets

@@ -22,4 +22,8 @@ internal static partial class TaskTrace
 
     [LoggerMessage(7445, LogLevel.Information, "Created topic {Topic} for connector {Connector}")]
     public static partial void TopicCreated(ILogger logger, string topic, string connector);
+
+    [LoggerMessage(7446, LogLevel.Warning,
+        "Connector {Connector} may repeat records without a key in topic {Topic}, with the sequence headers {First} to {Last}")]
+    public static partial void RepeatingKeyless(ILogger logger, string connector, string topic, UInt128 first, UInt128 last);
 }

@@ -89,5 +89,61 @@ public sealed class CdcWorkerTests(CdcServer server) : CdcTestBase(server)
             Eventually.Holds(async () => (await kafka.RecordsAsync(topic, committed: true)).DistinctBy(Id).Count() == count);
     }
 
+    [Fact]
+    public async Task A_failover_does_not_skip_the_snapshot_rows_that_were_not_mirrored()
+    {
+        await SqlAsync("INSERT INTO t SELECT generate_series(1, 20)");
+        await using var east = await TestKafka.StartAsync(options => Configure(options.Topic(Topic)));
+        await using var west = await TestKafka.StartAsync(Configure);
+        Set("connector.class=io.debezium.connector.postgresql.PostgresConnector", "lsn.flush.delay.ms=3600000",
+            "transforms=unwrap,id", "transforms.unwrap.type=io.debezium.transforms.ExtractNewRecordState",
+            "transforms.id.type=org.apache.kafka.connect.transforms.ExtractField$Value", "transforms.id.field=id",
+            "value.converter=JsonConverter", "value.converter.schemas.enable=false");
+        using var source = new HttpClient { BaseAddress = east.Nodes[0].HttpAddress };
+        using var standby = new HttpClient { BaseAddress = west.Nodes[0].HttpAddress };
+        (await source.PostAsJsonAsync("connect/connectors", new { name = "cdc", config = Settings, initial_state = "STOPPED" }))
+            .EnsureSuccessStatusCode();
+        var settings = new Dictionary<string, string> { ["bootstrap.servers"] = east.BootstrapServers, ["topics"] = ".*" };
+        await LinkAsync("", new { settings });
+        await ExpectAsync(west, "__standby", static record => record.KeyText!.StartsWith("checkpoint/", StringComparison.Ordinal));
+        await Eventually.Holds(async () => (await west.Admin.ListTopicsAsync()).Any(static topic => topic.Name == Topic));
+
+        // The restart ends the fetch that was in flight at the pause.
+        await LinkAsync("/pause", new { topic = Topic });
+        await west.Nodes[0].KillAsync();
+        await west.Nodes[0].StartAsync();
+        (await source.PutAsync("connect/connectors/cdc/resume", null)).EnsureSuccessStatusCode();
+        await ExpectAsync(west, "_actorbroker-connect-offsets", static record => record.ValueText?.Contains("\"snapshot\"") == false);
+        await east.Nodes[0].KillAsync();
+        var result = "";
+        await Eventually.Holds(async () => JsonNode.Parse(result = await LinkAsync("/failover", new { }))!["pending"] is JsonArray and []);
+
+        Assert.Contains("Connector cdc is stopped", result, StringComparison.Ordinal);
+        Assert.Empty(await west.RecordsAsync(Topic));
+        (await standby.PutAsync("connect/connectors/cdc/resume", null)).EnsureSuccessStatusCode();
+        await ExpectAsync(west, Topic, static record => Id(record) == 20);
+        Assert.Equal(Enumerable.Range(1, 20), (await west.RecordsAsync(Topic)).Select(Id));
+
+        static void Configure(TestKafkaOptions options) => options.Config("connect.offset-partitions", "1")
+            .Config("connect.status-partitions", "1").Config("connect.offset-flush-interval", "100ms")
+            .Config("mirroring.sync-interval", "100ms").Http = true;
+
+        static async Task ExpectAsync(TestKafka cluster, string topic, Func<ConsumeResult, bool> condition)
+        {
+            await Eventually.Holds(async () => (await cluster.Admin.ListTopicsAsync(includeInternal: true)).Any(one => one.Name == topic));
+            await cluster.ExpectAsync(topic, condition, Eventually.Deadline);
+        }
+
+        async Task<string> LinkAsync(string action, object body)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"api/v1/links/dr{action}") { Content = JsonContent.Create(body) };
+            request.Headers.Add("X-CSRF-Token", (string)(await standby.GetFromJsonAsync<JsonNode>("api/v1/session"))!["csrf"]!);
+            using var response = await standby.SendAsync(request);
+            var text = await response.Content.ReadAsStringAsync();
+            Assert.True(response.IsSuccessStatusCode, text);
+            return text;
+        }
+    }
+
     private static int Id(ConsumeResult record) => JsonSerializer.Deserialize<int>(record.Value!.Value.Span);
 }

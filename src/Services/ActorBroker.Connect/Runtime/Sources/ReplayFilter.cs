@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connect.Runtime;
 
@@ -10,7 +11,7 @@ namespace ActorBroker.Connect.Runtime;
 /// Recognizes the records of a replay that their partition already has. After a failover, each partition ends at another
 /// point of the source's history, so no source offset can resume them all. See <see cref="SourceBatch.Sequences"/>.
 /// </summary>
-internal sealed class ReplayFilter(ConnectorClients clients, Partitioner partitioner)
+internal sealed class ReplayFilter(ConnectorClients clients, Partitioner partitioner, ILogger logger)
 {
     private const int BatchRecords = 1000;
     private const int WaitMs = 100;
@@ -18,6 +19,7 @@ internal sealed class ReplayFilter(ConnectorClients clients, Partitioner partiti
     // Several connectors can write to one topic, and their numbers are unrelated.
     private readonly string headerName = $"__actorbroker.sequence.{clients.Spec.Name}";
     private readonly Dictionary<string, UInt128[]> lastSequences = [];
+    private readonly HashSet<string> repeating = [];
 
     /// <summary>Adds the header. Its value is a decimal number, which every header converter can read.</summary>
     public ProducerRecord Stamp(ProducerRecord record, UInt128 sequence) => record with
@@ -37,9 +39,23 @@ internal sealed class ReplayFilter(ConnectorClients clients, Partitioner partiti
             last = lastSequences[record.Topic] = await ReadLastSequencesAsync(record.Topic, cancellation);
         }
 
+        if (last.Length == 0)
+        {
+            return false;
+        }
+
+        if (PartitionOf(record, last.Length) is { } partition)
+        {
+            return sequence <= last.ElementAtOrDefault(partition);
+        }
+
         // A record without a key may be in any partition. Repeating it is better than losing it.
-        return last.Length > 0
-            && sequence <= (PartitionOf(record, last.Length) is { } partition ? last.ElementAtOrDefault(partition) : last.Min());
+        if (sequence > last.Min() && sequence <= last.Max() && repeating.Add(record.Topic))
+        {
+            TaskTrace.RepeatingKeyless(logger, clients.Spec.Name, record.Topic, sequence, last.Max());
+        }
+
+        return sequence <= last.Min();
     }
 
     private UInt128? SequenceOf(ConsumeResult record) =>

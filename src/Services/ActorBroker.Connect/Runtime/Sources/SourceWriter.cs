@@ -12,7 +12,7 @@ internal sealed class SourceWriter(
     TaskRun run, ConnectorClients clients, RecordPipeline pipeline, KafkaProducer producer, ProducerOptions options)
 {
     private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
-    private readonly ReplayFilter replay = new(clients, options.Partitioner);
+    private readonly ReplayFilter replay = new(clients, options.Partitioner, run.Log);
     private readonly int maxRequestBytes = options.MaxRequestBytes;
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly List<ProducerRecord> staged = [];
