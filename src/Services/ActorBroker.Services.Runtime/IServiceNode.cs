@@ -38,6 +38,9 @@ internal interface IServiceNode
     /// <summary>Gets the mirrors that have a <see cref="MirroredTopic.SchemaContext"/>.</summary>
     IReadOnlyList<MirroredTopic> SchemaMirrors => [];
 
+    /// <summary>Gets <see cref="SchemaMirrors"/> and the restored copies of such mirrors.</summary>
+    IReadOnlyList<MirroredTopic> SchemaCopies => [];
+
     /// <summary>Returns a topic that is or was a mirror, without I/O; null for any other.</summary>
     MirroredTopic? FindMirror(string topic) => null;
 

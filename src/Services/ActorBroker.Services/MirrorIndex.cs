@@ -13,6 +13,12 @@ internal sealed class MirrorIndex(ClusterImage image, string registryTopic)
 
     public MirroredTopic[] OfSchemas => field ??= [.. ByName.Values.Where(static topic => topic.SchemaContext is not null)];
 
+    public MirroredTopic[] SchemaCopies => field ??=
+    [
+        .. ByName.Values.Where(topic => topic.SchemaContext is not null
+            || (topic.IsRestore && SubjectSource.ContextOfMirror(topic.Name, registryTopic, registryTopic) is not null)),
+    ];
+
     public bool IsOf(ClusterImage other) => ReferenceEquals(other.Mirrors, source);
 
     private static MirroredTopic Describe(ClusterImage image, MirrorTopic mirror, string registryTopic) =>

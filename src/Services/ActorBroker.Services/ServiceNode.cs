@@ -39,6 +39,8 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
 
     public IReadOnlyList<MirroredTopic> SchemaMirrors => CurrentMirrors.OfSchemas;
 
+    public IReadOnlyList<MirroredTopic> SchemaCopies => CurrentMirrors.SchemaCopies;
+
     private MirrorIndex CurrentMirrors =>
         find()?.Image is { } image && mirrors is var known && !known.IsOf(image) ? mirrors = new(image, options.Registry.Topic) : mirrors;
 

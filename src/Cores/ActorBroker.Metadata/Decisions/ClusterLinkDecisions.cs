@@ -144,8 +144,10 @@ internal static class ClusterLinkDecisions
             return new VerdictReply(MirrorDecisions.UnknownLink);
         }
 
+        // A reversal, which has fenced its topics, adds the mirror of the other cluster's schemas.
+        var isClosed = link.IsSwitched && !before.MirrorsOf(link.Id).Any(static mirror => mirror.State == MirrorState.Fenced);
         var isRejected = command.Topics.Select(static mirror => mirror.Topic)
-            .ToLookup(topic => link.IsSwitched || TopicName.IsInternal(topic.Name));
+            .ToLookup(topic => isClosed || TopicName.IsInternal(topic.Name));
         var reply = (CreateTopicsReply)topics.Decide(draft, new CreateTopics([.. isRejected[false]], ValidateOnly: false));
         foreach (var mirror in command.Topics)
         {
@@ -163,7 +165,7 @@ internal static class ClusterLinkDecisions
 
         var rejection = new Verdict(
             MetadataError.InvalidRequest,
-            link.IsSwitched ? $"Cluster link '{link.Name}' was switched and mirrors no new topics." : "Internal topics cannot be mirrors.");
+            isClosed ? $"Cluster link '{link.Name}' was switched and mirrors no new topics." : "Internal topics cannot be mirrors.");
         return new CreateTopicsReply(
             [.. reply.Topics, .. isRejected[true].Select(topic => new CreatedTopic(topic.Name, TopicId.Zero, -1, -1, rejection))]);
     }

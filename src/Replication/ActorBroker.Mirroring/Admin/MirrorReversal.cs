@@ -11,6 +11,7 @@ using ClusterLinkResult = ActorBroker.Client.ClusterLinkResult;
 using KafkaAdmin = ActorBroker.Client.KafkaAdmin;
 using KafkaException = ActorBroker.Client.KafkaException;
 using MirrorPartitionOutcome = ActorBroker.Client.MirrorPartitionOutcome;
+using MirrorTopicDescription = ActorBroker.Client.MirrorTopicDescription;
 using OffsetSpec = ActorBroker.Client.OffsetSpec;
 
 namespace ActorBroker.Mirroring.Admin;
@@ -38,7 +39,7 @@ internal sealed class MirrorReversal(MirroringContext context, MirrorSurvey surv
         await PromoteRemoteAsync(source, topics, dryRun: true).ConfigureAwait(false);
         AddWarnings(remote, topics, outcomes);
 
-        List<string> names = [.. call.Select(remote.Topics, static topic => topic.SourceName).Select(static topic => topic.SourceName)];
+        List<string> names = [.. Select(remote).Select(static topic => topic.SourceName)];
         MirrorCommand save = known is null ? new CreateClusterLink(link) : new AlterClusterLink(link);
         if (call.Request.DryRun)
         {
@@ -115,6 +116,7 @@ internal sealed class MirrorReversal(MirroringContext context, MirrorSurvey surv
         // A fail-back may find none of the other cluster's producers in the logs, and may be unable to ask it.
         var floor = SwitchRules.ProducerIdFloorAbove(remote.ProducerIdFloor, link.Id);
         await context.ApplyAsync(new RaiseProducerIdFloor(floor), call.Cancellation).ConfigureAwait(false);
+        await new SchemaReversal(context, remote).StartAsync(link, source, ids, topics, call.Cancellation).ConfigureAwait(false);
         var followsNewTopics = !link.IsSwitched || (call.IsForWholeLink && PrefixOf(remote).Length == 0);
         await context.ApplyAsync(new AlterClusterLink(link with { IsPaused = false, IsSwitched = !followsNewTopics }), call.Cancellation)
             .ConfigureAwait(false);
@@ -129,12 +131,14 @@ internal sealed class MirrorReversal(MirroringContext context, MirrorSurvey surv
                 + "Send --reverse to the old source, and set --source to the cluster that takes over.");
     }
 
+    private IEnumerable<MirrorTopicDescription> Select(ClusterLinkDescription remote) =>
+        call.Select(remote.Topics, static topic => topic.SourceName).Where(topic => !new SchemaReversal(context, remote).Replaces(topic));
+
     /// <summary>Returns the selected topics that are not reversed yet.</summary>
     private List<ReversedTopic> Plan(ClusterLink link, ClusterLinkDescription remote)
     {
         var image = context.Cluster.Image;
-        var topics = call.Select(remote.Topics, static topic => topic.SourceName).Select(topic => ReversedTopic.Find(image, topic))
-            .OfType<ReversedTopic>().ToList();
+        var topics = Select(remote).Select(topic => ReversedTopic.Find(image, topic)).OfType<ReversedTopic>().ToList();
         foreach (var topic in topics)
         {
             call.Demand(AclOperation.Delete, topic.Local.Name);
@@ -193,7 +197,7 @@ internal sealed class MirrorReversal(MirroringContext context, MirrorSurvey surv
         if (topics.Exists(topic => topic.Local.Name == context.BrokerOptions.Registry.Topic && topic.Remote.Name != topic.Local.Name))
         {
             warnings.Add("The other cluster has its own schemas, and they are not mirrored back. This cluster decodes records that use "
-                + "them with the wrong schema. Keep topics with such records out of the link's --topics.");
+                + "them with the wrong schema. First run 'actorbroker features --upgrade --feature mirror.version=2' here.");
         }
 
         if (outcomes.Exists(static outcome => outcome.LostRecords > 0))

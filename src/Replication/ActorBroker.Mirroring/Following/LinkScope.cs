@@ -62,7 +62,7 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
         }
 
         var own = SubjectSource.Parse(Array.Find(source, static one => one is { Name: SubjectSource.Setting, IsOverride: true })?.Value);
-        var wanted = topic.Name == settings.Prefix + topic.Source.Name ? route.SourceOf(topic, own) : null;
+        var wanted = route.Mirror is not null || topic.Name == settings.Prefix + topic.Source.Name ? route.SourceOf(topic, own) : null;
         var setting = new SourceSetting(SubjectSource.Setting, $"{wanted}", IsOverride: wanted is not null);
         return wanted == own ? source : [.. source.Where(static one => one.Name != SubjectSource.Setting), setting];
 

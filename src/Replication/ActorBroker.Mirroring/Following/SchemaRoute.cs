@@ -20,7 +20,7 @@ internal sealed record SchemaRoute(string SourceTopic)
 
     public string? Warning { get; private init; }
 
-    /// <summary>Gets whether the local registry mirrors the topic that it once fed, after a reversal.</summary>
+    /// <summary>Gets whether the local registry mirrors the topic that it once fed, after a reversal without contexts.</summary>
     private bool IsReturning { get; init; }
 
     /// <param name="topic">The name of this cluster's schemas topic.</param>
@@ -39,7 +39,12 @@ internal sealed record SchemaRoute(string SourceTopic)
             return route with { Context = hasContexts ? "" : null };
         }
 
-        var mirror = (prefix == "" ? link.Name + "." : prefix) + topic;
+        // Each reversal adds a mirror, and the link fills only the newest.
+        var mirror = image.MirrorsOf(link.Id).Select(one => (Name: image.TopicNames[one.Id], one.SourceName, one.IsReadOnly))
+            .Where(one => one.SourceName == sourceName && SubjectSource.ContextOfMirror(one.Name, sourceName, topic) is not null)
+            .OrderBy(static one => one.IsReadOnly).ThenBy(static one => one.Name.Length)
+            .ThenBy(static one => one.Name, StringComparer.Ordinal).Select(static one => one.Name).LastOrDefault()
+            ?? (prefix == "" ? link.Name + "." : prefix) + topic;
         if (image.FindMirror(mirror)?.LinkId != link.Id && (source is null || link.IsSwitched || (prefix == "" && sourceName != topic)))
         {
             return route;

@@ -148,17 +148,23 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
     /// <summary>Adds a link's prefix to an imported subject, so that the ACLs of the mirror apply instead of a namesake's.</summary>
     private string LocalNameOf(SubjectName subject)
     {
-        foreach (var schemas in node.SchemaMirrors)
+        if (!subject.Context.StartsWith(SubjectSource.MirrorContextPrefix, StringComparison.Ordinal))
         {
-            if (SubjectSource.IsWithin(subject.Context, schemas.SchemaContext!))
+            return subject.Name;
+        }
+
+        // A restore or a reversal separates a context from the link that named its topics. Their setting still identifies them.
+        foreach (var schemas in node.SchemaCopies)
+        {
+            var prefixed = schemas.Name[..^node.Options.Registry.Topic.Length] + subject.Name;
+            var isOwnContext = schemas.SchemaContext is { } context && SubjectSource.IsWithin(subject.Context, context);
+            foreach (var topic in TopicsBefore(prefixed))
             {
-                var prefixed = schemas.Name[..^node.Options.Registry.Topic.Length] + subject.Name;
-                foreach (var topic in TopicsBefore(prefixed))
+                if (node.FindMirror(topic) is { } mirror && ((isOwnContext && mirror.LinkId == schemas.LinkId)
+                    || (SubjectSource.Of(node.TopicOverridesOf(topic)) is { Context: not "" } source
+                        && SubjectSource.IsWithin(subject.Context, source.Context))))
                 {
-                    if (node.FindMirror(topic)?.LinkId == schemas.LinkId)
-                    {
-                        return prefixed;
-                    }
+                    return prefixed;
                 }
             }
         }

@@ -86,8 +86,9 @@ internal sealed class SchemaImport(RegistryState source, string context)
     }
 
     /// <summary>Excludes what came from this context. Two clusters that mirror each other would otherwise nest it forever.</summary>
+    /// <remarks>A context that only starts with this name belongs to a link of the source, which may have the same name.</remarks>
     private bool Includes(SubjectName name) =>
-        name.Context != SubjectName.GlobalContext && !$"{name.Context}.".Contains($"{context}.", StringComparison.Ordinal);
+        name.Context != SubjectName.GlobalContext && !$"{name.Context[1..]}.".Contains($"{context}.", StringComparison.Ordinal);
 
     private SubjectName Move(SubjectName name) =>
         new(name.Context == SubjectName.DefaultContext ? context : context + name.Context, name.Name);

@@ -106,6 +106,8 @@ internal sealed class ServiceSupervisor(
             await RunInstanceAsync(stop).ConfigureAwait(false);
             if (Dormancy.Error is { Message: var reason })
             {
+                // The failure belonged to the state that the mirror has replaced.
+                lastFailure = null;
                 ServiceTrace.Dormant(logger, reason);
             }
 

@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Mirroring.Tests.Cli;
 using ActorBroker.Mirroring.Tests.Following;
@@ -49,21 +51,41 @@ public sealed class MirroredSchemaTests
         Assert.Equal(2, await RegisterAsync(west, "pets-value", "legs"));
     }
 
-    [Fact]
-    public async Task A_reversal_warns_that_the_other_clusters_own_schemas_stay_there()
+    [Theory]
+    [InlineData("")]
+    [InlineData("east.")]
+    public async Task Each_reversal_brings_the_schemas_that_were_registered_since_the_last(string prefix)
     {
         await using var clusters = await LinkedClusters.StartAsync(
-            static source => source.Topic("orders").Http = true, static target => target.Http = true);
-        await RegisterAsync(clusters.Target, "people-value", "age");
-        await RegisterAsync(clusters.Source, "orders-value", "price");
-        await clusters.LinkAsync("orders");
-        await clusters.CaughtUpAsync("orders");
-        await ExpectFieldAsync(clusters.Target, "1?subject=orders-value", "price");
+            static source => source.Topic("orders").Config("mirroring.promote-quiet-period", "50ms").Http = true,
+            static target => target.Config("mirroring.promote-quiet-period", "50ms").Http = true);
+        var (east, west, topic) = (clusters.Source, clusters.Target, prefix + "orders");
+        await RegisterAsync(west, "people-value", "age");
+        await RegisterAsync(east, "orders-value", "price");
+        await clusters.LinkAsync("orders|people", settings => settings with { Prefix = prefix });
+        await clusters.CaughtUpAsync("orders", prefix);
+        await ExpectFieldAsync(west, $"1?subject={topic}-value", "price");
 
-        var run = await new LinksShell(clusters.Source)
-            .LinksAsync($"--reverse --dry-run --json --source {clusters.Target.BootstrapServers}");
+        await new LinksShell(east).LinksAsync($"--reverse --yes --source {west.BootstrapServers}");
 
-        Assert.Contains("has its own schemas", $"{run}", StringComparison.Ordinal);
+        // Both registries assign the next id.
+        Assert.Equal(2, await RegisterAsync(east, "pets-value", "legs"));
+        Assert.Equal(2, await RegisterAsync(west, $"{topic}-value", "price", "tax"));
+        await ExpectFieldAsync(east, "2?subject=orders-value", "tax");
+        await ExpectFieldAsync(east, "2", "legs");
+        if (prefix == "")
+        {
+            await west.AddTopicAsync("people");
+            await Eventually.Holds(async () => (await east.Admin.ListTopicsAsync()).Any(static one => one.Name == "people"));
+            await ExpectFieldAsync(east, "1?subject=people-value", "age");
+        }
+
+        await new LinksShell(west).LinksAsync($"--reverse --yes --source {east.BootstrapServers}");
+
+        Assert.Equal(3, await RegisterAsync(east, "orders-value", "price", "tax", "tip"));
+        await ExpectFieldAsync(west, $"3?subject={topic}-value", "tip");
+        await ExpectFieldAsync(west, $"1?subject={topic}-value", "price");
+        await ExpectFieldAsync(west, "1", "age");
     }
 
     [Fact]
@@ -114,6 +136,36 @@ public sealed class MirroredSchemaTests
                 return contexts == """[".",".mirror-east",".mirror-east.mirror-west",".mirror-east.shared"]""";
             },
             "the contexts are imported", () => contexts);
+    }
+
+    [Fact]
+    public async Task An_imported_subject_keeps_the_ACLs_of_its_topic_after_a_restore()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders")
+            .User("admin", "secret").User("local", "secret").User("remote", "secret")
+            .Acl(new(new(AclResourceType.Topic, "orders"), "User:local", AclOperation.Read))
+            .Acl(new(new(AclResourceType.Topic, "east.orders"), "User:remote", AclOperation.Read)).Http = true);
+        var setting = new Dictionary<string, string?> { ["schema.subject.source"] = ":.mirror-east:orders" };
+        var topics = new Protocol.BackupArguments(
+            [new("east._schemas", "saved", Guid.NewGuid(), 1, 1), new("east.orders", "saved", Guid.NewGuid(), 1, 1, setting)]);
+        using var client = new Backup.BatchClient(new() { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("admin") });
+        await new Backup.RestoreClient(client).ChangeAsync(Protocol.BackupAction.Begin, topics, default);
+        await new Backup.RestoreClient(client).ChangeAsync(Protocol.BackupAction.Finish, topics, default);
+
+        Assert.Equal(200, await StatusAsync("admin", JsonContent.Create(Schema("price"))));
+
+        Assert.Equal((403, 200), (await StatusAsync("local"), await StatusAsync("remote")));
+
+        async Task<int> StatusAsync(string user, HttpContent? content = null)
+        {
+            using var http = new HttpClient { BaseAddress = kafka.Nodes[0].HttpAddress };
+            http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:secret")));
+            using var request = new HttpRequestMessage(
+                content is null ? HttpMethod.Get : HttpMethod.Post, "registry/subjects/:.mirror-east:orders-value/versions");
+            request.Content = content;
+            using var response = await http.SendAsync(request);
+            return (int)response.StatusCode;
+        }
     }
 
     private static byte[] Record(byte id) => [0, 0, 0, 0, id, 84];
