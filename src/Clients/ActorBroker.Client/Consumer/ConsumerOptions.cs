@@ -92,6 +92,12 @@ public sealed class ConsumerOptions : ReadingOptions
     /// </summary>
     public bool EnableAutoCommit { get; init; } = true;
 
+    /// <summary>
+    /// Gets whether requesting the next record marks the previous one as processed (<c>enable.auto.offset.store</c>). If false,
+    /// commits include only the records that are passed to <c>StoreOffset</c>. The default is true.
+    /// </summary>
+    public bool EnableAutoOffsetStore { get; init; } = true;
+
     /// <summary>Gets the commit interval for <see cref="EnableAutoCommit"/>. The default is 5,000 ms.</summary>
     public int AutoCommitIntervalMs { get; init; } = 5_000;
 

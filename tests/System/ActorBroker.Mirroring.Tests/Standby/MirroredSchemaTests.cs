@@ -148,7 +148,8 @@ public sealed class MirroredSchemaTests
         var setting = new Dictionary<string, string?> { ["schema.subject.source"] = ":.mirror-east:orders" };
         var topics = new Protocol.BackupArguments(
             [new("east._schemas", "saved", Guid.NewGuid(), 1, 1), new("east.orders", "saved", Guid.NewGuid(), 1, 1, setting)]);
-        using var client = new Backup.BatchClient(new() { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("admin") });
+        using var client = new Backup.BatchClient(
+            new() { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("admin") });
         await new Backup.RestoreClient(client).ChangeAsync(Protocol.BackupAction.Begin, topics, default);
         await new Backup.RestoreClient(client).ChangeAsync(Protocol.BackupAction.Finish, topics, default);
 
