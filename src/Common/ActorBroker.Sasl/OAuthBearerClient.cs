@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Sasl;
 
 /// <summary>OAUTHBEARER (RFC 7628).</summary>
-internal sealed class OAuthBearerClient(string token) : ISaslClient
+internal sealed class OAuthBearerClient(string token, IReadOnlyDictionary<string, string>? extensions = null) : ISaslClient
 {
     private bool asked;
 
@@ -17,7 +17,8 @@ internal sealed class OAuthBearerClient(string token) : ISaslClient
         if (!asked)
         {
             asked = true;
-            return Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
+            var pairs = string.Concat(extensions?.Select(static pair => $"{pair.Key}={pair.Value}\u0001") ?? []);
+            return Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001{pairs}\u0001");
         }
 
         if (!challenge.IsEmpty)

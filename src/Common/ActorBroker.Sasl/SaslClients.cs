@@ -29,7 +29,7 @@ public static class SaslClients
         SaslMechanisms.Plain => new PlainClient(UserName(login), Password(login)),
         SaslMechanisms.ScramSha256 => new ScramClient(ScramMechanism.Sha256, UserName(login), Password(login), login.IsDelegationToken, ScramText.NewNonce()),
         SaslMechanisms.ScramSha512 => new ScramClient(ScramMechanism.Sha512, UserName(login), Password(login), login.IsDelegationToken, ScramText.NewNonce()),
-        SaslMechanisms.OAuthBearer => new OAuthBearerClient(Token(login)),
+        SaslMechanisms.OAuthBearer => new OAuthBearerClient(Token(login), login.Extensions),
         SaslMechanisms.Gssapi =>
             KerberosMechanism.LogIn(login.Kerberos ?? throw new SaslException($"{mechanism} requires the server's host name.")),
         _ => throw new SaslException(

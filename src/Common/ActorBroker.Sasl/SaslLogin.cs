@@ -10,6 +10,9 @@ public sealed record SaslLogin(string? UserName, string? Password, Func<Cancella
     /// <summary>For GSSAPI.</summary>
     public KerberosLogin? Kerberos { get; init; }
 
+    /// <summary>Gets the extensions that OAUTHBEARER sends with the token (KIP-342).</summary>
+    public IReadOnlyDictionary<string, string>? Extensions { get; init; }
+
     /// <summary>Without the secret.</summary>
     public override string ToString() => UserName ?? Kerberos?.Principal ?? (Kerberos is null ? "a token" : "a ticket");
 }
