@@ -42,7 +42,14 @@ public readonly ref struct Record
 /// <summary>A record header.</summary>
 /// <param name="Key">The header name, encoded as UTF-8. It must not be null.</param>
 /// <param name="Value">The header value, which may be null.</param>
-public readonly record struct RecordHeader(string Key, ReadOnlyMemory<byte>? Value);
+public readonly record struct RecordHeader(string Key, ReadOnlyMemory<byte>? Value)
+{
+    /// <summary>Creates a header from an array. A null array is a null value, although C# would convert it to empty memory.</summary>
+    public RecordHeader(string Key, byte[]? Value)
+        : this(Key, Value is null ? default(ReadOnlyMemory<byte>?) : Value)
+    {
+    }
+}
 
 /// <summary>A header seen in place.</summary>
 public readonly ref struct RecordHeaderView

@@ -7,6 +7,10 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client;
 
 /// <summary>A record to produce. The producer copies the key and value when it accepts the record.</summary>
+/// <remarks>
+/// Pass an array that may be null to a constructor. In an initializer or a <c>with</c> expression, C# converts a null array
+/// to empty bytes before the record receives it.
+/// </remarks>
 /// <param name="Partition">
 /// The target partition. If null, the key determines the partition, and records without a key go to the partition whose
 /// batch is being filled.
@@ -26,6 +30,33 @@ public readonly record struct ProducerRecord(
     {
     }
 
+    // C# converts a null array to empty memory, so each combination needs an overload. The parameters have the primary
+    // constructor's names, so that calls with named arguments bind to these overloads too.
+
+    /// <summary>Creates a record from arrays. A null key is no key, and a null value is a tombstone.</summary>
+    public ProducerRecord(
+        string Topic, byte[]? Key, byte[]? Value,
+        int? Partition = null, long? TimestampMs = null, RecordHeader[]? Headers = null)
+        : this(Topic, Bytes(Key), Bytes(Value), Partition, TimestampMs, Headers)
+    {
+    }
+
+    /// <summary>Creates a record whose key is an array. A null key is no key.</summary>
+    public ProducerRecord(
+        string Topic, byte[]? Key, ReadOnlyMemory<byte>? Value,
+        int? Partition = null, long? TimestampMs = null, RecordHeader[]? Headers = null)
+        : this(Topic, Bytes(Key), Value, Partition, TimestampMs, Headers)
+    {
+    }
+
+    /// <summary>Creates a record whose value is an array. A null value is a tombstone.</summary>
+    public ProducerRecord(
+        string Topic, ReadOnlyMemory<byte>? Key, byte[]? Value,
+        int? Partition = null, long? TimestampMs = null, RecordHeader[]? Headers = null)
+        : this(Topic, Key, Bytes(Value), Partition, TimestampMs, Headers)
+    {
+    }
+
     /// <summary>Returns a record that shares no buffer with the caller.</summary>
     internal ProducerRecord Copy() => this with
     {
@@ -36,6 +67,8 @@ public readonly record struct ProducerRecord(
 
     private static ReadOnlyMemory<byte>? Copy(ReadOnlyMemory<byte>? bytes) =>
         bytes is { } present ? new ReadOnlyMemory<byte>(present.ToArray()) : bytes;
+
+    private static ReadOnlyMemory<byte>? Bytes(byte[]? array) => array is null ? default(ReadOnlyMemory<byte>?) : array;
 
     private static ReadOnlyMemory<byte>? Bytes(string? text)
     {
