@@ -10,7 +10,7 @@ namespace ActorBroker.Client;
 /// application usually shares one instance. With idempotence (the default), retries do not duplicate or reorder
 /// records.
 /// </summary>
-public sealed partial class KafkaProducer : IAsyncDisposable
+public sealed partial class KafkaProducer : IKafkaProducer, IAsyncDisposable
 {
     private readonly ProducerOptions options;
     private readonly ClusterClient cluster;
