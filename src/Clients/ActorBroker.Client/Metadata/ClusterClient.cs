@@ -42,7 +42,7 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
 
     public ClientOptions Options { get; }
 
-    public bool AutoCreateTopics { get; }
+    public bool AutoCreateTopics { get; set; }
 
     public ClusterSnapshot Snapshot => snapshot;
 
