@@ -26,11 +26,11 @@ public abstract class BrokerPeer
 }
 
 /// <summary>One in-process ActorBroker node for a test class.</summary>
-public sealed class ActorBrokerPeer : BrokerPeer, IAsyncLifetime
+public class ActorBrokerPeer : BrokerPeer, IAsyncLifetime
 {
     private TestKafka? broker;
 
-    public async Task InitializeAsync()
+    public virtual async Task InitializeAsync()
     {
         broker = await TestKafka.StartAsync(options => options
             .Config("group.consumer.min.heartbeat.interval.ms", "200")
@@ -42,4 +42,27 @@ public sealed class ActorBrokerPeer : BrokerPeer, IAsyncLifetime
     }
 
     public Task DisposeAsync() => broker?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+}
+
+/// <summary>A node at <c>transaction.version</c> 0, the protocol of Kafka 3.</summary>
+public sealed class OlderTransactionsPeer : ActorBrokerPeer
+{
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        await SetLevelAsync(Bootstrap, 0, FeatureUpdateKind.SafeDowngrade);
+    }
+
+    /// <summary>Completes when new connections see the level.</summary>
+    public static async Task SetLevelAsync(string servers, short level, FeatureUpdateKind kind)
+    {
+        var options = new ClientOptions { BootstrapServers = servers };
+        await using var admin = new KafkaAdmin(options);
+        await admin.Features.UpdateAsync([new("transaction.version", level, kind)]);
+        await Harness.Eventually.Holds(async () =>
+        {
+            await using var fresh = new KafkaAdmin(options);
+            return (await fresh.Features.DescribeAsync()).Single(static feature => feature.Name == "transaction.version").Level == level;
+        });
+    }
 }

@@ -159,5 +159,7 @@ public abstract class TransactionTests(BrokerPeer kafka)
 
 public sealed class TransactionTestsOnActorBroker(ActorBrokerPeer peer) : TransactionTests(peer), IClassFixture<ActorBrokerPeer>;
 
+public sealed class TransactionTestsAtLevel0(OlderTransactionsPeer peer) : TransactionTests(peer), IClassFixture<OlderTransactionsPeer>;
+
 [Collection(KafkaCollection.Name)]
 public sealed class TransactionTestsOnKafka(KafkaPeer peer) : TransactionTests(peer);

@@ -16,10 +16,7 @@ public sealed partial class KafkaProducer
     /// Initializes transactions. Call it once, before the first transaction. It fences any previous producer with the
     /// same transactional id and aborts that producer's open transaction.
     /// </summary>
-    /// <exception cref="KafkaException">
-    /// The coordinator rejected the request, or the cluster's transaction.version is below 2
-    /// (<see cref="Protocol.ErrorCode.UnsupportedVersion"/>).
-    /// </exception>
+    /// <exception cref="KafkaException">The coordinator rejected the request.</exception>
     public Task InitTransactionsAsync(CancellationToken cancellation = default) => Transactions.InitAsync(cancellation);
 
     /// <summary>Starts a transaction. Records produced after this call belong to it.</summary>
@@ -40,7 +37,14 @@ public sealed partial class KafkaProducer
     /// </param>
     /// <exception cref="KafkaException">The offsets were rejected, and the transaction must be aborted.</exception>
     public Task SendOffsetsToTransactionAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, CancellationToken cancellation = default) =>
-        Transactions.SendOffsetsAsync(offsets, group, cancellation);
+        Transactions.SendOffsetsAsync(offsets, () => group, followsGenerations: false, cancellation);
+
+    /// <summary>Adds the offsets of a member that keeps its partitions while it rejoins. An outdated generation is retried.</summary>
+    /// <param name="currentMember">Called before each attempt. An exception that is not retriable fails the transaction.</param>
+    internal Task SendMemberOffsetsAsync(
+        IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, Func<ConsumerGroupMetadata> currentMember,
+        CancellationToken cancellation) =>
+        Transactions.SendOffsetsAsync(offsets, currentMember, followsGenerations: true, cancellation);
 
     /// <summary>
     /// Flushes and commits the open transaction. Completes when the commit is final; consumers see the records shortly
@@ -55,7 +59,7 @@ public sealed partial class KafkaProducer
     {
         await Transactions.CloseAsync(isCommit: true).WaitAsync(cancellation).ConfigureAwait(false);
         await sender.FlushAsync(cancellation).ConfigureAwait(false);
-        await Transactions.EndAsync(isCommit: true, cancellation).ConfigureAwait(false);
+        await Transactions.EndAsync(isCommit: true, isLast: false, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Aborts the open transaction. Undelivered records fail.</summary>
@@ -67,6 +71,6 @@ public sealed partial class KafkaProducer
     {
         await Transactions.CloseAsync(isCommit: false).WaitAsync(cancellation).ConfigureAwait(false);
         await sender.AbandonAsync(cancellation).ConfigureAwait(false);
-        await Transactions.EndAsync(isCommit: false, cancellation).ConfigureAwait(false);
+        await Transactions.EndAsync(isCommit: false, isLast: Volatile.Read(ref closed) == 1, cancellation).ConfigureAwait(false);
     }
 }

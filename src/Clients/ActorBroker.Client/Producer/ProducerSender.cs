@@ -57,6 +57,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         messages = new ProduceMessages(options);
         queues = new PartitionQueues(options);
         cluster.Listener = this;
+        transactions?.PartitionsAdded = OnPartitionsAdded;
         loop = Task.Run(RunAsync);
     }
 
@@ -162,14 +163,17 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
     }
 
     /// <summary>Gives up what is not on its way, and completes when the fate of the rest is known too.</summary>
-    public Task AbandonAsync(CancellationToken cancellation)
+    public async Task AbandonAsync(CancellationToken cancellation)
     {
         foreach (var batch in queues.All.SelectMany(queue => queue.Abandon()))
         {
             Finish(batch, new KafkaException(ErrorCode.OperationNotAttempted, $"records for {batch.Partition}: their transaction was aborted"));
         }
 
-        return FlushAsync(cancellation);
+        // A thread that found a partition in this transaction must not go on to take a batch of the next one.
+        await turn.WaitAsync(cancellation).ConfigureAwait(false);
+        turn.Release();
+        await FlushAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Ends the loop; whatever was not delivered fails.</summary>
@@ -288,7 +292,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         var hurry = memory.IsExhausted;
         foreach (var queue in queues.All)
         {
-            if (queue.IsEmpty)
+            if (queue.IsEmpty || transactions?.MayWrite(queue.Partition) == false)
             {
                 continue;
             }
@@ -347,6 +351,17 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         return requests;
     }
 
+    private void OnPartitionsAdded(IReadOnlyList<TopicPartition> partitions, KafkaException? error)
+    {
+        lastProblem = error ?? lastProblem;
+        if (error is { IsRetriable: false })
+        {
+            FailUnsent([.. partitions.Select(QueueOf)], error);
+        }
+
+        Wake();
+    }
+
     private void StartConnecting(BrokerAddress leader)
     {
         if (connecting.TryAdd(leader, true))
@@ -388,7 +403,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         Exception? failure = null;
         try
         {
-            var version = connection.Versions.Choose(ApiKey.Produce);
+            var version = transactions?.ProduceVersionOf(connection) ?? connection.Versions.Choose(ApiKey.Produce);
             var request = messages.RequestFor(batches);
             if (options.Acks == Acks.None)
             {

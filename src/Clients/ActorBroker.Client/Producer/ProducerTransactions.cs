@@ -6,22 +6,26 @@ using ActorBroker.Protocol.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// The transactions of a producer with a transactional id, one after the other, in the protocol of transaction.version 2 (KIP-890): leaders add their partitions themselves, and each end of a
-/// transaction gives the producer another epoch. Knows which calls are allowed when, and asks the coordinator.
+/// The transactions of a producer with a transactional id: which calls are allowed when, and the requests that start and
+/// end them. From <c>transaction.version</c> 2 (KIP-890), leaders add their partitions and each transaction has a new epoch.
+/// Below it, the producer adds them, and requests a new epoch only when the old one is no longer safe (KIP-360).
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle.")]
 internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOptions options)
 {
-    private const string Feature = "transaction.version";
-    private const short FeatureLevel = 2;
-
     private readonly string transactionalId = options.TransactionalId!;
     private readonly TransactionalOffsetCommitter committer = new(options.TransactionalId!);
+    private readonly TransactionChannel channel = new(cluster, options.TransactionalId!);
     private readonly Lock gate = new();
     private volatile ProducerIdentity identity = ProducerIdentity.None;
-    private volatile BrokerAddress? coordinator;
+
+    /// <summary>The registrar of the latest transaction; null if leaders add their partitions.</summary>
+    private volatile TransactionRegistrar? registrar;
     private Phase phase;
     private bool hasBegun;
+
+    /// <summary>Whether the coordinator has ended the transaction, and only the new epoch is outstanding.</summary>
+    private bool awaitsEpoch;
     private Exception? failure;
     private CancellationTokenSource aborting = new();
     private int activeCalls;
@@ -56,6 +60,9 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     /// <summary>Under which records are written.</summary>
     public ProducerIdentity Identity => identity;
 
+    /// <summary>Gets or sets the callback for partitions that were added to the transaction, or could not be added.</summary>
+    public Action<IReadOnlyList<TopicPartition>, KafkaException?>? PartitionsAdded { get; set; }
+
     public bool IsUnderWay
     {
         get
@@ -75,14 +82,14 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
             Expect(phase == Phase.New, "transactions are already initialized");
         }
 
-        var request = new InitProducerIdRequest { TransactionalId = transactionalId, TransactionTimeoutMs = options.TransactionTimeoutMs };
-        var response = await AskAsync<InitProducerIdResponse>(request, answer => answer.ErrorCode, cancellation).ConfigureAwait(false);
-        lock (gate)
-        {
-            identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch, identity.Generation + 1);
-            phase = Phase.Ready;
-        }
+        await RenewEpochAsync(cancellation).ConfigureAwait(false);
     }
+
+    /// <summary>Returns whether records may be sent to the partition now. If not, <see cref="PartitionsAdded"/> follows.</summary>
+    public bool MayWrite(TopicPartition partition) => registrar?.Ensure(partition) ?? true;
+
+    /// <inheritdoc cref="TransactionChannel.VersionOf"/>
+    public short ProduceVersionOf(BrokerConnection connection) => channel.VersionOf(ApiKey.Produce, connection);
 
     public void Begin()
     {
@@ -92,6 +99,7 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
             Expect(phase == Phase.Ready, phase == Phase.New ? "transactions are not initialized" : "a transaction is already open");
             phase = Phase.Open;
             aborting = new CancellationTokenSource();
+            registrar = channel.IsExplicit ? new(channel, transactionalId, identity, OnPartitionsAdded, aborting.Token) : null;
         }
     }
 
@@ -135,7 +143,11 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     }
 
     /// <summary>Commits offsets of a group with the open transaction.</summary>
-    public async Task SendOffsetsAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, CancellationToken cancellation)
+    /// <param name="member">Returns the member for each attempt.</param>
+    /// <param name="followsGenerations">Whether an outdated generation is retried, because <paramref name="member"/> may change.</param>
+    public async Task SendOffsetsAsync(
+        IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, Func<ConsumerGroupMetadata> member, bool followsGenerations,
+        CancellationToken cancellation)
     {
         offsets = offsets.ToDictionary(); // The caller may reuse its dictionary without awaiting this call.
         Enter();
@@ -146,15 +158,37 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
                 return;
             }
 
+            var groupId = member().GroupId;
+            KafkaException? rejection = null;
+            if (registrar is { } current)
+            {
+                await current.AddGroupAsync(groupId, cancellation).ConfigureAwait(false);
+            }
+
             await cluster.RetryAsync(
                 async token =>
                 {
-                    var node = await cluster.FindCoordinatorAsync(group.GroupId, CoordinatorKind.Group, token).ConfigureAwait(false);
+                    var node = await cluster.FindCoordinatorAsync(groupId, CoordinatorKind.Group, token).ConfigureAwait(false);
                     var connection = await cluster.ConnectAsync(node, ConnectionPurpose.General, token).ConfigureAwait(false);
-                    await committer.CommitAsync(connection, identity, group, offsets, token).ConfigureAwait(false);
-                    return true;
+                    var (version, group) = (channel.VersionOf(ApiKey.TxnOffsetCommit, connection), member());
+                    try
+                    {
+                        await committer.CommitAsync(connection, version, identity, group, offsets, token).ConfigureAwait(false);
+                        return true;
+                    }
+                    catch (KafkaException error)
+                    {
+                        rejection = error;
+                        if (error.Error is ErrorCode.NetworkException or ErrorCode.RequestTimedOut)
+                        {
+                            channel.HasLostResponse = true;
+                        }
+
+                        throw;
+                    }
                 },
-                cancellation).ConfigureAwait(false);
+                cancellation,
+                error => followsGenerations && error == rejection && error.Error == ErrorCode.IllegalGeneration).ConfigureAwait(false);
         }
         catch (KafkaException problem)
         {
@@ -196,8 +230,14 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
     }
 
     /// <summary>Has the coordinator end the transaction, when all of its records are delivered or given up. What time or a lost connection cut short can be tried again.</summary>
-    public async Task EndAsync(bool isCommit, CancellationToken cancellation)
+    /// <param name="isLast">Whether the producer is closing, and needs no new epoch.</param>
+    public async Task EndAsync(bool isCommit, bool isLast, CancellationToken cancellation)
     {
+        if (!isCommit && registrar is { } current)
+        {
+            await current.WhenIdleAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        }
+
         lock (gate)
         {
             ThrowIfFenced();
@@ -206,30 +246,108 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
                 ThrowIfFailed();
             }
 
-            if (!hasBegun)
+            if (!(registrar?.HasRequested ?? hasBegun))
             {
-                (phase, failure) = (Phase.Ready, null);
+                (phase, hasBegun, failure) = (Phase.Ready, false, null);
                 return;
             }
 
             phase = isCommit ? Phase.Committing : Phase.Aborting;
         }
 
-        var request = new EndTxnRequest { TransactionalId = transactionalId, ProducerId = identity.ProducerId, ProducerEpoch = identity.Epoch, Committed = isCommit };
         try
         {
-            var response = await AskAsync<EndTxnResponse>(request, answer => answer.ErrorCode, cancellation).ConfigureAwait(false);
-            lock (gate)
+            if (!awaitsEpoch)
             {
-                identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch, identity.Generation + 1);
-                (phase, hasBegun, failure) = (Phase.Ready, false, null);
+                await SendEndAsync(isCommit, isLast, cancellation).ConfigureAwait(false);
+            }
+
+            if (awaitsEpoch)
+            {
+                await RenewEpochAsync(cancellation).ConfigureAwait(false);
             }
         }
         catch (KafkaException problem) when (!problem.IsRetriable)
         {
-            Refuse(problem, isFinal: !isCommit);
-            throw;
+            Refuse(problem, isFinal: !isCommit || awaitsEpoch);
+            if (!isCommit || !awaitsEpoch)
+            {
+                throw; // A commit that is final succeeds, and the next call reports the error.
+            }
         }
+    }
+
+    private async Task SendEndAsync(bool isCommit, bool isLast, CancellationToken cancellation)
+    {
+        var request = new EndTxnRequest
+        {
+            TransactionalId = transactionalId,
+            ProducerId = identity.ProducerId,
+            ProducerEpoch = identity.Epoch,
+            Committed = isCommit,
+        };
+
+        // If no request has opened the transaction, a coordinator below level 2 has nothing to abort.
+        var mayBeUnknown = !isCommit && registrar is not { IsOngoing: true };
+        var response = await channel.SendAsync<EndTxnResponse>(request, ErrorOf, cancellation).ConfigureAwait(false);
+        lock (gate)
+        {
+            if (response is { ErrorCode: ErrorCode.None, ProducerId: >= 0 })
+            {
+                Adopt(response.ProducerId, response.ProducerEpoch);
+            }
+            else if (!isLast && (failure is not null || channel.HasLostResponse || channel.OffersImplicit || !channel.IsExplicit))
+            {
+                // A failed batch leaves a gap in the sequences, a late request could join the next transaction, and the other
+                // protocol starts with a new epoch.
+                awaitsEpoch = true;
+            }
+            else
+            {
+                (phase, hasBegun, failure) = (Phase.Ready, false, null);
+            }
+        }
+
+        KafkaException? ErrorOf(EndTxnResponse answer) =>
+            answer.ErrorCode == ErrorCode.InvalidTxnState && mayBeUnknown && (channel.IsExplicit || !channel.OffersImplicit)
+                ? null
+                : channel.ErrorOf(answer.ErrorCode);
+    }
+
+    /// <summary>Requests the first epoch, or the next one. The coordinator rejects the latter if the producer was fenced.</summary>
+    private async Task RenewEpochAsync(CancellationToken cancellation)
+    {
+        var request = new InitProducerIdRequest
+        {
+            TransactionalId = transactionalId,
+            TransactionTimeoutMs = options.TransactionTimeoutMs,
+            ProducerId = identity.ProducerId,
+            ProducerEpoch = identity.Epoch,
+        };
+        var response = await channel.SendAsync<InitProducerIdResponse>(request, answer => channel.ErrorOf(answer.ErrorCode), cancellation)
+            .ConfigureAwait(false);
+        lock (gate)
+        {
+            Adopt(response.ProducerId, response.ProducerEpoch);
+        }
+    }
+
+    /// <summary>Starts using a new epoch, which is also the only safe moment to change the protocol.</summary>
+    private void Adopt(long producerId, short epoch)
+    {
+        identity = new ProducerIdentity(producerId, epoch, identity.Generation + 1);
+        (channel.IsExplicit, channel.HasLostResponse) = (!channel.OffersImplicit, false);
+        (phase, hasBegun, awaitsEpoch, failure) = (Phase.Ready, false, false, null);
+    }
+
+    private void OnPartitionsAdded(IReadOnlyList<TopicPartition> partitions, KafkaException? error)
+    {
+        if (error is { IsRetriable: false })
+        {
+            Refuse(error, isFinal: false);
+        }
+
+        PartitionsAdded?.Invoke(partitions, error);
     }
 
     /// <summary>A refusal leaves the way to abort, unless that was refused, or the transactional id is not this producer's any more.</summary>
@@ -251,33 +369,6 @@ internal sealed class ProducerTransactions(ClusterClient cluster, ProducerOption
             }
         }
     }
-
-    private Task<TResponse> AskAsync<TResponse>(IApiRequest request, Func<TResponse, ErrorCode> errorOf, CancellationToken cancellation)
-        where TResponse : IApiResponse, new() => cluster.RetryAsync(
-        async token =>
-        {
-            try
-            {
-                coordinator ??= await cluster.FindCoordinatorAsync(transactionalId, CoordinatorKind.Transaction, token).ConfigureAwait(false);
-                var connection = await cluster.ConnectAsync(coordinator, ConnectionPurpose.Coordinator, token).ConfigureAwait(false);
-                if (connection.Versions.LevelOf(Feature) < FeatureLevel)
-                {
-                    throw new KafkaException(ErrorCode.UnsupportedVersion,
-                        $"this client requires {Feature} {FeatureLevel} for transactions, but the cluster is at level "
-                        + $"{connection.Versions.LevelOf(Feature)}");
-                }
-
-                var response = await connection.SendAsync<TResponse>(request, token).ConfigureAwait(false);
-                KafkaException.ThrowIf(errorOf(response), $"transactional id {transactionalId}");
-                return response;
-            }
-            catch (KafkaException problem) when (problem.Error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.NetworkException or ErrorCode.RequestTimedOut)
-            {
-                coordinator = null;
-                throw;
-            }
-        },
-        cancellation);
 
     private void ThrowIfFenced()
     {

@@ -13,10 +13,9 @@ internal sealed class TransactionalOffsetCommitter(string transactionalId)
     private volatile Dictionary<string, Guid> topicIds = [];
 
     public async Task CommitAsync(
-        BrokerConnection connection, ProducerIdentity producer, ConsumerGroupMetadata group,
+        BrokerConnection connection, short version, ProducerIdentity producer, ConsumerGroupMetadata group,
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
     {
-        var version = connection.Versions.Choose(ApiKey.TxnOffsetCommit);
         var names = offsets.Keys.Select(static partition => partition.Topic);
         var ids = version >= FirstVersionWithTopicIds ? await FindIdsAsync(connection, names, cancellation).ConfigureAwait(false) : null;
         version = ids is null ? short.Min(version, FirstVersionWithTopicIds - 1) : version;
