@@ -17,7 +17,7 @@ public sealed class BranchedStream<TKey, TValue>
     /// <summary>Adds a branch and passes its stream to <paramref name="build"/>.</summary>
     public BranchedStream<TKey, TValue> Branch(Func<TKey, TValue, bool> predicate, Action<KStream<TKey, TValue>> build, string? name = null)
     {
-        ArgumentNullException.ThrowIfNull(build);
+        AsyncGuard.RequireSynchronous(build, "The function that builds the branch");
         Branch(predicate, out var branch, name);
         build(branch);
         return this;

@@ -1,3 +1,5 @@
+using ActorBroker.Client;
+
 namespace ActorBroker.Streams;
 
 /// <summary>Adds the nodes, stores and topics of each kind of join, in the order that gives them Kafka Streams' names.</summary>
@@ -137,7 +139,8 @@ internal sealed class JoinBuilder<TKey, TLeft, TRight, TResult>(JoinRule<TLeft, 
 
         var requestTopic = graph.AddRepartitionTopic(Next($"{Prefix}-REGISTRATION", "registration") + "-topic");
         var subscriber = graph.Add(Next($"{Prefix}-REGISTRATION", "registration-processor"), () => plan.CreateSubscriber(), [left.Node]);
-        graph.AddSink(Next("KTABLE-SINK", "registration-sink"), [subscriber], requestTopic, bytes, requests, PartitionOfRequest);
+        graph.AddSink(
+            Next("KTABLE-SINK", "registration-sink"), [subscriber], requestTopic, bytes, requests, bindPartitioner: PartitionRequests);
         var requestSource = graph.AddSource(Next("KTABLE-SOURCE", "registration-source"), [requestTopic], bytes, requests);
         var storeName = AddInternalStore(graph, Next($"{Prefix}-STATE-STORE", "store"), requests).Name;
         var registrar = graph.Add(Next($"{Prefix}-PROCESSOR", "receive"), () => plan.CreateRegistrar(), [requestSource], storeName);
@@ -174,8 +177,8 @@ internal sealed class JoinBuilder<TKey, TLeft, TRight, TResult>(JoinRule<TLeft, 
 
         string Next(string prefix, string suffix) => graph.NextName(prefix, name, $"-subscription-{suffix}");
 
-        int PartitionOfRequest(byte[]? key, ForeignKeySubscription request, int count) =>
-            key is null ? request.Partition % count : plan.PartitionOf(key, count);
+        Func<byte[]?, ForeignKeySubscription, int, int> PartitionRequests(Partitioner partitioner) =>
+            (key, request, count) => key is null ? request.Partition % count : plan.PartitionOf(partitioner, key, count);
     }
 
     private static GraphBuilder Prepare<TRightKey>(KTable<TKey, TLeft> left, KTable<TRightKey, TRight> right)

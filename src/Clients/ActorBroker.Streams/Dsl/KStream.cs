@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ActorBroker.Streams;
 
 /// <summary>An unbounded sequence of independent records. Its joins are in <see cref="StreamJoins"/>.</summary>
@@ -8,8 +10,11 @@ public sealed class KStream<TKey, TValue>
     private readonly Serde<TValue>? values;
     private readonly Dictionary<string, KStream<TKey, TValue>> repartitioned = [];
 
-    internal KStream(GraphBuilder graph, GraphNode node, Serde<TKey>? keys, Serde<TValue>? values, bool isRekeyed) =>
+    internal KStream(GraphBuilder graph, GraphNode node, Serde<TKey>? keys, Serde<TValue>? values, bool isRekeyed)
+    {
+        AsyncGuard.RequireResults<TKey, TValue>(node.Name);
         (Graph, Node, this.keys, this.values, IsRekeyed) = (graph, node, keys, values, isRekeyed);
+    }
 
     internal GraphBuilder Graph { get; }
 
@@ -112,8 +117,45 @@ public sealed class KStream<TKey, TValue>
     /// <summary>Calls an action for each record and passes the record on. A call can be repeated after a failure.</summary>
     public KStream<TKey, TValue> Peek(Action<TKey, TValue> action, string? name = null) => Observe("KSTREAM-PEEK", action, name);
 
+    /// <summary>Awaits a call for each record, one at a time in each task, and then passes the record on.</summary>
+    [OverloadResolutionPriority(2)]
+    public KStream<TKey, TValue> Peek(Func<TKey, TValue, Task> action, string? name = null) =>
+        Await("KSTREAM-PEEK", action, (key, value, _) => new(action(key, value)), 1, name);
+
+    /// <summary>Awaits a call for each record, one at a time in each task, and then passes the record on.</summary>
+    [OverloadResolutionPriority(1)]
+    public KStream<TKey, TValue> Peek(Func<TKey, TValue, ValueTask> action, string? name = null) =>
+        Await("KSTREAM-PEEK", action, (key, value, _) => action(key, value), 1, name);
+
+    /// <summary>Awaits a call for each record, one at a time in each task, and then passes the record on.</summary>
+    [OverloadResolutionPriority(1)]
+    public KStream<TKey, TValue> Peek<TIgnored>(Func<TKey, TValue, ValueTask<TIgnored>> action, string? name = null) =>
+        Await("KSTREAM-PEEK", action, (key, value, _) => new(action(key, value).AsTask()), 1, name);
+
     /// <summary>Calls an action for each record. A call can be repeated after a failure.</summary>
     public void ForEach(Action<TKey, TValue> action, string? name = null) => Observe("KSTREAM-FOREACH", action, name);
+
+    /// <summary>Awaits a call for each record, one at a time in each task. A call can be repeated after a failure.</summary>
+    [OverloadResolutionPriority(2)]
+    public void ForEach(Func<TKey, TValue, Task> action, string? name = null) =>
+        Await("KSTREAM-FOREACH", action, (key, value, _) => new(action(key, value)), 1, name);
+
+    /// <summary>Awaits a call for each record, one at a time in each task. A call can be repeated after a failure.</summary>
+    [OverloadResolutionPriority(1)]
+    public void ForEach(Func<TKey, TValue, ValueTask> action, string? name = null) =>
+        Await("KSTREAM-FOREACH", action, (key, value, _) => action(key, value), 1, name);
+
+    /// <summary>Awaits a call for each record, one at a time in each task. A call can be repeated after a failure.</summary>
+    [OverloadResolutionPriority(1)]
+    public void ForEach<TIgnored>(Func<TKey, TValue, ValueTask<TIgnored>> action, string? name = null) =>
+        Await("KSTREAM-FOREACH", action, (key, value, _) => new(action(key, value).AsTask()), 1, name);
+
+    /// <summary>
+    /// Awaits a call for each record, with at most <paramref name="maxConcurrency"/> calls in flight for each task. Records
+    /// with the same key keep their order. A record is committed after its call, which can be repeated after a failure.
+    /// </summary>
+    public void ForEachAsync(Func<TKey, TValue, CancellationToken, ValueTask> action, int maxConcurrency = 16, string? name = null) =>
+        Await("KSTREAM-FOREACH", action, action, maxConcurrency, name);
 
     /// <summary>Divides the stream into branches. A record goes to the first branch that accepts it.</summary>
     public BranchedStream<TKey, TValue> Split(string? name = null) => new(this, values, name);
@@ -209,13 +251,30 @@ public sealed class KStream<TKey, TValue>
 
     private KStream<TKey, TValue> Observe(string prefix, Action<TKey, TValue> action, string? name)
     {
-        ArgumentNullException.ThrowIfNull(action);
+        AsyncGuard.RequireSynchronous(action, "The action");
         return Then(Graph.NextName(prefix, name), () => new FilterProcessor<TKey, TValue>(Call), values);
 
         bool Call(TKey key, TValue value)
         {
             action(key, value);
             return true;
+        }
+    }
+
+    private KStream<TKey, TValue> Await(
+        string prefix, Delegate action, Func<TKey, TValue, CancellationToken, ValueTask> call, int maxConcurrency, string? name)
+    {
+        ArgumentNullException.ThrowIfNull(action);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxConcurrency);
+        return Then(
+            Graph.NextName(prefix, name),
+            () => new AsyncMapProcessor<TKey, TValue, TValue>(CallAsync, maxConcurrency) { KeepsTombstones = true },
+            values);
+
+        async ValueTask<TValue> CallAsync(TKey key, TValue value, CancellationToken cancellation)
+        {
+            await call(key, value, cancellation).ConfigureAwait(false);
+            return value;
         }
     }
 

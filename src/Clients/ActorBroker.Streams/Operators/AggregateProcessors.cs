@@ -39,7 +39,7 @@ internal sealed class StreamAggregateProcessor<TKey, TValue, TResult>(
     {
         if (!record.HasKey || !record.HasValue)
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, record.HasKey ? DropReason.NullValue : DropReason.NullKey);
             return;
         }
 

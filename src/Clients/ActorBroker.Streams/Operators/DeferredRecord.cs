@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using ActorBroker.Client;
 using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
@@ -27,6 +28,11 @@ internal sealed record DeferredRecord(long TimestampMs, long Offset, string? Top
     public static RecordHeader[] Copy(RecordHeader[] headers) => headers is []
         ? headers
         : Array.ConvertAll(headers, static header => header.Value is { } value ? header with { Value = value.ToArray() } : header);
+
+    /// <summary>Returns a substitute for the input record: its position, with the buffered key and value.</summary>
+    public ConsumeResult? AsInput(ReadOnlyMemory<byte> key) => Topic is null
+        ? null
+        : new(new(Topic, Partition), Offset, TimestampMs, key, New is null ? default(ReadOnlyMemory<byte>?) : New, Headers, -1);
 
     private static DeferredRecord Read(ReadOnlySpan<byte> input)
     {

@@ -32,8 +32,8 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
 
     public StreamProcessor CreateResolver(TablePlan<TKey, TValue> left) => new Resolver(this, left);
 
-    public int PartitionOf(byte[] foreignKey, int count) =>
-        Murmur2.PartitionOf(foreignKey.AsSpan(..^ForeignKeys.WindowSuffixLength), count);
+    public int PartitionOf(Partitioner partitioner, byte[] foreignKey, int count) =>
+        partitioner.PartitionOf(foreignKey.AsSpan(..^ForeignKeys.WindowSuffixLength), count);
 
     private ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResult> Bind(ProcessorContext context)
     {
@@ -62,7 +62,7 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
             var (change, isLeftJoin) = (record.Value, plan.Rule.KeepsLeft);
             if (change.IsSuperseded)
             {
-                Context.Host.RecordDropped();
+                Context.Host.RecordDropped(Context.Name, DropReason.Superseded);
                 return;
             }
 
@@ -79,7 +79,7 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
             }
             else if (change.New.HasValue)
             {
-                Context.Host.RecordDropped();
+                Context.Host.RecordDropped(Context.Name, DropReason.NullForeignKey);
             }
         }
 
@@ -143,7 +143,7 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
         {
             if (record.Value.IsSuperseded)
             {
-                Context.Host.RecordDropped();
+                Context.Host.RecordDropped(Context.Name, DropReason.Superseded);
                 return;
             }
 
@@ -191,9 +191,10 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
             }
 
             var topic = plan.SubscriptionTopic.Resolve(Context.ApplicationId);
-            var partition = plan.PartitionOf(foreignKey, Context.Host.GetPartitionCount(topic));
+            var partition = plan.PartitionOf(Context.Host.Partitioner, foreignKey, Context.Host.GetPartitionCount(topic));
             var request = new ForeignKeySubscription(SubscribeAndRespond, hash, plan.Keys.Serialize(record.Key), Context.Partition);
-            Context.Host.Send(topic, partition, foreignKey, ForeignKeyMessages.Subscriptions.Serialize(request), record.TimestampMs, []);
+            var value = ForeignKeyMessages.Subscriptions.Serialize(request);
+            Context.Host.Send(Context.Name, new ProducerRecord(topic, foreignKey, value, partition, record.TimestampMs, record.Headers));
         }
     }
 }

@@ -27,7 +27,7 @@ internal class LookupJoinProcessor<TKey, TValue, TTableKey, TRow, TResult>(
         var key = record.HasValue ? selectKey(record) : default;
         if (!record.HasValue || (!key.HasValue && !rule.KeepsLeft))
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, record.HasValue ? DropReason.NullKey : DropReason.NullValue);
             return;
         }
 
@@ -54,6 +54,7 @@ internal sealed class GraceJoinProcessor<TKey, TValue, TRow, TResult>(
 
     private readonly ArrayBufferWriter<byte> scratch = new();
     private IKeyValueStore<byte[], DeferredRecord> buffer = null!;
+    private HeldOrigins origins = null!;
     private OperatorClock clock = null!;
     private int sequence;
 
@@ -66,6 +67,7 @@ internal sealed class GraceJoinProcessor<TKey, TValue, TRow, TResult>(
         var topic = store.Changelog.Resolve(Context.ApplicationId);
         (keys, values) = (keys.ForTopic(topic, isKey: true), values.ForTopic(topic, isKey: false));
         buffer = Context.GetKeyValueStore<byte[], DeferredRecord>(store.Name);
+        origins = HeldOrigins.Of(Context.Host, store.Name);
         clock = new OperatorClock(Context.Host, Context.Name, graceMs);
         sequence = buffer.All().Select(static entry => StreamSerdes.Int32.Deserialize(entry.Key.AsSpan(^4))).DefaultIfEmpty().Max();
     }
@@ -81,10 +83,12 @@ internal sealed class GraceJoinProcessor<TKey, TValue, TRow, TResult>(
         StartKey(record.TimestampMs);
         keys.Serialize(record.Key, scratch);
         scratch.PutInt32(sequence = (sequence + 1) & int.MaxValue);
-        buffer.Put(scratch.WrittenSpan.ToArray(), new(record.TimestampMs, Context.Offset, Context.Topic, Context.Partition, record.Headers)
+        var key = scratch.WrittenSpan.ToArray();
+        buffer.Put(key, new(record.TimestampMs, Context.Offset, Context.Topic, Context.Partition, record.Headers)
         {
             New = values.Serialize(record.Value),
         });
+        origins.Hold(key, []);
         oldestMs = Math.Min(oldestMs, record.TimestampMs);
         AdvanceTime(record.TimestampMs);
     }
@@ -109,6 +113,7 @@ internal sealed class GraceJoinProcessor<TKey, TValue, TRow, TResult>(
             }
 
             buffer.Delete(key);
+            using var scope = Context.Host.Resume(origins.Take(key).Input ?? entry.AsInput(key.AsMemory(PrefixLength..^4)));
             try
             {
                 base.Process(new(keys.Deserialize(key.AsSpan(PrefixLength..^4)), values.Deserialize(entry.New), oldestMs, entry.Headers));
@@ -145,7 +150,7 @@ internal sealed class TableJoinProcessor<TKey, TValue, TOther, TResult>(
         var change = record.Value;
         if (change.IsSuperseded)
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, DropReason.Superseded);
             return;
         }
 

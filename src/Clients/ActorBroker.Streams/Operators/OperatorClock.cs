@@ -7,11 +7,11 @@ namespace ActorBroker.Streams;
 /// <param name="lagMs">The distance from that timestamp to the close time, which is the number that is committed.</param>
 internal sealed class OperatorClock(ProcessorHost host, string name, long lagMs)
 {
-    public long CloseTimeMs { get; private set; } = host.CommitMetadata.GetValueOrDefault(name, -1 - lagMs);
+    public long CloseTimeMs { get; private set; } = host.Clocks.Load(name, lagMs) ?? -1 - lagMs;
 
     public long NowMs => CloseTimeMs + lagMs;
 
     public void Advance(long timeMs) => CloseTimeMs = Math.Max(CloseTimeMs, timeMs - lagMs);
 
-    public void Save() => host.CommitMetadata[name] = CloseTimeMs;
+    public void Save() => host.Clocks.Save(name, CloseTimeMs);
 }

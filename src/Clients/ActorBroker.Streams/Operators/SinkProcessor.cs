@@ -9,13 +9,22 @@ internal sealed class SinkProcessor<TKey, TValue>(
     Func<StreamRecord<TKey, TValue>, string>? selectTopic,
     Serde<TKey> keys,
     Serde<TValue> values,
-    Func<TKey, TValue, int, int>? partitioner) : StreamProcessor<TKey, TValue, TKey, TValue>
+    Func<Partitioner, Func<TKey, TValue, int, int>?> selectPartitioner) : StreamProcessor<TKey, TValue, TKey, TValue>
 {
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly Dictionary<string, Target> targets = [];
     private Target? fixedTarget;
+    private Func<TKey, TValue, int, int>? partitioner;
 
-    public override void Initialize() => fixedTarget = topic is { } known ? TargetOf(known.Resolve(Context.ApplicationId)) : null;
+    /// <summary>Whether the output would choose another partition for a key than the application's partitioner.</summary>
+    private bool hashesKeys;
+
+    public override void Initialize()
+    {
+        fixedTarget = topic is { } known ? TargetOf(known.Resolve(Context.ApplicationId)) : null;
+        partitioner = selectPartitioner(Context.Host.Partitioner);
+        hashesKeys = keys.WindowSuffixLength > 0 || Context.Host.Partitioner != Partitioner.Murmur2;
+    }
 
     public override void Process(in StreamRecord<TKey, TValue> record)
     {
@@ -35,15 +44,16 @@ internal sealed class SinkProcessor<TKey, TValue>(
             value = buffer.WrittenMemory[start..];
         }
 
-        Context.Host.Send(target.Name, PartitionOf(target.Name, record, key), key, value, record.TimestampMs, record.Headers);
+        var partition = PartitionOf(target.Name, record, key);
+        Context.Host.Send(Context.Name, new ProducerRecord(target.Name, key, value, partition, record.TimestampMs, record.Headers));
     }
 
     private int? PartitionOf(string name, in StreamRecord<TKey, TValue> record, ReadOnlyMemory<byte>? key)
     {
         if (partitioner is null)
         {
-            return keys.WindowSuffixLength > 0 && key is { } bytes
-                ? Murmur2.PartitionOf(bytes.Span[..^keys.WindowSuffixLength], Context.Host.GetPartitionCount(name))
+            return hashesKeys && key is { } bytes
+                ? Context.Host.Partitioner.PartitionOf(bytes.Span[..^keys.WindowSuffixLength], Context.Host.GetPartitionCount(name))
                 : null;
         }
 

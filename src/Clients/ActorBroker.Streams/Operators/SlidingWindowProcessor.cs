@@ -18,7 +18,7 @@ internal sealed class SlidingWindowProcessor<TKey, TValue, TResult>(
         var time = record.TimestampMs;
         if (Milliseconds.Add(time, sizeMs) < CloseTimeMs)
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, DropReason.WindowClosed);
             return;
         }
 
@@ -112,7 +112,7 @@ internal sealed class SlidingWindowProcessor<TKey, TValue, TResult>(
         var window = WindowAt(record.Key, startMs);
         if (window.EndMs < CloseTimeMs)
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, DropReason.WindowClosed);
             return;
         }
 

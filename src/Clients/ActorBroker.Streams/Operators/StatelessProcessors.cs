@@ -24,6 +24,10 @@ internal sealed class NullKeyFilterProcessor<TKey, TValue>(bool keepNullKeys) : 
         {
             Forward(record);
         }
+        else
+        {
+            Context.Host.LogDrop(Context.Name, DropReason.NullKey);
+        }
     }
 }
 

@@ -1,3 +1,5 @@
+using ActorBroker.Records;
+
 namespace ActorBroker.Streams;
 
 /// <summary>Stores one side's records after they are joined, so that a self join pairs a record with itself once.</summary>
@@ -52,7 +54,7 @@ internal sealed class StreamJoinProcessor<TKey, TValue, TOther, TResult>(
         clock.Advance(record.TimestampMs);
         if (!record.HasValue || (!record.HasKey && !rule.KeepsLeft))
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, record.HasValue ? DropReason.NullKey : DropReason.NullValue);
             return;
         }
 
@@ -67,7 +69,7 @@ internal sealed class StreamJoinProcessor<TKey, TValue, TOther, TResult>(
         }
         else
         {
-            unmatched!.Add(side, record.TimestampMs, keys.Serialize(record.Key), values.Serialize(record.Value));
+            unmatched!.Add(side, record.TimestampMs, keys.Serialize(record.Key), values.Serialize(record.Value), record.Headers);
         }
     }
 
@@ -108,11 +110,11 @@ internal sealed class StreamJoinProcessor<TKey, TValue, TOther, TResult>(
     }
 
     // A failure is handled here, so that skipping this record does not also skip the record that advanced the clock.
-    private void EmitUnmatched(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestampMs)
+    private void EmitUnmatched(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestampMs, RecordHeader[]? headers)
     {
         try
         {
-            Forward(new(keys.Deserialize(key), rule.Join(new(values.Deserialize(value)), default), timestampMs));
+            Forward(new(keys.Deserialize(key), rule.Join(new(values.Deserialize(value)), default), timestampMs, headers));
         }
         catch (Exception error) when (Context.Host.IsProcessingError(error))
         {

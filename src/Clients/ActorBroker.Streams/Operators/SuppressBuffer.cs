@@ -3,7 +3,7 @@ namespace ActorBroker.Streams;
 /// <summary>The last change of each suppressed key, ordered by time in memory and written to its store at each commit.</summary>
 internal sealed class SuppressBuffer
 {
-    private static readonly EqualityComparer<byte[]> SameBytes = EqualityComparer<byte[]>.Create(
+    internal static readonly EqualityComparer<byte[]> SameBytes = EqualityComparer<byte[]>.Create(
         static (x, y) => x.AsSpan().SequenceEqual(y),
         static bytes =>
         {

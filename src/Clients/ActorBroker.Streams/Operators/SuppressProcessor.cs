@@ -29,6 +29,7 @@ internal sealed class SuppressProcessor<TKey, TValue>(SuppressPlan<TKey, TValue>
     : StreamProcessor<TKey, TableChange<TValue>, TKey, TableChange<TValue>>
 {
     private SuppressBuffer buffer = null!;
+    private HeldOrigins origins = null!;
     private OperatorClock clock = null!;
     private Serde<TKey> keys = null!;
     private Serde<TValue> values = null!;
@@ -39,6 +40,7 @@ internal sealed class SuppressProcessor<TKey, TValue>(SuppressPlan<TKey, TValue>
     public override void Initialize()
     {
         buffer = SuppressBuffer.Of(Context, plan.Store.Name);
+        origins = HeldOrigins.Of(Context.Host, plan.Store.Name);
         clock = new OperatorClock(Context.Host, Context.Name, plan.DelayMs);
         (keys, values) = plan.SerdesFor(Context);
 
@@ -61,6 +63,7 @@ internal sealed class SuppressProcessor<TKey, TValue>(SuppressPlan<TKey, TValue>
             New = values.BytesOrNull(record.Value.New),
             BufferTimeMs = previous?.BufferTimeMs ?? plan.WindowEnd?.Invoke(record.Key) ?? record.TimestampMs,
         });
+        origins.Hold(key, []);
         AdvanceTime(record.TimestampMs);
         while (IsFull)
         {
@@ -93,6 +96,7 @@ internal sealed class SuppressProcessor<TKey, TValue>(SuppressPlan<TKey, TValue>
     private void EmitOldest()
     {
         var (key, entry) = buffer.RemoveOldest();
+        using var scope = Context.Host.Resume(origins.Take(key).Input ?? entry.AsInput(key));
         if (entry.New is not null || plan.WindowEnd is null)
         {
             var change = new TableChange<TValue>(values.ValueOrNull(entry.New), values.ValueOrNull(entry.Prior));

@@ -32,10 +32,11 @@ internal abstract class TableProcessor<TKeyIn, TValueIn, TKey, TValue>(TablePlan
         {
             // The old value is read again because an aggregator may have changed its argument in place.
             var old = plan.SendsOldValues && !defersUpdates ? Rows.Get(key).Value : default;
+            Context.Host.UpdateHeaders = headers is [] ? null : headers;
             var result = Rows.Put(key, change.New, timestampMs);
             if (result == VersionedPutResult.Rejected)
             {
-                Context.Host.RecordDropped();
+                Context.Host.RecordDropped(Context.Name, DropReason.Expired);
                 return;
             }
 
@@ -46,10 +47,19 @@ internal abstract class TableProcessor<TKeyIn, TValueIn, TKey, TValue>(TablePlan
         {
             Forward(new(key, change, timestampMs, headers));
         }
+        else if (plan.EmitsOnClose)
+        {
+            OnWithheld(key, change.New.HasValue, headers);
+        }
     }
 
-    private void Flush(TKey key, Maybe<TValue> newValue, Maybe<TValue> oldValue, long timestampMs) =>
-        Forward(new(key, new TableChange<TValue>(newValue, oldValue), timestampMs));
+    /// <summary>Called for each update of a table that emits only final results.</summary>
+    protected virtual void OnWithheld(TKey key, bool exists, RecordHeader[] headers)
+    {
+    }
+
+    private void Flush(TKey key, Maybe<TValue> newValue, Maybe<TValue> oldValue, long timestampMs, RecordHeader[]? headers) =>
+        Forward(new(key, new TableChange<TValue>(newValue, oldValue), timestampMs, headers));
 }
 
 internal sealed class TableSourceProcessor<TKey, TValue>(TablePlan<TKey, TValue> plan) : TableProcessor<TKey, TValue, TKey, TValue>(plan)
@@ -62,7 +72,7 @@ internal sealed class TableSourceProcessor<TKey, TValue>(TablePlan<TKey, TValue>
         }
         else
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, DropReason.NullKey);
         }
     }
 }

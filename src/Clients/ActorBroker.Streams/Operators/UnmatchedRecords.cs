@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
 
@@ -13,6 +14,7 @@ internal sealed class UnmatchedRecords
     private readonly string name;
     private readonly JoinWindows windows;
     private readonly IKeyValueStore<byte[], byte[]> store;
+    private readonly HeldOrigins origins;
     private readonly long[] countBySide = new long[2];
 
     /// <summary>The timestamp that must be due before the next scan. It follows Java, so results come in Java's order.</summary>
@@ -22,20 +24,21 @@ internal sealed class UnmatchedRecords
     {
         (host, this.name, this.windows) = (context.Host, name, windows);
         store = context.GetKeyValueStore<byte[], byte[]>(name);
+        origins = HeldOrigins.Of(host, name);
         foreach (var entry in store.All())
         {
             countBySide[entry.Key[SideOffset]]++;
         }
 
-        markerMs = host.CommitMetadata.GetValueOrDefault(name, countBySide is [0, 0] ? long.MaxValue : 0);
+        markerMs = host.Clocks.Load(name) ?? (countBySide is [0, 0] ? long.MaxValue : 0);
     }
 
-    public delegate void Emitter(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestampMs);
+    public delegate void Emitter(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestampMs, RecordHeader[]? headers);
 
     /// <summary>Gets the receivers of due records, by side: 0 is right and 1 is left.</summary>
     public Emitter[] Emitters { get; } = new Emitter[2];
 
-    public void Add(byte side, long timestampMs, byte[] key, byte[] value)
+    public void Add(byte side, long timestampMs, byte[] key, byte[] value, RecordHeader[] headers)
     {
         var storeKey = KeyOf(side, timestampMs, key);
         var list = new ArrayBufferWriter<byte>();
@@ -51,6 +54,11 @@ internal sealed class UnmatchedRecords
             countBySide[side]++;
         }
 
+        if (origins.Concerns(headers))
+        {
+            origins.Hold(OriginKeyOf(storeKey, existing is null ? 0 : CountOf(existing)), headers);
+        }
+
         list.PutSized([side, .. value]);
         store.Put(storeKey, list.WrittenSpan.ToArray());
         markerMs = Math.Min(markerMs, timestampMs);
@@ -58,9 +66,13 @@ internal sealed class UnmatchedRecords
 
     public void Remove(byte side, long timestampMs, byte[] key)
     {
-        if (countBySide[side] > 0 && KeyOf(side, timestampMs, key) is var storeKey && store.TryGet(storeKey, out _))
+        if (countBySide[side] > 0 && KeyOf(side, timestampMs, key) is var storeKey && store.TryGet(storeKey, out var list))
         {
             Delete(storeKey);
+            for (var index = 0; !origins.IsEmpty && index < CountOf(list); index++)
+            {
+                origins.Take(OriginKeyOf(storeKey, index));
+            }
         }
     }
 
@@ -82,11 +94,7 @@ internal sealed class UnmatchedRecords
             if (IsDue(side, markerMs, nowMs))
             {
                 Delete(key);
-                for (ReadOnlySpan<byte> rest = list.AsSpan(ListHeaderLength); !rest.IsEmpty;)
-                {
-                    Emitters[side](key.AsSpan(SideOffset + 1), rest.TakeBytes(rest.TakeInt32())[1..], markerMs);
-                }
-
+                Emit(key, list);
                 continue;
             }
 
@@ -105,15 +113,28 @@ internal sealed class UnmatchedRecords
         }
     }
 
-    public void Save() => host.CommitMetadata[name] = markerMs;
+    public void Save() => host.Clocks.Save(name, markerMs);
 
     private static byte[] KeyOf(byte side, long timestampMs, byte[] key) => [.. StreamSerdes.Int64.Serialize(timestampMs), side, .. key];
+
+    private static byte[] OriginKeyOf(byte[] storeKey, int index) => [.. storeKey, .. BitConverter.GetBytes(index)];
 
     private static long TimestampOf(ReadOnlySpan<byte> storeKey) => storeKey.TakeInt64();
 
     private static int CountOf(byte[] list) => StreamSerdes.Int32.Deserialize(list.AsSpan(1..ListHeaderLength));
 
     private bool IsDue(byte side, long timestampMs, long nowMs) => timestampMs < nowMs - windows.AheadMs(side) - windows.GraceMs;
+
+    private void Emit(byte[] storeKey, byte[] list)
+    {
+        ReadOnlySpan<byte> rest = list.AsSpan(ListHeaderLength);
+        for (var index = 0; !rest.IsEmpty; index++)
+        {
+            var (input, headers) = origins.IsEmpty ? default : origins.Take(OriginKeyOf(storeKey, index));
+            using var scope = host.Resume(input);
+            Emitters[storeKey[SideOffset]](storeKey.AsSpan(SideOffset + 1), rest.TakeBytes(rest.TakeInt32())[1..], markerMs, headers);
+        }
+    }
 
     private void Delete(byte[] storeKey)
     {

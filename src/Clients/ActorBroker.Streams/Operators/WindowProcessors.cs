@@ -1,3 +1,5 @@
+using ActorBroker.Records;
+
 namespace ActorBroker.Streams;
 
 /// <summary>The clock of a windowed aggregation, and the emission of the windows that it closes.</summary>
@@ -5,6 +7,8 @@ internal abstract class WindowProcessor<TKey, TValue, TResult>(TablePlan<Windowe
     : TableProcessor<TKey, TValue, Windowed<TKey>, TResult>(plan)
 {
     private OperatorClock clock = null!;
+    private HeldOrigins origins = null!;
+    private Serde<TKey> keys = null!;
 
     protected long CloseTimeMs => clock.CloseTimeMs;
 
@@ -15,13 +19,19 @@ internal abstract class WindowProcessor<TKey, TValue, TResult>(TablePlan<Windowe
         // A result is final only if its window is closed for all inputs of a cogroup, so they share the clock.
         var name = Plan.EmitsOnClose || Plan.HasFinalResults ? Plan.Store!.Name : Context.Name;
         clock = Context.Host.Share(name, () => new OperatorClock(Context.Host, name, Plan.Windows!.CloseDelayMs));
+        if (Plan.EmitsOnClose)
+        {
+            var store = (StoreDefinition<TKey, TResult>)Plan.Store!;
+            origins = HeldOrigins.Of(Context.Host, store.Name);
+            keys = store.KeySerde.ForTopic(store.Changelog.Resolve(Context.ApplicationId), isKey: true);
+        }
     }
 
     public sealed override void Process(in StreamRecord<TKey, TValue> record)
     {
         if (!record.HasKey || (!record.HasValue && Plan.Windows is SlidingWindows))
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, record.HasKey ? DropReason.NullValue : DropReason.NullKey);
             return;
         }
 
@@ -40,14 +50,31 @@ internal abstract class WindowProcessor<TKey, TValue, TResult>(TablePlan<Windowe
         {
             foreach (var (window, value, timestampMs) in ClosedSince(previousMs))
             {
-                Forward(new(window, new TableChange<TResult>(new(value)), timestampMs));
+                var (input, headers) = origins.IsEmpty ? default : origins.Take(BytesOf(window));
+                using var scope = Context.Host.Resume(input);
+                Forward(new(window, new TableChange<TResult>(new(value)), timestampMs, headers));
             }
+        }
+    }
+
+    protected sealed override void OnWithheld(Windowed<TKey> key, bool exists, RecordHeader[] headers)
+    {
+        if (exists && origins.Concerns(headers))
+        {
+            origins.Hold(BytesOf(key), headers);
+        }
+        else if (!origins.IsEmpty)
+        {
+            origins.Take(BytesOf(key));
         }
     }
 
     protected abstract void Add(in StreamRecord<TKey, TValue> record);
 
     protected abstract IEnumerable<StoreEntry<Windowed<TKey>, TResult>> ClosedSince(long previousCloseTimeMs);
+
+    private byte[] BytesOf(Windowed<TKey> window) =>
+        [.. keys.Serialize(window.Key), .. BitConverter.GetBytes(window.StartMs), .. BitConverter.GetBytes(window.EndMs)];
 }
 
 /// <summary>Aggregates in tumbling or hopping windows.</summary>
@@ -63,7 +90,7 @@ internal sealed class TimeWindowProcessor<TKey, TValue, TResult>(
             var window = new Windowed<TKey>(record.Key, start, Milliseconds.Add(start, windows.SizeMs));
             if (window.EndMs <= CloseTimeMs)
             {
-                Context.Host.RecordDropped();
+                Context.Host.RecordDropped(Context.Name, DropReason.WindowClosed);
                 continue;
             }
 
@@ -106,7 +133,7 @@ internal sealed class SessionWindowProcessor<TKey, TValue, TResult>(
 
         if (end < CloseTimeMs)
         {
-            Context.Host.RecordDropped();
+            Context.Host.RecordDropped(Context.Name, DropReason.WindowClosed);
             return;
         }
 

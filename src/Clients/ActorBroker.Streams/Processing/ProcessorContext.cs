@@ -29,10 +29,10 @@ public sealed class ProcessorContext
     public int Partition => Host.Partition;
 
     /// <summary>Gets the topic of the current input record; null if there is none, as in a punctuation.</summary>
-    public string? Topic => Host.Topic;
+    public string? Topic => Host.CurrentRecord?.Partition.Topic;
 
     /// <summary>Gets the offset of the current input record; -1 if there is none.</summary>
-    public long Offset => Host.Offset;
+    public long Offset => Host.CurrentRecord?.Offset ?? -1;
 
     /// <summary>Gets the highest timestamp that the task has processed; -1 before the first record.</summary>
     public long StreamTimeMs => Host.StreamTimeMs;
@@ -61,9 +61,10 @@ public sealed class ProcessorContext
             : throw new InvalidOperationException($"The topology has no global table with the store '{name}'.");
 
     /// <summary>Calls <paramref name="punctuate"/> periodically with the time. Dispose the result to cancel.</summary>
+    /// <exception cref="ArgumentException">The callback is asynchronous.</exception>
     public IDisposable Schedule(TimeSpan interval, PunctuationType type, Action<long> punctuate)
     {
-        ArgumentNullException.ThrowIfNull(punctuate);
+        AsyncGuard.RequireSynchronous(punctuate, $"The punctuation of '{Name}'");
         return Host.Schedule(Name, Milliseconds.Of(interval, minMs: 1), type, punctuate);
     }
 

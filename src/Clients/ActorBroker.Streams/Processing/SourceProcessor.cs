@@ -5,6 +5,9 @@ namespace ActorBroker.Streams;
 /// <summary>The entry of a task's graph. It holds one decoded record, so that the task can compare timestamps.</summary>
 internal interface ISourceInput
 {
+    /// <summary>Gets the number of bytes at the end of a key that do not determine its partition.</summary>
+    int WindowSuffixLength { get; }
+
     /// <summary>Deserializes a record and returns its extracted timestamp. Throws whatever the serde throws.</summary>
     long Decode(ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, long timestampMs, RecordHeader[]? headers);
 
@@ -32,6 +35,8 @@ internal sealed class SourceProcessor<TKey, TValue>(
         : ISourceInput
     {
         private StreamRecord<TKey, TValue> head;
+
+        public int WindowSuffixLength => keys.WindowSuffixLength;
 
         public long Decode(ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, long timestampMs, RecordHeader[]? headers)
         {

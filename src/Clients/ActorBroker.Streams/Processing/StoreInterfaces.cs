@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
 
@@ -105,7 +106,8 @@ public interface IVersionedStore<TKey, TValue>
 }
 
 /// <summary>Receives an update that leaves the cache. The old value is the one before the first cached update.</summary>
-internal delegate void CacheFlushListener<TKey, TValue>(TKey key, Maybe<TValue> newValue, Maybe<TValue> oldValue, long timestampMs);
+internal delegate void CacheFlushListener<TKey, TValue>(
+    TKey key, Maybe<TValue> newValue, Maybe<TValue> oldValue, long timestampMs, RecordHeader[]? headers);
 
 /// <summary>A store that can hold back updates. Window and session stores have a <see cref="Windowed{TKey}"/> key.</summary>
 internal interface ICachingStore<TKey, TValue>

@@ -86,7 +86,7 @@ public sealed class QueryableStore<TKey, TValue>
             AllowStale = query.AllowStale,
             Partition = key is null || query.AllPartitions
                 ? null
-                : Murmur2.PartitionOf(key.AsSpan(..^keys.WindowSuffixLength), router.CountPartitions()),
+                : router.Partitioner.PartitionOf(key.AsSpan(..^keys.WindowSuffixLength), router.CountPartitions()),
         };
     }
 

@@ -13,6 +13,8 @@ internal sealed class StoreQueryRouter(StreamsApplication application, string st
 {
     private const int MaxConcurrentPartitions = 8;
 
+    public Client.Partitioner Partitioner => application.Options.Partitioner;
+
     public int CountPartitions()
     {
         if (application.State is not (StreamsState.Running or StreamsState.Rebalancing) and var state)

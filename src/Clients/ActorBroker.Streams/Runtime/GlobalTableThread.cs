@@ -14,6 +14,7 @@ internal sealed class GlobalTableThread(StreamsInstance instance, LocalTask loca
     private readonly ThreadSignal signal = new();
     private readonly TaskCompletionSource loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long nextLogMs = Environment.TickCount64 + LogIntervalMs;
+    private Guid topicId;
 
     /// <summary>Gets a task that completes when the table has all records that existed at the start.</summary>
     public Task Loaded => loaded.Task;
@@ -55,18 +56,20 @@ internal sealed class GlobalTableThread(StreamsInstance instance, LocalTask loca
         var count = instance.Topics.Cluster.LoadTopicAsync(topic, instance.Stopping).Block().Partitions.Count;
         var partitions = Enumerable.Range(0, count).ToDictionary(NameOf, number => new TopicPartition(topic, number));
         var ranges = instance.Topics.FindRangesAsync(partitions, instance.Stopping).Block();
+        topicId = Loaded.IsCompleted ? topicId : ranges.Values.First().TopicId;
 
         // Once tasks read the store, it cannot be replaced.
         var positions = Loaded.IsCompleted
             ? ranges.ToDictionary(static range => range.Key, range => local.Open().OffsetOf(range.Key) ?? range.Value.Start)
             : local.Align(ranges);
-        using var deadLetters = new ProducerOutput(instance.Settings, null, instance.Aborted);
+        using var deadLetters = new ProducerOutput(instance);
         var starts = partitions.Select(named => KeyValuePair.Create(named.Value, new OffsetAndMetadata(positions[named.Key])));
         using var task = new StreamTask(instance.CreateEnvironment(deadLetters), local.Subtopology, 0, local.Open(), starts);
         task.Initialize();
         consumer.AddPartitions(task.Inputs.Select(static input => (input.Partition, input.Position)));
         while (!instance.Stopping.IsCancellationRequested && instance.Topics.PartitionCountOf(topic) <= count)
         {
+            RequireSameTopic();
             var records = task.Inputs.Sum(input => Apply(consumer, task, input));
             if (!task.NeedsCommit)
             {
@@ -82,6 +85,15 @@ internal sealed class GlobalTableThread(StreamsInstance instance, LocalTask loca
             {
                 Report(local.Status!.RestoredRecords + records, ranges.Sum(range => Math.Max(0, range.Value.End - positions[range.Key])));
             }
+        }
+    }
+
+    /// <summary>The store would otherwise retain the deleted topic's rows, which an instance that starts later does not have.</summary>
+    private void RequireSameTopic()
+    {
+        if (instance.Topics.Cluster.Snapshot.Topics.GetValueOrDefault(topic) is { Partitions.Count: > 0 } known && known.TopicId != topicId)
+        {
+            throw new CorruptStateException($"Topic {topic} of a global table was recreated. Restart the instance to reload the table.");
         }
     }
 

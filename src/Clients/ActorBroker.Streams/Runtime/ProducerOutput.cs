@@ -13,7 +13,16 @@ internal sealed class StreamOutputException(Exception cause) : StreamsException(
 internal sealed class ProducerOutput : ITaskOutput, IDisposable
 {
     private const int AbortTimeoutMs = 2000;
+    private const int TopicLookupTimeoutMs = 10_000;
+    private const int MaxTopicLookups = 5;
+    private const int DeferredOverheadBytes = 160;
 
+    /// <summary>How far deferred records may exceed the size that causes a commit, before they open the transaction.</summary>
+    private const long MaxExcessBytes = 64 << 20;
+
+    private readonly StreamsInstance instance;
+    private readonly RejectedRecords? rejections;
+    private readonly List<(ProducerRecord Record, Action<DeliveryReport>? OnDelivery)> deferred = [];
     private readonly KafkaProducer producer;
     private readonly bool isTransactional;
     private readonly CancellationToken aborted;
@@ -22,10 +31,12 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
     private volatile Exception? failure;
     private bool isInTransaction;
 
-    public ProducerOutput(StreamClientSettings settings, string? transactionalId, CancellationToken aborted)
+    /// <param name="rejections">Receives the records that brokers reject; null if they stop the instance.</param>
+    public ProducerOutput(StreamsInstance instance, string? transactionalId = null, RejectedRecords? rejections = null)
     {
-        var options = settings.ForProducer(transactionalId, OnBatchCompleted);
-        (producer, isTransactional, this.aborted) = (new KafkaProducer(options), transactionalId is not null, aborted);
+        (this.instance, this.rejections) = (instance, rejections);
+        var options = instance.Settings.ForProducer(transactionalId, OnBatchCompleted);
+        (producer, isTransactional, aborted) = (new KafkaProducer(options), transactionalId is not null, instance.Aborted);
         MaxRecordBytes = options.MaxRequestBytes - RecordBatch.HeaderSize;
     }
 
@@ -33,6 +44,14 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
 
     /// <summary>Gets or sets whether records are discarded, because their task is closing and will not commit again.</summary>
     public bool IsDiscarding { get; set; }
+
+    /// <summary>
+    /// Gets or sets whether records wait in memory until the commit. The transaction then starts after all slow calls,
+    /// which therefore do not count towards its timeout.
+    /// </summary>
+    public bool DefersTransaction { get; set; }
+
+    public long DeferredBytes { get; private set; }
 
     /// <summary>Completes or aborts the transaction that the thread's previous producer left open.</summary>
     public void Initialize(CancellationToken cancellation)
@@ -57,28 +76,21 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
         }
     }
 
-    public void Send(in ProducerRecord record)
-    {
-        if (IsDiscarding)
-        {
-            return;
-        }
+    public void Send(in ProducerRecord record) => Send(record, rejections is { IsTracking: true } ? rejections.OnEssentialDelivery : null);
 
-        try
-        {
-            Begin();
-            producer.EnqueueAsync(record, null, aborted).Block();
-        }
-        catch (Exception error)
-        {
-            throw Fail(record.Topic, error);
-        }
-    }
+    public void Send(in ProducerRecord record, StreamTask task, string nodeName) =>
+        Send(record, rejections is { IsTracking: true } && !IsDiscarding ? rejections.Track(record, task, nodeName) : null);
 
     /// <summary>Waits until all records are acknowledged, and throws if any record failed.</summary>
     public void Flush()
     {
-        producer.FlushAsync(aborted).Block();
+        SendDeferred();
+        do
+        {
+            producer.FlushAsync(aborted).Block();
+        }
+        while (failure is null && rejections?.Handle() == true);
+
         partitionCounts.Clear();
         if (failure is { } error)
         {
@@ -104,6 +116,52 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
         producer.CloseAsync(limit.Token).Block();
     }
 
+    private void Send(in ProducerRecord record, Action<DeliveryReport>? onDelivery)
+    {
+        if (IsDiscarding)
+        {
+            return;
+        }
+
+        if (!isTransactional || isInTransaction || (!DefersTransaction && deferred.Count == 0))
+        {
+            Enqueue(record, onDelivery);
+            return;
+        }
+
+        deferred.Add((record.Copy(), onDelivery));
+        DeferredBytes += DeferredOverheadBytes
+            + RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), record.Headers);
+        if (DeferredBytes - MaxExcessBytes > instance.Options.MaxUncommittedBytes)
+        {
+            SendDeferred();
+        }
+    }
+
+    private void SendDeferred()
+    {
+        foreach (var (record, onDelivery) in deferred)
+        {
+            Enqueue(record, onDelivery);
+        }
+
+        deferred.Clear();
+        DeferredBytes = 0;
+    }
+
+    private void Enqueue(in ProducerRecord record, Action<DeliveryReport>? onDelivery)
+    {
+        try
+        {
+            Begin();
+            producer.EnqueueAsync(record, onDelivery, aborted).Block();
+        }
+        catch (Exception error)
+        {
+            throw Fail(record.Topic, error);
+        }
+    }
+
     private void Begin()
     {
         if (isTransactional && !isInTransaction)
@@ -113,14 +171,54 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
         }
     }
 
-    private StreamOutputException Fail(string topic, Exception error) =>
-        new(failure ??= error is KafkaException { Error: ErrorCode.UnknownTopicOrPartition }
-            ? new StreamsException($"Topic {topic} or the selected partition does not exist. Create it. ({error.Message})", error)
-            : error);
+    private StreamOutputException Fail(string topic, Exception error) => new(failure ??= error switch
+    {
+        KafkaException { Error: ErrorCode.UnknownTopicOrPartition } =>
+            new StreamsException($"Topic {topic} or the selected partition does not exist. Create it. ({error.Message})", error),
+        KafkaException { Error: ErrorCode.RequestTimedOut } when IsMissing(topic) =>
+            new StreamsException($"Topic {topic} does not exist. Create it. ({error.Message})", error),
+        KafkaException { Error: ErrorCode.TransactionAbortable, InnerException: { } cause } when RejectedRecords.IsRejection(cause) =>
+            new RecordRejectedException(cause),
+        _ => error,
+    });
+
+    /// <summary>Distinguishes a missing topic from an unreachable cluster, and from a topic that is being created.</summary>
+    private bool IsMissing(string topic)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(instance.Stopping);
+        limit.CancelAfter(TopicLookupTimeoutMs);
+        var cluster = instance.Topics.Cluster;
+        try
+        {
+            for (var attempt = 1; attempt <= MaxTopicLookups; attempt++)
+            {
+                cluster.UseTopic(topic);
+                Task.Delay(instance.Settings.Common.RetryPause(attempt), limit.Token).Block();
+                var known = cluster.RefreshAsync(limit.Token).Block().Topics.GetValueOrDefault(topic);
+                if (known is { Error: not ErrorCode.UnknownTopicOrPartition })
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
 
     private void OnBatchCompleted(TopicPartition partition, long endOffset, Exception? error)
     {
-        if (error is not null)
+        if (rejections is not null && RejectedRecords.IsRejection(error))
+        {
+            if (isTransactional || !rejections.IsTracking)
+            {
+                failure ??= new RecordRejectedException(error!);
+            }
+        }
+        else if (error is not null)
         {
             failure ??= error;
         }

@@ -98,7 +98,8 @@ internal sealed class RestoreThread : IDisposable
             return hasMoved;
         }
         catch (Exception error) when (
-            error is CorruptStateException or LogTruncationException or KafkaException { Error: ErrorCode.OffsetOutOfRange })
+            error is CorruptStateException or LogTruncationException
+                or KafkaException { Error: ErrorCode.OffsetOutOfRange or ErrorCode.UnknownTopicId })
         {
             Remove(task.Id);
             task.Rebuild(error.Message);

@@ -10,7 +10,7 @@ internal sealed class StreamClientSettings
     private static readonly string[] Reserved =
     [
         "auto.commit.interval.ms", "bootstrap.servers", "enable.auto.commit", "group.id", "group.instance.id", "group.protocol",
-        "group.remote.assignor", "heartbeat.interval.ms", "max.poll.records", "partition.assignment.strategy", "partitioner",
+        "group.remote.assignor", "heartbeat.interval.ms", "max.poll.records", "partition.assignment.strategy",
         "partitioner.ignore.keys", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode",
         "share.acquire.mode", "transactional.id",
     ];
@@ -36,6 +36,7 @@ internal sealed class StreamClientSettings
             new("fetch.max.wait.ms", "250"),
             new("linger.ms", "100"),
             new("batch.size", "65536"),
+            new("partitioner", options.Partitioner == Partitioner.Crc32 ? "consistent_random" : "murmur2_random"),
             new("transaction.timeout.ms", "10000"),
             .. options.ClientProperties,
         ]);
@@ -49,6 +50,10 @@ internal sealed class StreamClientSettings
         Common.ValidateReading();
         var producer = ForProducer(options.IsExactlyOnce ? options.ApplicationId : null, null);
         producer.ValidateProducer();
+        Partitioner = producer.Partitioner is Partitioner.Murmur2 or Partitioner.Crc32
+            && (options.Partitioner == Partitioner.Murmur2 || options.Partitioner == producer.Partitioner)
+            ? producer.Partitioner
+            : throw values.Wrong("partitioner", "must be murmur2_random or consistent_random, and must not contradict Partitioner.");
         if (options.IsExactlyOnce && !Common.ReadCommitted)
         {
             throw values.Wrong("isolation.level", "must be read_committed with exactly-once processing.");
@@ -62,6 +67,9 @@ internal sealed class StreamClientSettings
 
     /// <summary>Gets the settings for administration, heartbeats and the inputs.</summary>
     public ConsumerOptions Common { get; }
+
+    /// <summary>Gets the partitioner of the options or the client properties.</summary>
+    public Partitioner Partitioner { get; }
 
     public KafkaConsumer CreateConsumer(AutoOffsetReset reset, bool readCommitted, Action onFetched) => new(new ConsumerOptions(values)
     {
@@ -84,6 +92,7 @@ internal sealed class StreamClientSettings
         Connect = options.Connect,
         LoggerFactory = options.LoggerFactory,
         TransactionalId = transactionalId,
+        IsolatesInvalidRecords = true,
         OnBatchCompleted = onBatchCompleted,
     };
 }

@@ -15,6 +15,7 @@ internal sealed class StreamThread : IDisposable
     private readonly ThreadSignal signal = new();
     private readonly StreamGroupMembership membership;
     private readonly ThreadTasks tasks;
+    private readonly RejectedRecords rejections;
     private ThreadAssignment assignment = ThreadAssignment.None;
     private ProducerOutput? output;
     private ClusterSnapshot? metadata;
@@ -27,8 +28,11 @@ internal sealed class StreamThread : IDisposable
         this.instance = instance;
         name = $"{instance.Options.ApplicationId}-{instance.Tasks.ProcessId}-{number}";
         membership = new StreamGroupMembership(instance, name, signal.Set);
-        tasks = new ThreadTasks(instance, number, signal.Set);
+        rejections = new RejectedRecords(instance.Options);
+        tasks = new ThreadTasks(instance, number, signal.Set) { OnCallCompleted = OnCallCompleted, CommitsAfter = rejections.CommitsAfter };
     }
+
+    public ThreadProgress Progress { get; } = new();
 
     public bool IsRunning => membership.IsSettled && runningAssignment == membership.Ownership.Target;
 
@@ -58,6 +62,7 @@ internal sealed class StreamThread : IDisposable
     {
         StreamOutputException or KafkaException { Error: ErrorCode.TransactionAbortable, InnerException: not null } =>
             IsRecoverable(error.InnerException),
+        RecordRejectedException => true,
         KafkaException { Error: ErrorCode.CorruptMessage } => false,
         KafkaException known => known.IsRetriable || known.Error is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch
             or ErrorCode.InvalidProducerIdMapping or ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable
@@ -79,9 +84,22 @@ internal sealed class StreamThread : IDisposable
             StreamsTrace.RollingBack(instance.Log, name, error.Message);
             StreamsTelemetry.Rollbacks.Add(1, StreamsTelemetry.Tags(instance.Options.ApplicationId));
             DiscardAll((error as CorruptStateException)?.Message);
+            Progress.OnRolledBack(error.Message);
+            var wasRejected = error.InnerException is RecordRejectedException;
+            rejections.OnRolledBack(wasRejected);
             membership.RequestHeartbeat();
-            instance.Stopping.WaitHandle.WaitOne(instance.Settings.Common.RetryPause(++consecutiveRollbacks));
+            if (!wasRejected)
+            {
+                instance.Stopping.WaitHandle.WaitOne(instance.Settings.Common.RetryPause(++consecutiveRollbacks));
+            }
         }
+    }
+
+    /// <summary>Applies <c>max.poll.interval.ms</c> to each call, and not to all the calls that a commit waits for.</summary>
+    private void OnCallCompleted()
+    {
+        membership.Ownership.Poll();
+        Progress.OnActive();
     }
 
     private void Step()
@@ -89,7 +107,7 @@ internal sealed class StreamThread : IDisposable
         Reconcile();
         if (output is null)
         {
-            output = new ProducerOutput(instance.Settings, instance.Options.IsExactlyOnce ? name : null, instance.Aborted);
+            output = new ProducerOutput(instance, instance.Options.IsExactlyOnce ? name : null, rejections);
             output.Initialize(instance.Stopping);
             return;
         }
@@ -97,9 +115,17 @@ internal sealed class StreamThread : IDisposable
         if (!tasks.NeedsCommit)
         {
             nextCommitMs = Environment.TickCount64 + instance.Options.CommitIntervalMs;
+            Progress.OnActive();
+            if (Progress.RollbackReason is not null && tasks.RunningCount == assignment.Active.Count && tasks.IsCaughtUp)
+            {
+                Progress.OnAdvanced();
+            }
         }
 
+        // A rollback may be due to a slow synchronous function, so the repeated work is deferred too.
+        output.DefersTransaction = Progress.RollbackReason is not null;
         tasks.Open(assignment, output);
+        output.DefersTransaction |= tasks.HasAsyncProcessors;
         runningAssignment = tasks.RunningCount == assignment.Active.Count ? assignment : null;
         if (instance.Options.IsPaused?.Invoke() == true)
         {
@@ -109,8 +135,9 @@ internal sealed class StreamThread : IDisposable
         }
 
         var hasMoved = tasks.Process(Math.Min(nextCommitMs, Environment.TickCount64 + MaxStepMs));
+        rejections.Handle();
         var untilCommitMs = tasks.NeedsCommit ? nextCommitMs - Environment.TickCount64 : MaxStepMs;
-        if (untilCommitMs <= 0 || tasks.NeedsEarlyCommit)
+        if (untilCommitMs <= 0 || tasks.NeedsEarlyCommit || output.DeferredBytes >= instance.Options.MaxUncommittedBytes)
         {
             Commit();
         }
@@ -128,7 +155,13 @@ internal sealed class StreamThread : IDisposable
         {
             if (target.IsLost)
             {
+                var wasWorking = tasks.HasAdvanced;
                 DiscardAll();
+                rejections.OnRolledBack(wasRejected: false);
+                if (wasWorking)
+                {
+                    Progress.OnRolledBack("The thread lost its tasks before it could commit.");
+                }
             }
             else
             {
@@ -167,6 +200,7 @@ internal sealed class StreamThread : IDisposable
         instance.Aborted.ThrowIfCancellationRequested();
         using var activity = StreamsTelemetry.StartCommit(instance.Options.ApplicationId);
         var started = Stopwatch.GetTimestamp();
+        var hasAdvanced = tasks.HasAdvanced;
         tasks.Commit(output, offsets =>
         {
             if (instance.Options.IsExactlyOnce)
@@ -179,6 +213,13 @@ internal sealed class StreamThread : IDisposable
             }
         });
         consecutiveRollbacks = 0;
+        rejections.OnCommitted();
+        if (hasAdvanced)
+        {
+            Progress.OnAdvanced();
+        }
+
+        Progress.OnActive();
         var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
         StreamsTelemetry.CommitDuration.Record(seconds, StreamsTelemetry.Tags(instance.Options.ApplicationId));
     }

@@ -29,6 +29,7 @@ public sealed partial class StreamsApplication : IAsyncDisposable
         (Topology, Options) = (topology, options.Freeze());
         Options.CheckAgainst(topology);
         settings = new StreamClientSettings(Options);
+        Options.Partitioner = settings.Partitioner;
     }
 
     /// <summary>Gets the topology.</summary>
@@ -49,10 +50,20 @@ public sealed partial class StreamsApplication : IAsyncDisposable
             .OrderBy(static task => (task.Id.Subtopology, task.Id.Partition)),
     ];
 
+    /// <summary>
+    /// Gets whether a thread has work, but has neither committed nor completed an asynchronous call for
+    /// <see cref="StreamsOptions.ProgressTimeout"/>. Work that is repeated after a rollback counts only when it is committed.
+    /// </summary>
+    public bool IsStalled => !stopping.IsCancellationRequested && threads?.Any(thread =>
+        thread.Progress.MsSinceProgress > Options.ProgressTimeout.TotalMilliseconds + Options.CommitIntervalMs) == true;
+
     /// <summary>Gets a task that completes when the instance has stopped, with a <see cref="StreamsException"/> if it failed.</summary>
     public Task Completion => completion.Task;
 
     internal StreamsOptions Options { get; }
+
+    /// <summary>Gets why a thread has rolled back, until it makes progress again.</summary>
+    internal string? RollbackReason => threads?.Select(static thread => thread.Progress.RollbackReason).OfType<string>().FirstOrDefault();
 
     /// <summary>Checks the topics and the topology, and then joins the group and restores state in the background.</summary>
     /// <param name="cancellation">Stops the instance if it is cancelled during the checks.</param>

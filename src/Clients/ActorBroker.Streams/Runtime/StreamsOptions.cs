@@ -17,7 +17,7 @@ public enum ProcessingGuarantee
 public sealed class StreamsOptions : StreamTaskOptions
 {
     /// <summary>Creates options with default values. Set the application id and the bootstrap servers.</summary>
-    public StreamsOptions() => CacheBytes = 4 << 20;
+    public StreamsOptions() => CacheBytes = DefaultCacheBytes;
 
     /// <summary>Gets or sets the brokers, as comma-separated <c>host:port</c> pairs.</summary>
     public string BootstrapServers { get; set; } = "";
@@ -67,6 +67,12 @@ public sealed class StreamsOptions : StreamTaskOptions
     /// <summary>Gets or sets how long a stop waits for the last commit. The default is 30 s.</summary>
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Gets or sets how long a thread with work may go without progress, beyond the commit interval, before
+    /// <see cref="StreamsApplication.IsStalled"/> is true. The default is 1 minute.
+    /// </summary>
+    public TimeSpan ProgressTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
     /// <inheritdoc cref="ClientOptions.Connect"/>
     internal Func<string, int, CancellationToken, ValueTask<Stream>>? Connect { get; set; }
 
@@ -93,6 +99,7 @@ public sealed class StreamsOptions : StreamTaskOptions
         Require(StateDirectory is not "", StateDirectory, "null or a path");
         Require(StateCleanupDelay.Ticks >= 0, StateCleanupDelay, "at least zero");
         Require(ShutdownTimeout.TotalDays is >= 0 and <= 24, ShutdownTimeout, "between zero and 24 days");
+        Require(ProgressTimeout.Ticks > 0, ProgressTimeout, "greater than zero");
         copy.ClientProperties = new Dictionary<string, string>(ClientProperties);
         return copy;
     }

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Streams;
 
@@ -20,7 +21,22 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
     /// <summary>Gets the task that was called last, to which an error of a store belongs.</summary>
     public LocalTask? LastUsed { get; private set; }
 
+    /// <inheritdoc cref="TaskEnvironment.OnCallCompleted"/>
+    public required Action OnCallCompleted { get; init; }
+
+    /// <inheritdoc cref="TaskEnvironment.CommitsAfter"/>
+    public required Func<ConsumeResult, bool> CommitsAfter { get; init; }
+
     public int RunningCount => running.Count;
+
+    public bool HasAsyncProcessors => running.Exists(static task => task.HasAsyncProcessors);
+
+    /// <summary>Gets whether an input has moved since the last commit.</summary>
+    public bool HasAdvanced =>
+        running.Exists(static task => Array.Exists(task.Inputs, static input => input.NextOffset != input.CommittedOffset));
+
+    public bool IsCaughtUp =>
+        running.TrueForAll(static task => Array.TrueForAll(task.Inputs, static input => input.IsEmpty && input.IsCaughtUp));
 
     public bool NeedsCommit => running.Exists(static task => task.NeedsCommit);
 
@@ -146,13 +162,43 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
         {
             if (input.IsEmpty)
             {
-                var (position, end) = consumer.Drain(input.Partition, input.Records, BatchRecords);
+                var (position, end) = Drain(input);
                 (input.Position, input.IsCaughtUp) = (position < 0 ? input.Position : position, position >= end);
                 hasRecords |= !input.IsEmpty;
             }
         }
 
         return hasRecords;
+    }
+
+    private (long Position, long? End) Drain(TaskInput input)
+    {
+        try
+        {
+            return consumer.Drain(input.Partition, input.Records, BatchRecords);
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.UnknownTopicId)
+        {
+            throw new StreamsException(
+                $"Topic {input.Partition.Topic} was recreated, and auto.offset.reset is none. Set the group's offsets for it.", error);
+        }
+    }
+
+    /// <summary>Reports the inputs without a committed offset. Deleting a topic also deletes its offsets.</summary>
+    private void LogStarts(TaskRestoration restoration)
+    {
+        var local = restoration.Local;
+        foreach (var (partition, start) in restoration.InputOffsets.Where(static input => input.Value.Metadata is null))
+        {
+            if (local.OffsetSum > 0)
+            {
+                StreamsTrace.StateWithoutOffset(instance.Log, local.Id, partition, start.Offset);
+            }
+            else
+            {
+                StreamsTrace.StartingWithoutOffset(instance.Log, partition, local.Id, start.Offset);
+            }
+        }
     }
 
     private void Start(TaskRestoration restoration, ITaskOutput output)
@@ -162,7 +208,11 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
         {
             MaxInputWaitMs = (long?)instance.Options.MaxInputWait?.TotalMilliseconds,
             Wake = wake,
+            OnCallCompleted = OnCallCompleted,
+            CommitsAfter = CommitsAfter,
+            PartitionCountOf = instance.Topics.PartitionCountOf,
         };
+        LogStarts(restoration);
         var task = new StreamTask(environment, local.Subtopology, local.Id.Partition, local.Open(), restoration.InputOffsets);
         running.Add(task);
         StreamsTelemetry.RunningTasks.Add(1, StreamsTelemetry.Tags(task.ApplicationId));

@@ -13,7 +13,7 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
     private bool isEvicting;
 
     public override long UncommittedBytes =>
-        base.UncommittedBytes + (cacheBytes > 0 ? (long)Rows.Writes.SlotCount * ByteMap.EntryOverheadBytes : 0);
+        base.UncommittedBytes + cache.InputBytes + (cacheBytes > 0 ? (long)Rows.Writes.SlotCount * ByteMap.EntryOverheadBytes : 0);
 
     protected bool IsSession => Definition.Kind == StateStoreKind.Session;
 
@@ -69,7 +69,9 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
             : null;
         writes.SetAt(slot, row);
         var size = key.Length + row.Bytes.Length + (oldRow?.Length ?? 0) + ByteMap.EntryOverheadBytes;
-        cache.Add(slot, new CachedUpdate(task.Topic, task.Offset, timestampMs, oldRow, size));
+        var input = flushListener is null ? null : task.CurrentRecord;
+        var inputBytes = input is null ? 0 : input.Key.GetValueOrDefault().Length + input.Value.GetValueOrDefault().Length;
+        cache.Add(slot, new CachedUpdate(input, task.UpdateHeaders, timestampMs, oldRow, size, inputBytes));
         EvictTo(cacheBytes);
     }
 
@@ -81,14 +83,14 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
         }
 
         var task = Host;
-        var outer = (task.Topic, task.Offset, task.TimestampMs);
+        var outer = (task.CurrentRecord, task.TimestampMs);
         isEvicting = true;
         try
         {
             while (cache.Bytes > maxBytes)
             {
                 var update = cache.RemoveOldest(out var slot);
-                (task.Topic, task.Offset, task.TimestampMs) = (update.Topic, update.Offset, update.TimestampMs);
+                (task.CurrentRecord, task.TimestampMs) = (update.Input, update.TimestampMs);
                 Emit(Rows.Writes.KeyAt(slot), Rows.Writes.ValueAt(slot), update);
             }
         }
@@ -99,7 +101,7 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
         }
         finally
         {
-            (task.Topic, task.Offset, task.TimestampMs) = outer;
+            (task.CurrentRecord, task.TimestampMs) = outer;
             isEvicting = false;
         }
     }
@@ -115,7 +117,7 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
         }
 
         Log(ChangelogKeyOf(key), PayloadOf(row), update.TimestampMs);
-        flushListener?.Invoke(DecodeKey(key), ValueOf(row), sendsOldValues ? ValueOf(oldRow) : default, update.TimestampMs);
+        flushListener?.Invoke(DecodeKey(key), ValueOf(row), sendsOldValues ? ValueOf(oldRow) : default, update.TimestampMs, update.Headers);
     }
 
     private Maybe<TValue> ValueOf(OptionalBytes row) => TryDecode(row, out var value, out _) ? new(value) : default;

@@ -98,7 +98,7 @@ internal abstract class SegmentedTaskStore<TKey, TValue> : CachingTaskStore<TKey
         var javaSegmentMs = Math.Max(segmentMs, JavaMinSegmentMs);
         if (timeMs < EarliestMs && timeMs / javaSegmentMs < (EarliestMs - 1) / javaSegmentMs)
         {
-            Host.RecordDropped();
+            Host.RecordDropped(Definition.Name, DropReason.Expired);
         }
 
         Track(rowKey, row.HasValue);

@@ -1,8 +1,13 @@
+using ActorBroker.Client;
+using ActorBroker.Records;
+
 namespace ActorBroker.Streams;
 
 /// <summary>What the cache remembers about an update, apart from the key and value in the write buffer.</summary>
 /// <param name="OldRow">The previous row: empty if there was none, and null if it is the committed one or not needed.</param>
-internal record struct CachedUpdate(string? Topic, long Offset, long TimestampMs, byte[]? OldRow, int Bytes);
+/// <param name="InputBytes">The size of the input record, which the update keeps in memory.</param>
+internal record struct CachedUpdate(
+    ConsumeResult? Input, RecordHeader[]? Headers, long TimestampMs, byte[]? OldRow, int Bytes, int InputBytes);
 
 /// <summary>
 /// The slots of a write buffer that are not yet logged and forwarded, in the order of their last update. In that order,
@@ -14,6 +19,9 @@ internal sealed class UpdateCache
     private (int Previous, int Next, CachedUpdate Update)[] nodes = [default];
 
     public long Bytes { get; private set; }
+
+    /// <summary>Gets the size of the retained input records. It causes early commits, and not evictions.</summary>
+    public long InputBytes { get; private set; }
 
     public bool Contains(int slot) => slot + 1 < nodes.Length && nodes[slot + 1].Update.Bytes > 0;
 
@@ -29,6 +37,7 @@ internal sealed class UpdateCache
         nodes[node] = (last, 0, update);
         nodes[last].Next = nodes[0].Previous = node;
         Bytes += update.Bytes;
+        InputBytes += update.InputBytes;
     }
 
     public CachedUpdate Remove(int slot)
@@ -36,6 +45,7 @@ internal sealed class UpdateCache
         var (previous, next, update) = nodes[slot + 1];
         (nodes[previous].Next, nodes[next].Previous, nodes[slot + 1]) = (next, previous, default);
         Bytes -= update.Bytes;
+        InputBytes -= update.InputBytes;
         return update;
     }
 
@@ -45,5 +55,5 @@ internal sealed class UpdateCache
         return Remove(slot);
     }
 
-    public void Clear() => (nodes, Bytes) = ([default], 0);
+    public void Clear() => (nodes, Bytes, InputBytes) = ([default], 0, 0);
 }

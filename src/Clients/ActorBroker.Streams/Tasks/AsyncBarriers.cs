@@ -11,33 +11,17 @@ internal sealed class AsyncBarriers(SubtopologyDefinition subtopology, Processor
     {
         var maps = graph.Processors.Where(static processor => processor is IAsyncProcessor).ToList();
         var bypassed = maps.Select(static map => map.Context.Name).Where(map => Bypasses(source.Name, map)).ToList();
-        return [.. maps.Where(map => Reachable(map.Context.Name).Overlaps(bypassed)).Cast<IAsyncProcessor>()];
+        return [.. maps.Where(map => subtopology.Reachable(map.Context.Name).Overlaps(bypassed)).Cast<IAsyncProcessor>()];
     }
 
     private bool Bypasses(string source, string map)
     {
-        var shared = StoresOf(Reachable(map)).Intersect(StoresOf(Reachable(source, stopAt: map))).ToHashSet();
+        var shared = subtopology.StoresOf(subtopology.Reachable(map))
+            .Intersect(subtopology.StoresOf(subtopology.Reachable(source, stopAt: map))).ToHashSet();
 
         // A barrier on the map's own input ends all concurrency, so it applies only to stores that drop late records.
-        return Reachable(source).Contains(map)
+        return subtopology.Reachable(source).Contains(map)
             ? subtopology.Stores.Any(store => store.Kind != StateStoreKind.KeyValue && shared.Contains(store.Name))
             : shared.Count > 0;
     }
-
-    private HashSet<string> Reachable(string start, string? stopAt = null)
-    {
-        HashSet<string> names = [start];
-        foreach (var node in subtopology.Nodes)
-        {
-            if (node.Name != stopAt && names.Contains(node.Name))
-            {
-                names.UnionWith(node.Children);
-            }
-        }
-
-        return names;
-    }
-
-    private IEnumerable<string> StoresOf(HashSet<string> names) =>
-        subtopology.Nodes.Where(node => names.Contains(node.Name)).SelectMany(static node => node.Stores);
 }

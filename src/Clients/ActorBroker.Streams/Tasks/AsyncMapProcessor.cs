@@ -26,6 +26,9 @@ internal sealed class AsyncMapProcessor<TKey, TValue, TResult>(
 
     public bool HasPendingCalls => pending.Count > 0;
 
+    /// <summary>Gets whether a null value stays null, whatever its call returns.</summary>
+    public bool KeepsTombstones { get; init; }
+
     private StreamTask Owner => (StreamTask)Context.Host;
 
     public override void Process(in StreamRecord<TKey, TValue> record)
@@ -57,18 +60,17 @@ internal sealed class AsyncMapProcessor<TKey, TValue, TResult>(
                 lastCalls.Remove(next.Record.Key!);
             }
 
-            var outer = Owner.CurrentRecord;
-            Owner.CurrentRecord = next.Origin;
+            Owner.Environment.OnCallCompleted?.Invoke();
+            using var scope = Owner.Resume(next.Origin);
             try
             {
-                Forward(next.Record.WithValue(next.Call.GetAwaiter().GetResult()));
+                var result = next.Call.GetAwaiter().GetResult();
+                Forward(next.Record.WithMaybe(new Maybe<TResult>(result, next.Record.HasValue || !KeepsTombstones)));
             }
             catch (Exception error) when (Owner.IsProcessingError(error))
             {
                 Owner.HandleProcessingError(Context.Name, error);
             }
-
-            Owner.CurrentRecord = outer;
         }
     }
 

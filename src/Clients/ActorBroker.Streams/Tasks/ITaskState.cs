@@ -54,13 +54,14 @@ internal interface IStateHost
 {
     string ApplicationId { get; }
 
-    string? Topic { get; set; }
+    ConsumeResult? CurrentRecord { get; set; }
 
-    long Offset { get; set; }
+    /// <summary>Gets the headers of the table update that is being stored.</summary>
+    RecordHeader[]? UpdateHeaders { get; }
 
     long TimestampMs { get; set; }
 
-    void RecordDropped();
+    void RecordDropped(string nodeName, DropReason reason);
 
     IDisposable Schedule(string nodeName, long intervalMs, PunctuationType type, Action<long> punctuate);
 

@@ -11,7 +11,7 @@ public enum StreamErrorKind
     /// <summary>A processor, a function or a punctuation threw an exception.</summary>
     Processing,
 
-    /// <summary>An output record cannot be serialized, or exceeds <c>max.request.size</c>.</summary>
+    /// <summary>An output record cannot be serialized, exceeds <c>max.request.size</c>, or is rejected by a broker.</summary>
     Production,
 }
 
@@ -33,7 +33,7 @@ public enum StreamErrorAction
 /// <param name="Exception">The cause.</param>
 /// <param name="Task">The task.</param>
 /// <param name="Processor">The name of the node that failed.</param>
-/// <param name="Record">The task's input record; null in a punctuation and for a result that a cache or buffer delayed.</param>
+/// <param name="Record">The task's input record; for a delayed result its last input, and null in a punctuation.</param>
 public sealed record StreamError(StreamErrorKind Kind, Exception Exception, StreamTaskId Task, string Processor, ConsumeResult? Record)
 {
     /// <summary>Returns the stage, the record's topic, partition and offset, and the cause.</summary>

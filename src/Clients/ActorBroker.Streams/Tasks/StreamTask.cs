@@ -20,7 +20,8 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
     private readonly StreamErrorHandler errors;
     private readonly PunctuationQueue streamPunctuations = new();
     private readonly PunctuationQueue clockPunctuations = new();
-    private ConsumeResult? current;
+    private readonly TaskWarnings warnings;
+    private readonly long? maxAheadMs;
     private long uncommittedRecords;
     private long reportedDrops;
     private long idleSinceMs;
@@ -38,6 +39,8 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
     {
         (Environment, this.subtopology, this.state) = (environment, subtopology, state);
         errors = new StreamErrorHandler(environment.Options, environment.Output);
+        warnings = new TaskWarnings(this);
+        maxAheadMs = (long?)environment.Options.MaxTimestampAhead?.TotalMilliseconds;
         graph = new ProcessorGraph(environment.Topology, subtopology, this);
         asyncProcessors = [.. graph.Processors.OfType<IAsyncProcessor>()];
         Inputs = [.. offsets.Select(offset => CreateInput(offset.Key, offset.Value))];
@@ -61,12 +64,11 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
 
     public override long WallClockMs => Environment.WallClockMs();
 
-    /// <summary>Gets or sets the input record. It is null while a cache or buffer forwards another record's result.</summary>
-    public ConsumeResult? CurrentRecord
-    {
-        get => current?.Offset == Offset && current.Partition.Topic == Topic ? current : null;
-        set => (current, Topic, Offset) = (value, value?.Partition.Topic, value?.Offset ?? -1);
-    }
+    public override bool HasDeadLetters => Environment.Options.DeadLetterTopic is not null;
+
+    public override Partitioner Partitioner => Environment.Options.Partitioner;
+
+    public bool HasAsyncProcessors => asyncProcessors.Length > 0;
 
     private long RecordTimeMs => Inputs.Max(static input => (long?)input.TimeMs) ?? -1;
 
@@ -140,7 +142,11 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         foreach (var input in Inputs)
         {
             input.CommittedOffset = input.NextOffset;
-            offsets[input.Partition] = new(input.NextOffset, Metadata: CommitMetadataCodec.Encode(input.TimeMs, CommitMetadata));
+            offsets[input.Partition] = new(input.NextOffset, Metadata: CommitMetadataCodec.Encode(input.TimeMs, Clocks, out var isExact));
+            if (!isExact)
+            {
+                Warn(input.Node.Name, "Too many operators have different stream times, so a restart may reopen some closed windows.");
+            }
         }
     }
 
@@ -170,21 +176,28 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
 
     public override void RequestCommit() => IsCommitRequested = true;
 
-    public override void RecordDropped() => DroppedRecords++;
+    public override void RecordDropped(string nodeName, DropReason reason)
+    {
+        DroppedRecords++;
+        LogDrop(nodeName, reason);
+    }
+
+    public override void LogDrop(string nodeName, DropReason reason) => warnings.Dropped(nodeName, reason, CurrentRecord, TimestampMs);
+
+    public override void Warn(string nodeName, string problem) => warnings.LimitReached(nodeName, problem);
 
     public override int GetPartitionCount(string topic) => Environment.Output.GetPartitionCount(topic);
 
-    public override void Send(
-        string topic, int? partition, ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, long timestampMs, RecordHeader[] headers)
+    public override void Send(string nodeName, in ProducerRecord record)
     {
         // The producer's own check would fail the transaction, so that the error handler could not skip the record.
-        var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(key), OptionalBytes.From(value), headers);
+        var size = RecordBatchBuilder.MaximumSizeOf(OptionalBytes.From(record.Key), OptionalBytes.From(record.Value), record.Headers);
         if (size > Environment.Output.MaxRecordBytes)
         {
-            throw new InvalidDataException($"A record of {size} bytes for topic {topic} exceeds max.request.size.");
+            throw new InvalidDataException($"A record of {size} bytes for topic {record.Topic} exceeds max.request.size.");
         }
 
-        Environment.Output.Send(new ProducerRecord(topic, key, value, partition, timestampMs, headers));
+        Environment.Output.Send(record, this, nodeName);
     }
 
     public override bool IsProcessingError(Exception error) =>
@@ -194,7 +207,7 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
     {
         var isSink = subtopology.Nodes.Any(node => node.IsSink && node.Name == nodeName);
         errors.Handle(new(isSink ? StreamErrorKind.Production : StreamErrorKind.Processing, error, Id, nodeName, CurrentRecord));
-        RecordDropped();
+        DroppedRecords++;
     }
 
     private static void Drain(IAsyncProcessor[] processors)
@@ -208,12 +221,15 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
     private TaskInput CreateInput(TopicPartition partition, OffsetAndMetadata start)
     {
         var node = subtopology.Nodes.First(node => node.SourceTopics.Any(topic => topic.Resolve(ApplicationId) == partition.Topic));
+        var isKeyed = Environment.PartitionCountOf is not null && !node.SourceTopics[0].IsInternal
+            && subtopology.StoresOf(subtopology.Reachable(node.Name)).Any();
         return new TaskInput(partition, node, graph.Inputs[partition.Topic])
         {
             Barriers = new AsyncBarriers(subtopology, graph).Before(node),
             Position = start.Offset,
             CommittedOffset = start.Offset,
-            TimeMs = CommitMetadataCodec.Decode(start.Metadata, CommitMetadata),
+            TimeMs = CommitMetadataCodec.Decode(start.Metadata, Clocks),
+            NextKeyCheckOffset = isKeyed ? 0 : long.MaxValue,
         };
     }
 
@@ -226,6 +242,11 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
             {
                 RecordHeader[]? headers = record.Headers.Count == 0 ? null : [.. record.Headers];
                 input.HeadTimeMs = input.Source.Decode(record.Key, record.Value, record.TimestampMs, headers);
+                if (maxAheadMs is { } aheadMs && input.HeadTimeMs > WallClockMs + aheadMs)
+                {
+                    throw new InvalidDataException($"The timestamp {input.HeadTimeMs} is further in the future than MaxTimestampAhead.");
+                }
+
                 if (input.HeadTimeMs >= 0)
                 {
                     return true;
@@ -235,13 +256,15 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
                 {
                     throw new InvalidDataException("The record has no timestamp. Give the source a timestamp extractor.");
                 }
+
+                warnings.Dropped(input.Node.Name, DropReason.NegativeTimestamp, record, input.HeadTimeMs);
             }
             catch (Exception error) when (IsProcessingError(error))
             {
                 errors.Handle(new StreamError(StreamErrorKind.Deserialization, error, Id, input.Node.Name, record));
             }
 
-            RecordDropped();
+            DroppedRecords++;
             input.RemoveHead();
         }
 
@@ -272,6 +295,17 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         (CurrentRecord, TimestampMs) = (record, input.HeadTimeMs);
         input.TimeMs = Math.Max(input.TimeMs, TimestampMs);
         StreamTimeMs = Math.Max(StreamTimeMs, TimestampMs);
+        if (StreamTimeMs > warnings.PlausibleTimeMs)
+        {
+            warnings.CheckStreamTime(record, subtopology.Stores.Count > 0);
+        }
+
+        if (record.Offset >= input.NextKeyCheckOffset)
+        {
+            warnings.CheckKey(input, record);
+        }
+
+        IsCommitRequested |= Environment.CommitsAfter?.Invoke(record) == true;
         input.RemoveHead();
         input.Source.Process();
         CurrentRecord = null;

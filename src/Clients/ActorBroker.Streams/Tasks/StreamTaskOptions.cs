@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorBroker.Client;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Streams;
@@ -6,6 +7,8 @@ namespace ActorBroker.Streams;
 /// <summary>The options that an application and the test driver have in common.</summary>
 public abstract class StreamTaskOptions
 {
+    private protected const long DefaultCacheBytes = 4 << 20;
+
     private const int MaxTopicNameLength = 249;
 
     private protected StreamTaskOptions()
@@ -39,6 +42,18 @@ public abstract class StreamTaskOptions
     /// </summary>
     public TimeSpan? IdleTimeout { get; set; }
 
+    /// <summary>
+    /// Gets or sets how far a record's event time may be ahead of the wall clock. A record beyond that is a failed record,
+    /// and so cannot close windows. The default, null, accepts any time.
+    /// </summary>
+    public TimeSpan? MaxTimestampAhead { get; set; }
+
+    /// <summary>
+    /// Gets or sets the hash that maps keys to partitions in sinks, repartition topics and queries. It must be the one that
+    /// wrote the source topics. The default is Murmur2, as in Java; Confluent.Kafka's default is Crc32.
+    /// </summary>
+    public Partitioner Partitioner { get; set; } = Partitioner.Murmur2;
+
     /// <summary>Gets or sets the logger factory. The default, null, disables logging.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
@@ -51,6 +66,8 @@ public abstract class StreamTaskOptions
         Require(Stores is not null, Stores, "set");
         Require(CacheBytes >= 0, CacheBytes, "at least 0");
         Require(IdleTimeout is not { TotalMilliseconds: < 1 }, IdleTimeout, "at least 1 ms");
+        Require(MaxTimestampAhead is not { Ticks: < 0 }, MaxTimestampAhead, "null or at least zero");
+        Require(Partitioner is Partitioner.Murmur2 or Partitioner.Crc32, Partitioner, "Murmur2 or Crc32");
         return (StreamTaskOptions)MemberwiseClone();
     }
 

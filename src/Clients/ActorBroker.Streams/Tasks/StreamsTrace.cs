@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -40,4 +41,30 @@ internal static partial class StreamsTrace
 
     [LoggerMessage(8010, LogLevel.Information, "Replacing the topology of group {ApplicationId}; its offsets are retained")]
     public static partial void ReplacingTopology(ILogger log, string applicationId);
+
+    [LoggerMessage(8020, LogLevel.Warning, "Task {Task} dropped a record in '{Node}' because {Reason} ({Input}, timestamp {TimestampMs}, "
+        + "stream time {StreamTimeMs}). {Omitted} such records were dropped since the previous warning.")]
+    public static partial void RecordDropped(
+        ILogger log, StreamTaskId task, string node, string reason, string input, long timestampMs, long streamTimeMs, long omitted);
+
+    [LoggerMessage(8021, LogLevel.Warning, "The stream time of task {Task} is {StreamTimeMs}, which is {Hours} hours in the future "
+        + "(at {Input}). Windows close early, and records with correct timestamps are dropped as late. Set MaxTimestampAhead with "
+        + "DeadLetterTopic or OnError, and reset the application to discard this time.")]
+    public static partial void TimeInFuture(ILogger log, StreamTaskId task, long streamTimeMs, long hours, string input);
+
+    [LoggerMessage(8022, LogLevel.Warning, "The key at offset {Offset} of {Partition} belongs in partition {Expected} according to the "
+        + "partitioner {Partitioner}. Joins and queries may miss such keys. {Advice}")]
+    public static partial void KeyInWrongPartition(
+        ILogger log, long offset, TopicPartition partition, int expected, Client.Partitioner partitioner, string advice);
+
+    [LoggerMessage(8023, LogLevel.Warning, "Task {Task} has a limitation in '{Node}': {Problem}")]
+    public static partial void LimitReached(ILogger log, StreamTaskId task, string node, string problem);
+
+    [LoggerMessage(8024, LogLevel.Information, "{Partition} has no committed offset, so task {Task} starts at offset {Offset}")]
+    public static partial void StartingWithoutOffset(ILogger log, TopicPartition partition, StreamTaskId task, long offset);
+
+    [LoggerMessage(8025, LogLevel.Warning, "Task {Task} has state, but {Partition} has no committed offset and starts at offset {Offset}. "
+        + "If the topic was recreated or its offsets expired, the state still includes the earlier records; reset the application to "
+        + "discard it.")]
+    public static partial void StateWithoutOffset(ILogger log, StreamTaskId task, TopicPartition partition, long offset);
 }

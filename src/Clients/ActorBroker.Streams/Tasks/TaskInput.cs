@@ -35,6 +35,11 @@ internal sealed class TaskInput(TopicPartition partition, NodeDefinition node, I
     /// <summary>Gets or sets the wall-clock time at which the task started to wait for producers.</summary>
     public long? WaitingSinceMs { get; set; }
 
+    /// <summary>Gets or sets the offset from which the next key's partition is checked; the maximum for never.</summary>
+    public long NextKeyCheckOffset { get; set; } = long.MaxValue;
+
+    public int CheckedKeys { get; set; }
+
     public long CommittedOffset { get; set; }
 
     public bool IsEmpty => Records.Count == 0;

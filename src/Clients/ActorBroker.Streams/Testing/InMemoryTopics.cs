@@ -5,7 +5,7 @@ using ActorBroker.Records;
 namespace ActorBroker.Streams;
 
 /// <summary>The test driver's topics.</summary>
-internal sealed class InMemoryTopics(int partitions, Func<long> wallClockMs) : ITaskOutput
+internal sealed class InMemoryTopics(int partitions, Func<long> wallClockMs, Partitioner partitioner = Partitioner.Murmur2) : ITaskOutput
 {
     private readonly Dictionary<TopicPartition, List<ConsumeResult>> logs = [];
     private readonly Dictionary<string, List<ConsumeResult>> unread = [];
@@ -16,7 +16,7 @@ internal sealed class InMemoryTopics(int partitions, Func<long> wallClockMs) : I
 
     public void Send(in ProducerRecord record)
     {
-        var number = record.Partition ?? (record.Key is { } key ? Murmur2.PartitionOf(key.Span, partitions) : 0);
+        var number = record.Partition ?? (record.Key is { } key ? partitioner.PartitionOf(key.Span, partitions) : 0);
         if (number < 0 || number >= partitions)
         {
             throw new StreamsException($"Topic {record.Topic} has partitions 0 to {partitions - 1}, not {number}.");

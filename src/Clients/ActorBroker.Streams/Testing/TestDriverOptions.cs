@@ -15,6 +15,12 @@ public sealed class TestDriverOptions : StreamTaskOptions
     /// <summary>Gets or sets whether the driver commits after each record and clock change. The default is true.</summary>
     public bool AutoCommit { get; set; } = true;
 
+    /// <summary>
+    /// Creates options that cache as an application does by default: a key's updates are merged until the test calls
+    /// <see cref="TopologyTestDriver.Commit"/>.
+    /// </summary>
+    public static TestDriverOptions WithProductionCache() => new() { CacheBytes = DefaultCacheBytes, AutoCommit = false };
+
     internal override TestDriverOptions Freeze()
     {
         Require(Partitions >= 1, Partitions, "at least 1");

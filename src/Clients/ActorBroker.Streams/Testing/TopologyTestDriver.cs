@@ -27,7 +27,7 @@ public sealed class TopologyTestDriver : IDisposable
         (this.topology, this.options) = (topology, (options ?? new()).Freeze());
         this.options.CheckAgainst(topology);
         Now = this.options.StartTime;
-        topics = new InMemoryTopics(this.options.Partitions, NowMs);
+        topics = new InMemoryTopics(this.options.Partitions, NowMs, this.options.Partitioner);
         try
         {
             Open();
@@ -188,7 +188,11 @@ public sealed class TopologyTestDriver : IDisposable
         var offsets = part.SourceTopics
             .SelectMany(_ => partitions, (topic, number) => new TopicPartition(topic.Resolve(options.ApplicationId), number))
             .Select(partition => KeyValuePair.Create(partition, committed.GetValueOrDefault(partition)));
-        var environment = new TaskEnvironment(topology, options, topics, NowMs, store => StateOf(store, 0).CreateReader(store));
+        var environment = new TaskEnvironment(topology, options, topics, NowMs, store => StateOf(store, 0).CreateReader(store))
+        {
+            PartitionCountOf = topology.GlobalSubtopologies.Contains(part) ? null : topics.GetPartitionCount,
+            HasRealClock = options.StartTime != DateTimeOffset.UnixEpoch,
+        };
         tasks.Add(new StreamTask(environment, part, id.Partition, state, offsets));
         tasks[^1].Initialize();
     }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorBroker.Client;
 
 namespace ActorBroker.Streams;
 
@@ -102,6 +103,7 @@ internal sealed class GraphBuilder
         return node;
     }
 
+    /// <param name="bindPartitioner">Returns the sink's partitioner, if that depends on the application's partitioner.</param>
     public GraphNode AddSink<TKey, TValue>(
         string name,
         GraphNode[] parents,
@@ -109,9 +111,11 @@ internal sealed class GraphBuilder
         Serde<TKey> keys,
         Serde<TValue> values,
         Func<TKey, TValue, int, int>? partitioner = null,
-        Func<StreamRecord<TKey, TValue>, string>? selectTopic = null)
+        Func<StreamRecord<TKey, TValue>, string>? selectTopic = null,
+        Func<Partitioner, Func<TKey, TValue, int, int>?>? bindPartitioner = null)
     {
-        var definition = new NodeDefinition(name, () => new SinkProcessor<TKey, TValue>(topic, selectTopic, keys, values, partitioner));
+        var definition = new NodeDefinition(
+            name, () => new SinkProcessor<TKey, TValue>(topic, selectTopic, keys, values, bindPartitioner ?? (_ => partitioner)));
         return Add(definition with { IsSink = true, SinkTopic = topic, Serdes = (keys, values) }, parents);
     }
 

@@ -54,4 +54,22 @@ internal sealed record SubtopologyDefinition(
     public IEnumerable<TopologyTopic> SourceTopics => Nodes.SelectMany(static node => node.SourceTopics);
 
     public IEnumerable<TopologyTopic> SinkTopics => Nodes.Select(static node => node.SinkTopic).OfType<TopologyTopic>().Distinct();
+
+    /// <summary>Returns the names of a node and its descendants, without those that only follow <paramref name="stopAt"/>.</summary>
+    public HashSet<string> Reachable(string start, string? stopAt = null)
+    {
+        HashSet<string> names = [start];
+        foreach (var node in Nodes)
+        {
+            if (node.Name != stopAt && names.Contains(node.Name))
+            {
+                names.UnionWith(node.Children);
+            }
+        }
+
+        return names;
+    }
+
+    public IEnumerable<string> StoresOf(HashSet<string> names) =>
+        Nodes.Where(node => names.Contains(node.Name)).SelectMany(static node => node.Stores);
 }

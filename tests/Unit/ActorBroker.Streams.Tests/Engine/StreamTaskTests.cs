@@ -169,11 +169,11 @@ public sealed class StreamTaskTests
     {
         var expected = Convert.ToBase64String(
             Convert.FromHexString("02" + "0000000000000005" + "00000001" + "0000000161" + "0000000000000007"));
-        var entries = new Dictionary<string, long>();
+        var entries = new CommittedClocks();
 
         Assert.Equal(5, CommitMetadataCodec.Decode(expected, entries));
         Assert.Equal(-1, CommitMetadataCodec.Decode("set by a tool", entries));
-        Assert.Equal(expected, CommitMetadataCodec.Encode(5, entries));
+        Assert.Equal(expected, CommitMetadataCodec.Encode(5, entries, out _));
     }
 
     private static void Write(TopologyTestDriver driver, params string[] values) =>

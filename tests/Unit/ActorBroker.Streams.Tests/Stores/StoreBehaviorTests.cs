@@ -61,7 +61,7 @@ public sealed class StoreBehaviorTests
         Assert.InRange(task.Changelog.Count, 100, 499);
         Assert.Equal(task.Changelog.OrderBy(record => record.TimestampMs), task.Changelog);
 
-        void Receive(string key, Maybe<string> value, Maybe<string> old, long timestampMs)
+        void Receive(string key, Maybe<string> value, Maybe<string> old, long timestampMs, Records.RecordHeader[]? headers)
         {
             Assert.Equal((downstream.GetValueOrDefault(key), timestampMs), (old.Value, task.Offset));
             downstream[key] = value.Value;

@@ -31,9 +31,11 @@ internal sealed class StoreHarness : IStateHost, IRecordWriter, IDisposable
 
     public string ApplicationId => "app";
 
-    public string? Topic { get; set; }
+    public ConsumeResult? CurrentRecord { get; set; }
 
-    public long Offset { get; set; }
+    public RecordHeader[]? UpdateHeaders => null;
+
+    public long Offset { get => CurrentRecord?.Offset ?? -1; set => CurrentRecord = new(new("in", 0), value, 0, null, null, [], -1); }
 
     public long TimestampMs { get; set; }
 
@@ -90,7 +92,7 @@ internal sealed class StoreHarness : IStateHost, IRecordWriter, IDisposable
         return Abort();
     }
 
-    public void RecordDropped() => Dropped++;
+    public void RecordDropped(string nodeName, DropReason reason) => Dropped++;
 
     public IDisposable Schedule(string nodeName, long intervalMs, PunctuationType type, Action<long> punctuate) =>
         timer = new Punctuation(nodeName, intervalMs, punctuate);

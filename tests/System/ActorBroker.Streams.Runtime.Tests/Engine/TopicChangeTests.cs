@@ -1,0 +1,103 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Streams.Runtime.Tests;
+
+public sealed class TopicChangeTests(RuntimeCluster cluster) : RuntimeScenario(cluster)
+{
+    [Fact]
+    public async Task Many_windowed_aggregations_commit()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+
+        await StartAsync(builder =>
+        {
+            var grouped = builder.Stream<string, string>(Input).GroupByKey();
+            for (var seconds = 1; seconds <= 150; seconds++)
+            {
+                grouped.WindowedBy(TimeWindows.Tumbling(TimeSpan.FromSeconds(seconds))).Count(new($"w{seconds}") { Logging = false });
+            }
+        });
+
+        await UntilAsync(async () => await CommittedAsync(Input) == 1);
+    }
+
+    [Fact]
+    public async Task The_partitioner_property_applies_to_repartition_topics()
+    {
+        await CreateAsync(Input, 3);
+        await CreateAsync($"{Id}.rows", 3);
+        string[] keys = ["a", "b", "c", "d", "e", "f"];
+        var options = new ProducerOptions { BootstrapServers = Kafka.BootstrapServers, Partitioner = Partitioner.Crc32 };
+        await using (var producer = new KafkaProducer(options))
+        {
+            await Task.WhenAll(keys.Select(key => producer.ProduceAsync(new ProducerRecord($"{Id}.rows", key, "row") { TimestampMs = 1 })));
+        }
+
+        await Task.WhenAll(keys.Select(key => SendAsync("order", key)));
+        await StartAsync(
+            builder => builder.Stream<string, string>(Input).SelectKey(static (_, value) => value)
+                .LeftJoin(builder.Table<string, string>($"{Id}.rows", "rows"), static (_, row) => row ?? "none").To(Output),
+            static options => options.ClientProperties["partitioner"] = "consistent_random");
+
+        Assert.Equal(keys.Select(static key => $"{key}=row"), (await ResultsAsync(keys.Length)).Order());
+        Assert.DoesNotContain(Log, static line => line.Id == 8022);
+    }
+
+    [Fact]
+    public async Task A_short_wait_for_metadata_does_not_hide_a_missing_topic()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+
+        var instance = await StartAsync(
+            builder => builder.Stream<string, string>(Input).To(_ => $"{Id}.missing"),
+            static options =>
+            {
+                options.ClientProperties["max.block.ms"] = "200";
+                options.ClientProperties["allow.auto.create.topics"] = "false";
+            });
+
+        Assert.Contains($"Topic {Id}.missing does not exist", (await FailureOf(instance)).Message);
+    }
+
+    [Fact]
+    public async Task A_source_that_was_recreated_during_a_stop_is_logged_and_read_from_its_start()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+        var first = await StartAsync(Appending());
+        await ExpectAsync("k=a");
+        await first.StopAsync();
+
+        await RecreateAsync("b", "c");
+        await UntilAsync(async () => await CommittedAsync(Input) == 0);
+        await StartAsync(Appending(), static options => options.CacheBytes = 0);
+
+        await ExpectAsync("k=a", "k=ab", "k=abc");
+        Assert.Contains(Log, line => line.Id == 8025 && line.Text.Contains(Input));
+    }
+
+    [Fact]
+    public async Task A_recreated_global_table_stops_the_instance()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+        var instance = await StartAsync(
+            builder => builder.GlobalTable<string, string>(Input),
+            static options => options.MaintenanceInterval = TimeSpan.FromMilliseconds(50));
+        await UntilAsync(() => instance.State == StreamsState.Running);
+
+        await RecreateAsync("b");
+
+        Assert.Contains($"{Input} of a global table was recreated", (await FailureOf(instance)).Message);
+    }
+
+    private async Task RecreateAsync(params string[] values)
+    {
+        (await Kafka.Admin.DeleteTopicsAsync([Input]))[0].ThrowIfFailed();
+        await CreateAsync(Input);
+        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = Kafka.BootstrapServers });
+        await Task.WhenAll(values.Select(value => producer.ProduceAsync(new ProducerRecord(Input, "k", value))));
+    }
+}
