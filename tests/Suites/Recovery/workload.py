@@ -67,14 +67,18 @@ STATEMENTS = [
 def create_topics_and_acls(cluster):
     for name, configs in TOPICS.items():
         cluster.change("POST", "/api/v1/topics", {"name": name, "partitions": 2, "replicationFactor": 3, "configs": configs})
-    for user, kind, name, operations in GRANTS:
+    grant(cluster, GRANTS)
+    cluster.cli("configs", "--alter", "--entity-type", "groups", "--entity-name", WORKERS,
+                "--add-config", "share.auto.offset.reset=earliest,share.isolation.level=read_committed")
+
+
+def grant(cluster, grants):
+    for user, kind, name, operations in grants:
         is_prefix = name != "*" and name.endswith("*")
         for operation in operations.split():
             cluster.change("POST", "/api/v1/acls", {
                 "resourceType": kind, "resourceName": name[:-1] if is_prefix else name, "principal": f"User:{user}", "host": "*",
                 "patternType": "PREFIXED" if is_prefix else "LITERAL", "operation": operation, "permission": "ALLOW"})
-    cluster.cli("configs", "--alter", "--entity-type", "groups", "--entity-name", WORKERS,
-                "--add-config", "share.auto.offset.reset=earliest,share.isolation.level=read_committed")
 
 
 def create_pipeline(cluster, postgres, s3):

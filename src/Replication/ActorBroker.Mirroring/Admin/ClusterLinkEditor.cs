@@ -104,6 +104,11 @@ internal sealed class ClusterLinkEditor(MirroringContext context, LinkFollowing 
                 $"{excluded.Count} mirror(s), such as '{first.Name}', no longer match, but continue until you switch or delete them.");
         }
 
+        if (link.Settings.SyncAcls)
+        {
+            warnings.Add("The link copies no users, and no ACLs on the cluster resource. Create those on this cluster before a switch.");
+        }
+
         if (link.IsSwitched)
         {
             warnings.Add($"Link '{link.Name}' was switched and mirrors no new topics. Create another link for them.");
