@@ -35,6 +35,9 @@ internal sealed class ClientHost(SimulatedCluster cluster, string name, HostFaul
     /// <summary>Gets or sets an observer of the brokers' responses, including those that the network loses.</summary>
     public Action<IApiResponse>? OnResponse { get; set; }
 
+    /// <summary>Gets or sets an observer of the client's requests.</summary>
+    public Action<IApiRequest>? OnRequest { get; set; }
+
     private string Servers => cluster.Kafka.BootstrapServers;
 
     private ClientSecurity? Security => cluster.Issuer?.SecurityOf(name, cluster.Loop);
@@ -85,6 +88,7 @@ internal sealed class ClientHost(SimulatedCluster cluster, string name, HostFaul
     /// <summary>Checks that a group member identifies itself, so that its coordinator can recognize and fence it.</summary>
     public void CheckIdentity(IApiRequest request)
     {
+        OnRequest?.Invoke(request);
         var id = (request as ConsumerGroupHeartbeatRequest)?.MemberId ?? (request as ShareGroupHeartbeatRequest)?.MemberId;
         if (id is not null && id != (memberId ??= id))
         {

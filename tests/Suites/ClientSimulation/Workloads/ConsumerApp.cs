@@ -14,6 +14,8 @@ internal sealed class ConsumerApp
         running = cluster.WatchAsync(host.Name, RunAsync(cluster.Report, consumer, handle));
     }
 
+    public bool HasFailed { get; private set; }
+
     /// <summary>Withdraws the Read permission. Returns true once the application has received the error.</summary>
     public bool Deny()
     {
@@ -42,9 +44,17 @@ internal sealed class ConsumerApp
         {
             wasDenied = true;
         }
+        catch (HandlerFailure)
+        {
+            HasFailed = true;
+            report.Fault(host.Name, "handler fails");
+        }
 
         report.Trace(host.Name, "closes");
         await consumer.DisposeAsync();
         report.Trace(host.Name, "closed");
     }
 }
+
+/// <summary>Ends an application in the middle of a record. It then disposes its consumer, as <c>await using</c> does.</summary>
+internal sealed class HandlerFailure : Exception;
