@@ -46,6 +46,7 @@ public abstract class ConsumerGroupTests(BrokerPeer kafka)
             Assert.Equal(first.MemberId, first.GroupMetadata.MemberId);
             Assert.True(first.GroupMetadata.GenerationId > 0);
             await NextAsync(first);
+            await first.CloseAsync();
         }
 
         await using var second = Consumer("g-" + topic);

@@ -153,6 +153,8 @@ public abstract class ProducerConsumerTests(BrokerPeer kafka)
             {
                 await NextAsync(first);
             }
+
+            await first.CloseAsync();
         }
 
         await using var second = Consumer(group);

@@ -40,6 +40,7 @@ public abstract class ShareConsumerTests(BrokerPeer kafka)
         {
             await first.SubscribeAsync(topic);
             await NextAsync(first);
+            await first.CloseAsync();
         }
 
         await using var second = Member(topic, ShareAcknowledgementMode.Implicit);

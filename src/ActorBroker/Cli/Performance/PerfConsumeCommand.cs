@@ -81,6 +81,7 @@ internal sealed class PerfConsumeCommand(CommandContext context)
             }
         }
 
+        consumer.FinishRecord();
         Show(total, joining, arguments.GetValue(json), isDetailed);
         return total.Records >= wanted ? ExitCode.Ok : throw new CommandException($"received only {total.Records} of {wanted} records.");
     }

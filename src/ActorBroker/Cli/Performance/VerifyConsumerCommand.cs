@@ -84,6 +84,8 @@ internal sealed class VerifyConsumerCommand(CommandContext context)
             {
                 // To be asked to stop is how it ends without --max-messages.
             }
+
+            consumer.FinishRecord();
         }
         finally
         {

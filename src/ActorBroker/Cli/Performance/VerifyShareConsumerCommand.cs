@@ -55,6 +55,7 @@ internal sealed class VerifyShareConsumerCommand(CommandContext context)
         {
             await consumer.SubscribeAsync(topicName);
             await ConsumeAsync(consumer, pattern, arguments, cancellation);
+            consumer.FinishRecord();
         }
 
         lines.Complete();

@@ -35,6 +35,9 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
                 var finish = await TryPrintAsync(record, cancellation) ? AfterEach : Skip;
                 await (finish?.Invoke(record) ?? Task.CompletedTask);
             }
+
+            await context.Out.FlushAsync(CancellationToken.None);
+            consumer.FinishRecord();
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {

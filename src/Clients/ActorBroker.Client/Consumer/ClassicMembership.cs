@@ -4,12 +4,15 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client;
 
 /// <summary>Keeps one member in its classic group: joins, sends heartbeats, joins again when the group or the subscription changes, leaves at the end.</summary>
-internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions options, ClassicSession session, IGroupMemberOwner owner, IReadOnlyList<string> topics)
+internal sealed class ClassicMembership(
+    ClusterClient cluster, ConsumerOptions options, ClassicSession session, IGroupMemberOwner owner, TopicFinder finder)
 {
     private readonly bool isCooperative = options.Assignors[0] == PartitionAssignor.CooperativeSticky;
 
     /// <summary>Whether the group gave this member partitions of topics that it does not read: those that its predecessor of the same <see cref="ConsumerOptions.GroupInstanceId"/> had.</summary>
     private bool hasForeign;
+
+    private bool IsAbsent => owner.SinceLastPoll > TimeSpan.FromMilliseconds(options.MaxPollIntervalMs);
 
     /// <summary>Runs until cancelled, then gives up the partitions and leaves.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -48,6 +51,8 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
 
     private async Task JoinAsync(CancellationToken stopping)
     {
+        await finder.UpdateAsync(stopping).ConfigureAwait(false);
+        var topics = finder.Topics;
         if (!topics.All(cluster.Snapshot.Topics.ContainsKey))
         {
             // This also discovers the other brokers, in case the bootstrap server names an outdated coordinator.
@@ -56,7 +61,7 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
 
         if (!isCooperative)
         {
-            await owner.RevokeAsync(owner.Assigned, stopping).ConfigureAwait(false);
+            await RevokeAsync(owner.Assigned, stopping).ConfigureAwait(false);
         }
 
         while (true)
@@ -66,8 +71,8 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
             var assigned = given.Where(partition => topics.Contains(partition.Topic)).ToList();
             hasForeign = assigned.Count < given.Count;
             var removed = owned.Except(assigned).ToList();
-            await owner.RevokeAsync(removed, stopping).ConfigureAwait(false);
-            await owner.AssignAsync([.. assigned.Except(owned)], stopping).ConfigureAwait(false);
+            await RevokeAsync(removed, stopping).ConfigureAwait(false);
+            await NotifyAsync(() => owner.AssignAsync([.. assigned.Except(owned)], stopping), stopping).ConfigureAwait(false);
             if (!isCooperative || removed.Count == 0)
             {
                 return;
@@ -77,25 +82,87 @@ internal sealed class ClassicMembership(ClusterClient cluster, ConsumerOptions o
         }
     }
 
+    /// <summary>Waits until the application has finished its records of the partitions, and then gives them up.</summary>
+    private async Task RevokeAsync(IReadOnlyList<TopicPartition> removed, CancellationToken stopping)
+    {
+        if (removed.Count == 0)
+        {
+            return;
+        }
+
+        if (!await HeartbeatUntilAsync(owner.WaitUntilReleasedAsync(removed, stopping), stopping).ConfigureAwait(false))
+        {
+            await LeaveWhileAbsentAsync(stopping).ConfigureAwait(false);
+            throw new KafkaException(ErrorCode.RebalanceInProgress, "the member must join again");
+        }
+
+        await NotifyAsync(() => owner.RevokeAsync(removed, stopping), stopping).ConfigureAwait(false);
+    }
+
+    /// <summary>Keeps the session alive while the listener runs. The next request finds out if the member was removed anyway.</summary>
+    private async Task NotifyAsync(Func<Task> notify, CancellationToken stopping)
+    {
+        var notifying = Task.Run(notify, CancellationToken.None);
+        await ((Task)HeartbeatUntilAsync(notifying, stopping)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await notifying.ConfigureAwait(false);
+    }
+
+    /// <returns>False if the application has exceeded <c>max.poll.interval.ms</c> first.</returns>
+    /// <exception cref="KafkaException">The member was removed from the group.</exception>
+    private async Task<bool> HeartbeatUntilAsync(Task task, CancellationToken stopping)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        while (await Task.WhenAny(task, Task.Delay(options.HeartbeatIntervalMs, ended.Token)).ConfigureAwait(false) != task)
+        {
+            stopping.ThrowIfCancellationRequested();
+            if (IsAbsent)
+            {
+                return false;
+            }
+
+            try
+            {
+                await session.HeartbeatAsync(stopping).ConfigureAwait(false);
+            }
+            catch (KafkaException error) when (error.IsRetriable || IsCoordinatorLost(error.Error))
+            {
+                session.ForgetCoordinator();
+            }
+            catch (KafkaException error) when (error.Error == ErrorCode.RebalanceInProgress)
+            {
+                // The rebalance waits for this member.
+            }
+        }
+
+        await ended.CancelAsync().ConfigureAwait(false);
+        await task.ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task LeaveWhileAbsentAsync(CancellationToken stopping)
+    {
+        await owner.LoseAsync(owner.Assigned, stopping).ConfigureAwait(false);
+        await session.LeaveAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (IsAbsent)
+        {
+            await Task.Delay(options.HeartbeatIntervalMs, stopping).ConfigureAwait(false);
+        }
+    }
+
     private async Task StayAsync(CancellationToken stopping)
     {
         while (true)
         {
             await Task.Delay(options.HeartbeatIntervalMs, stopping).ConfigureAwait(false);
-            if (owner.SinceLastPoll > TimeSpan.FromMilliseconds(options.MaxPollIntervalMs))
+            if (IsAbsent)
             {
-                await owner.LoseAsync(owner.Assigned, stopping).ConfigureAwait(false);
-                await session.LeaveAsync(stopping).ConfigureAwait(false);
-                while (owner.SinceLastPoll > TimeSpan.Zero)
-                {
-                    await Task.Delay(options.HeartbeatIntervalMs, stopping).ConfigureAwait(false);
-                }
-
+                await LeaveWhileAbsentAsync(stopping).ConfigureAwait(false);
                 return;
             }
 
             await HeartbeatAsync(stopping).ConfigureAwait(false);
-            if (hasForeign || await TopicsChangedAsync(stopping).ConfigureAwait(false))
+            if (hasForeign || await finder.UpdateAsync(stopping).ConfigureAwait(false)
+                || await TopicsChangedAsync(stopping).ConfigureAwait(false))
             {
                 return;
             }

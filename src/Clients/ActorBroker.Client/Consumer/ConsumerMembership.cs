@@ -24,6 +24,11 @@ internal sealed class ConsumerMembership(ClusterClient cluster, ReadingOptions o
     /// <summary>Brings it from one to the other.</summary>
     private Task change = Task.CompletedTask;
 
+    /// <summary>Completes when the partitions are lost, so that a change stops waiting for the application.</summary>
+    private TaskCompletionSource lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private bool IsAbsent => owner.SinceLastPoll > TimeSpan.FromMilliseconds(options.MaxPollIntervalMs);
+
     /// <summary>Runs until cancelled, then gives up the partitions and leaves.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -57,11 +62,11 @@ internal sealed class ConsumerMembership(ClusterClient cluster, ReadingOptions o
 
     private async Task<int> HeartbeatAsync(CancellationToken stopping)
     {
-        if (owner.SinceLastPoll > TimeSpan.FromMilliseconds(options.MaxPollIntervalMs))
+        if (IsAbsent)
         {
             await LoseAllAsync(stopping).ConfigureAwait(false);
             await session.LeaveAsync(stopping).ConfigureAwait(false);
-            while (owner.SinceLastPoll > TimeSpan.Zero)
+            while (IsAbsent)
             {
                 await Task.Delay(AbsenceMs, stopping).ConfigureAwait(false);
             }
@@ -115,8 +120,16 @@ internal sealed class ConsumerMembership(ClusterClient cluster, ReadingOptions o
 
         TopicPartition[] assigned = [.. wanted.Select(partition => new TopicPartition(names[partition.TopicId.Value], partition.Partition))];
         var before = owner.Assigned;
-        await owner.RevokeAsync([.. before.Except(assigned)], stopping).ConfigureAwait(false);
-        await owner.AssignAsync([.. assigned.Except(before)], stopping).ConfigureAwait(false);
+        TopicPartition[] removed = [.. before.Except(assigned)];
+        await Task.WhenAny(owner.WaitUntilReleasedAsync(removed, stopping), lost.Task).Unwrap().ConfigureAwait(false);
+        if (lost.Task.IsCompleted)
+        {
+            return;
+        }
+
+        // A listener that blocks its thread must not delay the heartbeats.
+        await Task.Run(() => owner.RevokeAsync(removed, stopping), stopping).ConfigureAwait(false);
+        await Task.Run(() => owner.AssignAsync([.. assigned.Except(before)], stopping), stopping).ConfigureAwait(false);
         owned = wanted;
     }
 
@@ -154,7 +167,9 @@ internal sealed class ConsumerMembership(ClusterClient cluster, ReadingOptions o
 
     private async Task LoseAllAsync(CancellationToken stopping)
     {
+        lost.TrySetResult();
         await EndChangeAsync().ConfigureAwait(false);
+        lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await owner.LoseAsync(owner.Assigned, stopping).ConfigureAwait(false);
         target = told = owned = [];
     }

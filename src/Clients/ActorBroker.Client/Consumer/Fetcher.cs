@@ -10,8 +10,14 @@ namespace ActorBroker.Client;
 internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, PartitionStates states, Action arrived, CancellationToken stopping)
 {
     private const short FirstVersionWithLastFetchedEpoch = 12;
+    private const short FirstVersionWithTopicIds = 13;
+
+    /// <summary>After a follower has failed, the leader would keep choosing it for as long as it is in sync.</summary>
+    private const int FollowerBackoffMs = 30_000;
 
     private readonly ConcurrentDictionary<int, bool> busy = new();
+    private long followersFrom = long.MinValue;
+    private bool hasRecreated;
 
     private long BufferLimit => options.BufferLimit?.Invoke() ?? long.MaxValue;
 
@@ -32,23 +38,71 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         var busyLeaders = busy.Keys;
         bool HasFreeLeader(PartitionState state)
         {
-            if (snapshot.LeaderOf(state.Partition.Topic, state.Partition.Partition) is { } leader
-                && state.TryAcceptLeader(snapshot, now, options.RequestTimeoutMs))
+            var leader = snapshot.LeaderOf(state.Partition.Topic, state.Partition.Partition);
+            if (leader is not null && state.IsRecreatedIn(snapshot))
             {
-                return !busyLeaders.Contains(leader.NodeId);
+                Recreate(state, now);
+                return false;
+            }
+
+            if (leader is not null && state.TryAcceptLeader(snapshot, now, options.RequestTimeoutMs))
+            {
+                state.Source = state.FindPreferredReplica(snapshot, now) ?? leader;
+                return !busyLeaders.Contains(state.Source.NodeId);
             }
 
             missing = true;
             return false;
         }
 
-        foreach (var group in states.BeginFetch(HasFreeLeader, now).GroupBy(target => snapshot.LeaderOf(target.Partition.Topic, target.Partition.Partition)!))
+        foreach (var group in states.BeginFetch(HasFreeLeader, now).GroupBy(static target => target.State.Source!))
         {
             busy[group.Key.NodeId] = true;
             _ = FetchAsync(group.Key, [.. group], snapshot);
         }
 
+        if (hasRecreated)
+        {
+            hasRecreated = false;
+            arrived();
+            options.OnFetched?.Invoke();
+        }
+
         return missing;
+    }
+
+    private static Guid IdOf(FetchTarget target, ClusterSnapshot snapshot) => snapshot.Topics[target.Partition.Topic].TopicId;
+
+    /// <summary>A fetch by topic id cannot return the records of a recreated topic at the old position (KIP-516).</summary>
+    private static short ChooseVersion(ApiVersionTable versions, List<FetchTarget> targets, ClusterSnapshot snapshot) =>
+        versions.All.Any(static api => api.ApiKey == (short)ApiKey.Fetch && api.MaxVersion >= FirstVersionWithTopicIds)
+        && targets.TrueForAll(target => IdOf(target, snapshot) != Guid.Empty)
+            ? FirstVersionWithTopicIds
+            : versions.Choose(ApiKey.Fetch);
+
+    private void Recreate(PartitionState state, long now)
+    {
+        if (!state.IsRecreationReported)
+        {
+            ClientTrace.TopicRecreated(options.Log, state.Partition, state.Position);
+        }
+
+        state.NotBefore = now + options.RetryBackoffMs;
+        states.Recreate(state, mayReset: options.AutoOffsetReset != AutoOffsetReset.None);
+        hasRecreated = true;
+    }
+
+    /// <summary>Sends a partition back to its leader if the fetch went to a follower, and returns whether it did.</summary>
+    private bool TryLeaveFollower(BrokerAddress source, FetchTarget target, ClusterSnapshot snapshot)
+    {
+        if (snapshot.LeaderOf(target.Partition.Topic, target.Partition.Partition)?.NodeId == source.NodeId)
+        {
+            return false;
+        }
+
+        Volatile.Write(ref followersFrom, Environment.TickCount64 + FollowerBackoffMs);
+        states.IfCurrent(target, static state => state.PreferReplica(null));
+        return true;
     }
 
     private async Task FetchAsync(BrokerAddress leader, List<FetchTarget> targets, ClusterSnapshot snapshot)
@@ -58,13 +112,17 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         try
         {
             var connection = await cluster.ConnectAsync(leader, ConnectionPurpose.Fetch, stopping).ConfigureAwait(false);
-            var version = connection.Versions.Choose(ApiKey.Fetch);
+            var version = ChooseVersion(connection.Versions, targets, snapshot);
             var request = Request(targets, snapshot, version);
             var response = await connection.SendAsync<FetchResponse>(request, version, stopping, options.FetchMaxWaitMs).ConfigureAwait(false);
             KafkaException.ThrowIf(response.ErrorCode);
             foreach (var target in targets)
             {
-                Apply(leader, target, response.Responses.Find(topic => topic.Topic == target.Partition.Topic)?.Partitions.Find(partition => partition.PartitionIndex == target.Partition.Partition));
+                var id = IdOf(target, snapshot);
+                var answer = response.Responses
+                    .Find(topic => version >= FirstVersionWithTopicIds ? topic.TopicId == id : topic.Topic == target.Partition.Topic)
+                    ?.Partitions.Find(partition => partition.PartitionIndex == target.Partition.Partition);
+                Apply(leader, target, answer, snapshot);
             }
 
             if (!response.Responses.Exists(static topic => topic.Partitions.Exists(static partition => partition.Records?.Size > 0)))
@@ -75,6 +133,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         catch (KafkaException problem)
         {
             failure = problem;
+            targets.ForEach(target => TryLeaveFollower(leader, target, snapshot));
             EndAll(targets);
             if (!problem.IsRetriable)
             {
@@ -112,13 +171,14 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             MinBytes = options.FetchMinBytes,
             MaxBytes = (int)Math.Min(options.FetchMaxBytes, BufferLimit),
             IsolationLevel = options.ReadCommitted ? (sbyte)1 : (sbyte)0,
+            RackId = Environment.TickCount64 >= Volatile.Read(ref followersFrom) ? options.ClientRack ?? "" : "",
         };
         foreach (var target in targets)
         {
             var topic = request.Topics.Find(topic => topic.Topic == target.Partition.Topic);
             if (topic is null)
             {
-                request.Topics.Add(topic = new FetchRequest.FetchTopic { Topic = target.Partition.Topic });
+                request.Topics.Add(topic = new() { Topic = target.Partition.Topic, TopicId = IdOf(target, snapshot) });
             }
 
             topic.Partitions.Add(new FetchRequest.FetchPartition
@@ -134,9 +194,15 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         return request;
     }
 
-    private void Apply(BrokerAddress leader, FetchTarget target, FetchResponse.PartitionData? answer)
+    private void Apply(BrokerAddress leader, FetchTarget target, FetchResponse.PartitionData? answer, ClusterSnapshot snapshot)
     {
         var error = answer?.ErrorCode ?? ErrorCode.NetworkException;
+        if (answer is { ErrorCode: ErrorCode.None, PreferredReadReplica: >= 0 and var replica } && replica != leader.NodeId)
+        {
+            Redirect(target, replica, snapshot);
+            return;
+        }
+
         if (error == ErrorCode.None && answer!.DivergingEpoch.EndOffset < 0)
         {
             var records = answer.Records is { } payload && payload.TryGetMemory(out var memory)
@@ -148,6 +214,9 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
 
         switch (error)
         {
+            case var _ when TryLeaveFollower(leader, target, snapshot):
+                // Only the leader can tell whether a position is invalid.
+                break;
             case ErrorCode.None:
                 var end = new OffsetAndMetadata(answer!.DivergingEpoch.EndOffset, answer.DivergingEpoch.Epoch);
                 if (states.Diverge(target, end, mayRewind: options.AutoOffsetReset != AutoOffsetReset.None))
@@ -173,6 +242,20 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         }
 
         states.EndFetch(target, null, Environment.TickCount64 + options.RetryBackoffMs);
+    }
+
+    private void Redirect(FetchTarget target, int replica, ClusterSnapshot snapshot)
+    {
+        var now = Environment.TickCount64;
+        var isKnown = snapshot.Brokers.ContainsKey(replica)
+            && snapshot.Topics[target.Partition.Topic].Partitions[target.Partition.Partition].Isr.Contains(replica);
+        states.IfCurrent(target, state => state.PreferReplica(replica, now + Math.Max(FollowerBackoffMs, options.MetadataMaxAgeMs)));
+        if (!isKnown)
+        {
+            cluster.RequestRefresh();
+        }
+
+        states.EndFetch(target, null, isKnown ? 0 : now + options.RetryBackoffMs);
     }
 
     private void EndAll(List<FetchTarget> targets)

@@ -10,6 +10,9 @@ internal interface IGroupMemberOwner
 
     Task AssignAsync(IReadOnlyList<TopicPartition> added, CancellationToken cancellation);
 
+    /// <summary>Completes when the application processes no record of the partitions. They must be revoked or lost next.</summary>
+    Task WaitUntilReleasedAsync(IReadOnlyList<TopicPartition> removed, CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Stops reading partitions that go to other members, and commits where that is automatic.</summary>
     Task RevokeAsync(IReadOnlyList<TopicPartition> removed, CancellationToken cancellation);
 

@@ -37,22 +37,6 @@ public sealed partial class KafkaConsumer
     /// <summary>Resumes partitions that were paused with <see cref="Pause"/>.</summary>
     public void Resume(IEnumerable<TopicPartition> partitions) => SetPaused(partitions, paused: false);
 
-    /// <summary>
-    /// Commits the positions of all assigned partitions. The last consumed record is considered processed.
-    /// </summary>
-    /// <exception cref="KafkaException">The commit was rejected.</exception>
-    public Task CommitAsync(CancellationToken cancellation = default)
-    {
-        states.FinishInHand();
-        return CommitPositionsAsync(null, cancellation);
-    }
-
-    /// <summary>Commits the given offsets. Each is the offset of the next record to read.</summary>
-    /// <exception cref="KafkaException">
-    /// The commit was rejected, for example because the group rebalanced during the call.
-    /// </exception>
-    public Task CommitAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation = default) => CommitAsync(Session.Identity, offsets, cancellation);
-
     /// <summary>Returns the group's committed offsets. Partitions without a committed offset are omitted.</summary>
     public async Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>> CommittedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default)
     {
@@ -93,40 +77,6 @@ public sealed partial class KafkaConsumer
     /// <summary>Returns the partitions of a topic.</summary>
     public async Task<IReadOnlyList<PartitionDescription>> PartitionsOfAsync(string topic, CancellationToken cancellation = default) =>
         (await Cluster.GetTopicAsync(topic, cancellation).ConfigureAwait(false)).Partitions;
-
-    /// <summary>Commits positions in the name under which they were reached, or an older one, which is refused: a partition may be somebody else's when they are known.</summary>
-    private async Task CommitPositionsAsync(IReadOnlyCollection<TopicPartition>? only, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            var member = Session.Identity;
-            try
-            {
-                await CommitAsync(member, states.Uncommitted(only), cancellation).ConfigureAwait(false);
-                return;
-            }
-            catch (KafkaException problem) when (problem.Error == ErrorCode.StaleMemberEpoch && Session.Identity is { Generation: >= 0 } now && now != member)
-            {
-                // The member went on to another epoch with what it still has.
-            }
-        }
-    }
-
-    /// <param name="member">The same for all tries: after a rebalance others may have committed more.</param>
-    private async Task CommitAsync(GroupIdentity member, IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
-    {
-        if (offsets.Count == 0)
-        {
-            return;
-        }
-
-        var results = await AtCoordinatorAsync((connection, token) => GroupOffsets.CommitAsync(connection, options.GroupId!, member, offsets, token), cancellation).ConfigureAwait(false);
-        foreach (var result in results)
-        {
-            KafkaException.ThrowIf(result.Error, $"failed to commit {result.Item}");
-            states.MarkCommitted(result.Item, offsets[result.Item]);
-        }
-    }
 
     private void SeekTo(IEnumerable<TopicPartition> partitions, OffsetSpec spec)
     {
@@ -185,7 +135,7 @@ public sealed partial class KafkaConsumer
             return;
         }
 
-        var undecided = unresolved.Where(item => item.Reset is null).Select(item => item.Target.Partition).ToList();
+        var undecided = unresolved.Where(item => item.Reset is null).Select(item => item.Target.Partition).ToHashSet();
         var specs = unresolved.Where(item => item.Reset is not null).ToDictionary(item => item.Target.Partition, item => item.Reset!);
         var targets = unresolved.ToDictionary(item => item.Target.Partition, item => item.Target);
         if (undecided.Count > 0)
@@ -223,9 +173,18 @@ public sealed partial class KafkaConsumer
 
         void Resolve(OffsetListing found)
         {
-            if (found.Error == ErrorCode.None)
+            if (found.Error != ErrorCode.None)
             {
-                states.Resolve(targets[found.Partition], found.Offset, found.LeaderEpoch);
+                return;
+            }
+
+            if (states.Resolve(targets[found.Partition], found.Offset, found.LeaderEpoch) is { } outOfRange)
+            {
+                ClientTrace.OffsetReset(options.Log, found.Partition, outOfRange, found.Offset);
+            }
+            else if (session is not null && undecided.Contains(found.Partition))
+            {
+                ClientTrace.NoCommittedOffset(options.Log, options.GroupId, found.Partition, found.Offset);
             }
         }
     }
@@ -250,19 +209,6 @@ public sealed partial class KafkaConsumer
             },
             cancellation,
             alsoRetriable);
-    }
-
-    /// <summary>A commit that nobody waits for; what fails now is committed with the next one.</summary>
-    private async Task TryCommitAsync(IReadOnlyCollection<TopicPartition>? only, CancellationToken cancellation)
-    {
-        try
-        {
-            await CommitPositionsAsync(only, cancellation).ConfigureAwait(false);
-        }
-        catch (Exception problem) when (problem is KafkaException || (problem is OperationCanceledException && !Stopping.IsCancellationRequested))
-        {
-            // Refused during a rebalance, or the coordinator is away.
-        }
     }
 
     /// <summary>The consumer as its group membership sees it.</summary>
@@ -291,6 +237,9 @@ public sealed partial class KafkaConsumer
             }
         }
 
+        public Task WaitUntilReleasedAsync(IReadOnlyList<TopicPartition> removed, CancellationToken cancellation) =>
+            consumer.states.HoldUntilReleased(removed).WaitAsync(cancellation);
+
         /// <summary>Nothing more is handed out of what goes, so that what is committed now is all that was read.</summary>
         public async Task RevokeAsync(IReadOnlyList<TopicPartition> removed, CancellationToken cancellation)
         {
@@ -315,7 +264,7 @@ public sealed partial class KafkaConsumer
             }
             finally
             {
-                consumer.states.Remove(removed);
+                consumer.states.Revoke(removed, isLost: false);
             }
         }
 
@@ -327,7 +276,7 @@ public sealed partial class KafkaConsumer
             }
 
             ClientTrace.LostPartitions(consumer.options.Log, consumer.options.GroupId, string.Join(", ", removed));
-            consumer.states.Remove(removed);
+            consumer.states.Revoke(removed, isLost: true);
             if (consumer.listener is { } listener)
             {
                 await listener.OnLostAsync(removed, cancellation).ConfigureAwait(false);

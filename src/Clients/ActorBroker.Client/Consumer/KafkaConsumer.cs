@@ -7,15 +7,17 @@ namespace ActorBroker.Client;
 /// Consumes records from partitions that are assigned by a group
 /// (<see cref="SubscribeAsync(IEnumerable{string}, IRebalanceListener?, CancellationToken)"/>) or manually
 /// (<see cref="Assign(IEnumerable{TopicPartition})"/>). Only one task may consume at a time; all other members are
-/// thread-safe. Fetches, heartbeats and automatic commits run in the background.
+/// thread-safe. Fetches, heartbeats and automatic commits run in the background. A partition moves to another member only
+/// during a consume call, or when the application has committed its records.
 /// </summary>
-public sealed partial class KafkaConsumer : RecordConsumer
+public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
 {
     private readonly ConsumerOptions options;
     private readonly PartitionStates states;
     private readonly GroupSession? session;
     private IRebalanceListener? listener;
     private GroupIdentity? reader;
+    private readonly SemaphoreSlim commitOrder = new(1, 1);
     private long nextCommit;
     private Task resolving = Task.CompletedTask;
     private Task committing = Task.CompletedTask;
@@ -25,7 +27,11 @@ public sealed partial class KafkaConsumer : RecordConsumer
         : base(options, options.GroupId)
     {
         this.options = options;
-        states = new PartitionStates(Figures);
+        states = new PartitionStates(Figures)
+        {
+            CommitsStored = !options.EnableAutoOffsetStore,
+            FinishesOnConsume = options is { EnableAutoCommit: true, EnableAutoOffsetStore: true },
+        };
         session = options.GroupId is null ? null : options.GroupProtocol == GroupProtocol.Consumer ? new ConsumerSession(Cluster, options) : new ClassicSession(Cluster, options);
         nextCommit = Environment.TickCount64 + options.AutoCommitIntervalMs;
         var fetcher = new Fetcher(Cluster, options, states, Arrived, Stopping);
@@ -67,25 +73,24 @@ public sealed partial class KafkaConsumer : RecordConsumer
     private GroupSession Session => session ?? throw new InvalidOperationException("This operation requires a GroupId.");
 
     /// <summary>Subscribes to topics and joins the group. Replaces any previous subscription or assignment.</summary>
+    /// <param name="topics">The topic names. As in librdkafka, one that starts with <c>^</c> is a regular expression.</param>
     /// <param name="cancellation">Cancels the wait for the previous subscription to end.</param>
     /// <exception cref="InvalidOperationException"><see cref="ConsumerOptions.GroupId"/> is not set.</exception>
     public Task SubscribeAsync(IEnumerable<string> topics, IRebalanceListener? listener = null, CancellationToken cancellation = default) =>
-        SubscribeAsync(new TopicSubscription([.. topics.Distinct()]), listener, cancellation);
+        SubscribeAsync(TopicSubscription.Of(topics), listener, cancellation);
 
     /// <summary>Subscribes to topics and joins the group. Replaces any previous subscription or assignment.</summary>
     public Task SubscribeAsync(params string[] topics) => SubscribeAsync(topics, null, CancellationToken.None);
 
     /// <summary>
-    /// Subscribes to all current and future topics whose whole name matches a pattern. Requires
-    /// <see cref="GroupProtocol.Consumer"/>.
+    /// Subscribes to all current and future topics whose whole name matches a pattern. With <see cref="GroupProtocol.Classic"/>,
+    /// the consumer looks for new topics every 30 seconds, or after <see cref="ClientOptions.MetadataMaxAgeMs"/> if that is shorter.
     /// </summary>
-    /// <param name="pattern">A regular expression in RE2 syntax, which the broker evaluates.</param>
-    /// <exception cref="InvalidOperationException">
-    /// <see cref="ConsumerOptions.GroupId"/> is not set, or the consumer uses the classic protocol.
-    /// </exception>
-    public Task SubscribeToPatternAsync(string pattern, IRebalanceListener? listener = null, CancellationToken cancellation = default) => Session is ConsumerSession
-        ? SubscribeAsync(new TopicSubscription([], pattern), listener, cancellation)
-        : throw new InvalidOperationException("Pattern subscriptions require GroupProtocol.Consumer.");
+    /// <param name="pattern">A regular expression in RE2 syntax.</param>
+    /// <exception cref="InvalidOperationException"><see cref="ConsumerOptions.GroupId"/> is not set.</exception>
+    /// <exception cref="ArgumentException">The pattern is invalid. With the consumer protocol, the broker reports that.</exception>
+    public Task SubscribeToPatternAsync(string pattern, IRebalanceListener? listener = null, CancellationToken cancellation = default) =>
+        SubscribeAsync(new TopicSubscription([], pattern), listener, cancellation);
 
     /// <summary>
     /// Stops consuming and leaves the group, if any. If the call is cancelled, the consumer leaves in the background.
@@ -94,6 +99,7 @@ public sealed partial class KafkaConsumer : RecordConsumer
     {
         await LeaveAsync().WaitAsync(cancellation).ConfigureAwait(false);
         states.Remove(states.Assigned);
+        states.WithHandover(static handover => handover.Clear());
         reader = null;
     }
 
@@ -137,10 +143,16 @@ public sealed partial class KafkaConsumer : RecordConsumer
 
     private protected override void Keep(KafkaException failure) => states.Fail(failure);
 
-    /// <summary>Commits what was consumed; the last record counts as processed.</summary>
+    internal override void FinishRecord() => states.FinishInHand();
+
+    private protected override void EndWait() => states.WithHandover(static handover => handover.EndConsume());
+
+    private protected override Task CommitOnCloseAsync(CancellationToken cancellation) =>
+        options.EnableAutoCommit && session is not null ? CommitAsync(cancellation) : Task.CompletedTask;
+
+    /// <summary>Commits the processed records, which exclude the last one.</summary>
     private protected override async Task FinishAsync()
     {
-        states.FinishInHand();
         if (options.EnableAutoCommit && session is not null)
         {
             using var limit = new CancellationTokenSource(options.RequestTimeoutMs);
@@ -153,6 +165,7 @@ public sealed partial class KafkaConsumer : RecordConsumer
     private async Task SubscribeAsync(TopicSubscription subscription, IRebalanceListener? listener, CancellationToken cancellation)
     {
         var session = Session;
+        var finder = session is ClassicSession ? new TopicFinder(Cluster, subscription) : null;
         await UnsubscribeAsync(cancellation).ConfigureAwait(false);
         this.listener = listener;
         SubscribedTopics = subscription.Topics;
@@ -163,7 +176,7 @@ public sealed partial class KafkaConsumer : RecordConsumer
             {
                 await (session is ConsumerSession assigned
                     ? new ConsumerMembership(Cluster, options, assigned, member, subscription).RunAsync(leaving)
-                    : new ClassicMembership(Cluster, options, (ClassicSession)session, member, subscription.Topics).RunAsync(leaving)).ConfigureAwait(false);
+                    : new ClassicMembership(Cluster, options, (ClassicSession)session, member, finder!).RunAsync(leaving)).ConfigureAwait(false);
             }
             catch (Exception problem)
             {

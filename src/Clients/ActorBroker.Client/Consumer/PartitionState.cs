@@ -9,6 +9,9 @@ internal sealed class PartitionState(TopicPartition partition)
     public const int NoLeaderEpoch = -1;
 
     private Guid topicId;
+    private Guid deletedTopicId;
+    private string? clusterId;
+    private (int Id, int LeaderEpoch, long Until)? preferredReplica;
     private int currentLeaderEpoch = NoLeaderEpoch;
     private long? leaderOutdatedSince;
 
@@ -34,11 +37,29 @@ internal sealed class PartitionState(TopicPartition partition)
 
     public bool IsPaused { get; set; }
 
+    /// <summary>Gets or sets the offset after the last record that the application may still be processing; null if it has none.</summary>
+    public long? InUseUntil { get; set; }
+
+    /// <summary>Gets the offset that the application has stored since the position was last moved.</summary>
+    public OffsetAndMetadata? Stored { get; private set; }
+
+    /// <summary>Gets the offset to which the position was last moved.</summary>
+    public long Origin { get; private set; } = UnknownPosition;
+
+    /// <summary>Gets or sets the position that was out of range, until the reset has found a new one.</summary>
+    public long? ResetFrom { get; set; }
+
+    /// <summary>Gets or sets whether the application was told that the topic was recreated. Its next seek accepts the new topic.</summary>
+    public bool IsRecreationReported { get; set; }
+
     /// <summary>Set while the partition comes or goes and the user is told so: nothing of it is handed out, and its position is not looked for.</summary>
     public bool IsHeld { get; set; }
 
     /// <summary>Whether a fetch of it is on its way.</summary>
     public bool IsFetching { get; set; }
+
+    /// <summary>Gets or sets the broker of the latest fetch.</summary>
+    public BrokerAddress? Source { get; set; }
 
     /// <summary>After an error: not to be fetched before this time.</summary>
     public long NotBefore { get; set; }
@@ -61,7 +82,7 @@ internal sealed class PartitionState(TopicPartition partition)
 
     public void MoveTo(long offset, int leaderEpoch = NoLeaderEpoch)
     {
-        ResetTo = null;
+        (ResetTo, ResetFrom, Stored, Origin) = (null, null, null, offset);
         (Position, PositionLeaderEpoch) = (offset, leaderEpoch);
         MarkProcessed();
         Refetch(leaderEpoch);
@@ -81,6 +102,30 @@ internal sealed class PartitionState(TopicPartition partition)
         Buffered.Enqueue(records);
     }
 
+    /// <summary>Ignores an offset that would move the commit back, such as one from an earlier assignment.</summary>
+    public void Store(OffsetAndMetadata offset) => Stored = Origin >= 0 && offset.Offset > (Stored?.Offset ?? Origin) ? offset : Stored;
+
+    /// <summary>Returns whether the position belongs to a deleted topic. A copy in another cluster has the same offsets.</summary>
+    public bool IsRecreatedIn(ClusterSnapshot snapshot) => snapshot.ClusterId == clusterId && topicId != Guid.Empty
+        && snapshot.Topics[Partition.Topic].TopicId is var id && id != topicId && id != Guid.Empty && id != deletedTopicId;
+
+    public void AcceptRecreation()
+    {
+        (deletedTopicId, topicId, IsRecreationReported) = (topicId, Guid.Empty, false);
+        Committed = (UnknownPosition, NoLeaderEpoch);
+    }
+
+    /// <summary>Reads from the replica that the leader has chosen (KIP-392), or with null from the leader again.</summary>
+    public void PreferReplica(int? id, long until = 0) => preferredReplica = id is { } node ? (node, currentLeaderEpoch, until) : null;
+
+    /// <summary>Returns the preferred replica while it is in sync and its leader is unchanged; otherwise null.</summary>
+    public BrokerAddress? FindPreferredReplica(ClusterSnapshot snapshot, long now) =>
+        preferredReplica is var (id, leaderEpoch, until) && now < until
+        && snapshot.Topics[Partition.Topic].Partitions[Partition.Partition] is var known
+        && known.LeaderEpoch == leaderEpoch && known.Isr.Contains(id)
+            ? snapshot.Brokers.GetValueOrDefault(id)
+            : null;
+
     public void MarkProcessed() => (SafePosition, SafeLeaderEpoch) = (Position, PositionLeaderEpoch);
 
     public void ForgetLeaderEpochs() => FetchLeaderEpoch = PositionLeaderEpoch = SafeLeaderEpoch = NoLeaderEpoch;
@@ -96,9 +141,14 @@ internal sealed class PartitionState(TopicPartition partition)
     public bool TryAcceptLeader(ClusterSnapshot snapshot, long now, int maxWaitMs)
     {
         var currentId = snapshot.Topics[Partition.Topic].TopicId;
-        var isRecreated = topicId != Guid.Empty && topicId != currentId;
-        (topicId, currentLeaderEpoch) = (currentId, snapshot.LeaderEpochOf(Partition));
-        if (isRecreated || currentLeaderEpoch == NoLeaderEpoch || now - leaderOutdatedSince >= maxWaitMs)
+        if (currentId != Guid.Empty && currentId == deletedTopicId)
+        {
+            return false; // The metadata is from a broker that has not seen the deletion yet.
+        }
+
+        var isCopy = topicId != Guid.Empty && topicId != currentId;
+        (topicId, clusterId, currentLeaderEpoch) = (currentId, snapshot.ClusterId, snapshot.LeaderEpochOf(Partition));
+        if (isCopy || currentLeaderEpoch == NoLeaderEpoch || now - leaderOutdatedSince >= maxWaitMs)
         {
             ForgetLeaderEpochs();
         }

@@ -20,6 +20,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
 
     private readonly Dictionary<TopicPartition, PartitionState> states = [];
     private readonly Queue<PartitionState> ready = [];
+    private readonly PartitionHandover handover = new();
     private readonly Lock gate = new();
     private PartitionState? inHand;
     private long bufferedBytes;
@@ -28,6 +29,12 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
 
     /// <summary>The fetch that caused <see cref="failure"/>, if any. A seek makes its error obsolete.</summary>
     private FetchTarget? failedFetch;
+
+    /// <summary>Gets whether only the offsets from <see cref="PartitionState.Store"/> are committed.</summary>
+    public bool CommitsStored { get; init; }
+
+    /// <summary>Gets whether a record is finished by the next consume call. Otherwise the application has it until it commits.</summary>
+    public bool FinishesOnConsume { get; init; } = true;
 
     public IReadOnlyList<TopicPartition> Assigned
     {
@@ -94,6 +101,44 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
     }
 
+    /// <summary>Removes partitions that the group has taken away, and rejects later commits for them.</summary>
+    public void Revoke(IReadOnlyList<TopicPartition> partitions, bool isLost)
+    {
+        lock (gate)
+        {
+            StatesOf(partitions).ForEach(state => handover.OnRemoved(state, isLost));
+            Remove(partitions);
+        }
+    }
+
+    /// <summary>Stops returning records of the partitions, and completes when the application is not processing any.</summary>
+    public Task HoldUntilReleased(IReadOnlyList<TopicPartition> partitions)
+    {
+        lock (gate)
+        {
+            Hold(partitions);
+            return handover.WhenReleased(StatesOf(partitions));
+        }
+    }
+
+    /// <summary>Runs with the rules for moving partitions.</summary>
+    public void WithHandover(Action<PartitionHandover> action)
+    {
+        lock (gate)
+        {
+            action(handover);
+        }
+    }
+
+    /// <inheritdoc cref="PartitionHandover.Check"/>
+    public KafkaException? CheckCommit(TopicPartition partition, long offset)
+    {
+        lock (gate)
+        {
+            return handover.Check(partition, offset, states.GetValueOrDefault(partition));
+        }
+    }
+
     /// <summary>Hands out nothing of these partitions any more.</summary>
     public void Hold(IEnumerable<TopicPartition> partitions) => SetHeld(partitions, isHeld: true);
 
@@ -118,6 +163,12 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         With(partition, state =>
         {
             Drop(state);
+            handover.OnSeek(partition);
+            if (state.IsRecreationReported)
+            {
+                state.AcceptRecreation();
+            }
+
             if (offset is { } to)
             {
                 state.MoveTo(to, leaderEpoch);
@@ -142,40 +193,61 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     }
 
     /// <summary>Sets a position that was found out, unless it was moved meanwhile.</summary>
-    public void Resolve(FetchTarget target, long offset, int leaderEpoch)
+    /// <returns>The position that was out of range, if this ends a reset.</returns>
+    public long? Resolve(FetchTarget target, long offset, int leaderEpoch)
     {
         lock (gate)
         {
-            if (IsCurrent(target))
+            if (!IsCurrent(target))
             {
-                target.State.MoveTo(offset, leaderEpoch);
+                return null;
             }
+
+            var outOfRange = target.State.ResetFrom;
+            target.State.MoveTo(offset, leaderEpoch);
+            return outOfRange;
         }
     }
 
     /// <summary>Forgets a position that the broker refused, unless it was moved meanwhile.</summary>
-    public void Invalidate(FetchTarget target, OffsetSpec reset)
+    public void Invalidate(FetchTarget target, OffsetSpec reset) => IfCurrent(target, state =>
+    {
+        var position = state.Position;
+        Drop(state);
+        state.Reset(reset);
+        state.ResetFrom = position;
+    });
+
+    /// <summary>Makes the next fetch of a partition skip the validation by leader epoch.</summary>
+    public void ForgetLeaderEpochs(FetchTarget target) => IfCurrent(target, static state => state.ForgetLeaderEpochs());
+
+    /// <summary>Runs with a fetched partition's state, unless its position was moved meanwhile.</summary>
+    public void IfCurrent(FetchTarget target, Action<PartitionState> action)
     {
         lock (gate)
         {
             if (IsCurrent(target))
             {
-                Drop(target.State);
-                target.State.Reset(reset);
+                action(target.State);
             }
         }
     }
 
-    /// <summary>Makes the next fetch of a partition skip the validation by leader epoch.</summary>
-    public void ForgetLeaderEpochs(FetchTarget target)
+    /// <summary>Handles a partition whose topic was recreated. The caller holds the lock.</summary>
+    /// <param name="mayReset">Whether to read the new topic from its start. Otherwise the application receives an error.</param>
+    public void Recreate(PartitionState state, bool mayReset)
     {
-        lock (gate)
+        if (mayReset)
         {
-            if (IsCurrent(target))
-            {
-                target.State.ForgetLeaderEpochs();
-            }
+            Drop(state);
+            state.AcceptRecreation();
+            state.Reset(OffsetSpec.Earliest);
+            return;
         }
+
+        state.IsRecreationReported = true;
+        var message = $"Topic {state.Partition.Topic} was recreated, so the position {state.Position} of {state.Partition} is invalid.";
+        Fail(new(ErrorCode.UnknownTopicId, $"{message} Seek to the offset at which to continue."), TargetOf(state));
     }
 
     /// <summary>Handles a leader's report that its log diverges from the fetched records (KIP-320).</summary>
@@ -273,39 +345,52 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     /// <exception cref="KafkaException">An error that has to be told.</exception>
     public bool TryConsume(out ConsumeResult record, out bool hasRoom)
     {
-        hasRoom = false;
         lock (gate)
         {
             FinishInHand();
-            if (this.failure is { } failure)
+            handover.BeginConsume();
+            if (!TryTake(out record, out hasRoom))
             {
-                this.failure = null;
-                if (!IsFailureObsolete())
-                {
-                    throw failure;
-                }
+                return false;
             }
 
-            for (var left = ready.Count; left > 0; left--)
-            {
-                var state = ready.Peek();
-                if (TryConsume(state, out record!))
-                {
-                    inHand = state;
-                    return true;
-                }
-
-                ready.Dequeue();
-                hasRoom = true;
-                if ((state.IsPaused || state.IsHeld) && state.Buffered.Count > 0)
-                {
-                    ready.Enqueue(state);
-                }
-            }
-
-            record = null!;
-            return false;
+            inHand!.InUseUntil = record.Offset + 1;
+            handover.EndConsume();
+            return true;
         }
+    }
+
+    private bool TryTake(out ConsumeResult record, out bool hasRoom)
+    {
+        hasRoom = false;
+        if (this.failure is { } failure)
+        {
+            this.failure = null;
+            if (!IsFailureObsolete())
+            {
+                throw failure;
+            }
+        }
+
+        for (var left = ready.Count; left > 0; left--)
+        {
+            var state = ready.Peek();
+            if (TryConsume(state, out record!))
+            {
+                inHand = state;
+                return true;
+            }
+
+            ready.Dequeue();
+            hasRoom = true;
+            if ((state.IsPaused || state.IsHeld) && state.Buffered.Count > 0)
+            {
+                ready.Enqueue(state);
+            }
+        }
+
+        record = null!;
+        return false;
     }
 
     /// <summary>Consumes records until they reach a count or a decompressed size. Returns whether a fetch was used up.</summary>
@@ -314,7 +399,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         lock (gate)
         {
             var hasRoom = false;
-            while (WantsMore() && TryConsume(out var record, out var isUsedUp))
+            while (WantsMore() && TryTakeNext(out var record, out var isUsedUp))
             {
                 Add(record);
                 hasRoom |= isUsedUp;
@@ -326,6 +411,13 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             }
 
             return hasRoom || WantsMore();
+        }
+
+        // The caller coordinates its records with a rebalance listener, so they do not delay a revocation.
+        bool TryTakeNext(out ConsumeResult record, out bool isUsedUp)
+        {
+            FinishInHand();
+            return TryTake(out record, out isUsedUp);
         }
 
         bool WantsMore() => records.Count < maxCount && maxBytes > 0;
@@ -349,6 +441,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             if (inHand is { } processed)
             {
                 processed.MarkProcessed();
+                processed.InUseUntil = FinishesOnConsume ? null : processed.InUseUntil;
                 inHand = null;
             }
         }
@@ -391,8 +484,9 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         {
             return states.Values
                 .Where(state => only is null || only.Contains(state.Partition))
-                .Where(state => state.SafePosition >= 0 && (state.SafePosition, state.SafeLeaderEpoch) != state.Committed)
-                .ToDictionary(state => state.Partition, state => new OffsetAndMetadata(state.SafePosition, state.SafeLeaderEpoch));
+                .Select(state => (State: state, Offset: CommitsStored ? state.Stored : new(state.SafePosition, state.SafeLeaderEpoch)))
+                .Where(static one => one.Offset is { Offset: >= 0 } next && (next.Offset, next.LeaderEpoch) != one.State.Committed)
+                .ToDictionary(static one => one.State.Partition, static one => one.Offset!.Value);
         }
     }
 
@@ -403,6 +497,8 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             if (states.TryGetValue(partition, out var state))
             {
                 state.Committed = (offset.Offset, offset.LeaderEpoch);
+                state.InUseUntil = offset.Offset >= state.InUseUntil ? null : state.InUseUntil;
+                handover.ReleaseIfUnused();
             }
         }
     }
@@ -440,6 +536,9 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         Count(state.Partition, fetched.Taken);
         return false;
     }
+
+    private List<PartitionState> StatesOf(IEnumerable<TopicPartition> partitions) =>
+        [.. partitions.Select(states.GetValueOrDefault).OfType<PartitionState>()];
 
     private void SetHeld(IEnumerable<TopicPartition> partitions, bool isHeld)
     {

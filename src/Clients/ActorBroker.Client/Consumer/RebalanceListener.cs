@@ -10,7 +10,10 @@ public interface IRebalanceListener
     /// <summary>Called when partitions are assigned, before they are consumed.</summary>
     Task OnAssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 
-    /// <summary>Called before partitions are revoked. Their offsets can still be committed.</summary>
+    /// <summary>
+    /// Called before partitions are revoked, once the application has requested the next record or committed theirs. Their
+    /// offsets can still be committed. Consume calls return the records of other partitions meanwhile.
+    /// </summary>
     Task OnRevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 
     /// <summary>

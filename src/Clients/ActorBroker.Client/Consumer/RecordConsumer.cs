@@ -82,10 +82,22 @@ public abstract class RecordConsumer : IAsyncDisposable
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref closed) == 1, this);
         Volatile.Write(ref lastPoll, Environment.TickCount64);
-        return TryConsume(out var record) ? new ValueTask<ConsumeResult?>(record) : WaitAndConsumeAsync(timeout, cancellation);
+        try
+        {
+            return TryConsume(out var record) ? new ValueTask<ConsumeResult?>(record) : WaitAndConsumeAsync(timeout, cancellation);
+        }
+        catch (KafkaException)
+        {
+            EndWait();
+            throw;
+        }
     }
 
     /// <summary>Returns records as they arrive, until cancelled.</summary>
+    /// <remarks>
+    /// A record is processed when the loop continues. After an exception or a <c>break</c>, it is delivered again unless the
+    /// application commits it or calls <see cref="CloseAsync"/>.
+    /// </remarks>
     public async IAsyncEnumerable<ConsumeResult> ConsumeAllAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
         while (!cancellation.IsCancellationRequested)
@@ -102,11 +114,30 @@ public abstract class RecordConsumer : IAsyncDisposable
 
             yield return record;
         }
+
+        FinishRecord();
     }
 
     /// <summary>
-    /// Commits or acknowledges the consumed records, leaves the group and closes the connections. The last record is
-    /// considered processed unless acknowledgement is explicit.
+    /// Marks the last record as processed, and disposes the consumer. Call it when the application ends successfully.
+    /// </summary>
+    /// <param name="cancellation">Cancels the wait for the final commit. The consumer is disposed in any case.</param>
+    /// <exception cref="KafkaException">The final automatic commit or acknowledgement failed.</exception>
+    public async Task CloseAsync(CancellationToken cancellation = default)
+    {
+        try
+        {
+            await (Volatile.Read(ref closed) == 1 ? Task.CompletedTask : CommitOnCloseAsync(cancellation)).ConfigureAwait(false);
+        }
+        finally
+        {
+            await DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Commits or acknowledges the processed records, leaves the group and closes the connections. The last record is
+    /// delivered again, because its processing may have failed; see <see cref="CloseAsync"/>.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -147,6 +178,16 @@ public abstract class RecordConsumer : IAsyncDisposable
     /// <summary>The next record that is here; the one before counts as processed now.</summary>
     /// <exception cref="KafkaException">An error that has to be told.</exception>
     private protected abstract bool TryConsume(out ConsumeResult record);
+
+    /// <summary>Marks the last record as processed, as a request for the next one would.</summary>
+    internal abstract void FinishRecord();
+
+    private protected abstract Task CommitOnCloseAsync(CancellationToken cancellation);
+
+    /// <summary>Called when a consume call ends, with or without a record.</summary>
+    private protected virtual void EndWait()
+    {
+    }
 
     /// <summary>Keeps an error for the next call of <see cref="TryConsume"/>.</summary>
     private protected abstract void Keep(KafkaException failure);
@@ -248,6 +289,7 @@ public abstract class RecordConsumer : IAsyncDisposable
         }
         finally
         {
+            EndWait();
             Volatile.Write(ref lastPoll, Environment.TickCount64);
             Volatile.Write(ref polling, 0);
         }

@@ -106,6 +106,15 @@ internal sealed class HeldRecords(bool acceptsByItself)
         }
     }
 
+    /// <summary>Leaves the last record unacknowledged, so that the end of its session releases it.</summary>
+    public void ForgetInHand()
+    {
+        lock (gate)
+        {
+            inHand = null;
+        }
+    }
+
     /// <summary>Says what becomes of a record.</summary>
     /// <returns>What the broker answers; at once <see cref="ErrorCode.InvalidRecordState"/> for a record that this member has no more.</returns>
     public Task<ErrorCode> Say(ConsumeResult record, AcknowledgeType type)

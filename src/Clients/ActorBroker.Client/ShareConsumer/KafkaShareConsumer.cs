@@ -8,7 +8,7 @@ namespace ActorBroker.Client;
 /// member until it is acknowledged or the lock expires. Only one task may consume at a time; all other methods are
 /// thread-safe. Heartbeats and acknowledgements are sent in the background.
 /// </summary>
-public sealed class KafkaShareConsumer : RecordConsumer
+public sealed class KafkaShareConsumer : RecordConsumer, IKafkaShareConsumer
 {
     private readonly ShareConsumerOptions options;
     private readonly ShareGroupSession session;
@@ -50,10 +50,10 @@ public sealed class KafkaShareConsumer : RecordConsumer
         Join(leaving => Task.WhenAll(ReadAsync(leaving), membership.RunAsync(leaving)));
     }
 
-    /// <summary>Sends pending acknowledgements, releases all other records and leaves the group.</summary>
+    /// <summary>Sends pending acknowledgements, releases all other records, including the last one, and leaves the group.</summary>
     public Task UnsubscribeAsync(CancellationToken cancellation = default)
     {
-        held.FinishInHand();
+        held.ForgetInHand();
         return LeaveAsync().WaitAsync(cancellation);
     }
 
@@ -101,6 +101,11 @@ public sealed class KafkaShareConsumer : RecordConsumer
     }
 
     private protected override void Keep(KafkaException failure) => held.Fail(failure);
+
+    internal override void FinishRecord() => held.FinishInHand();
+
+    private protected override Task CommitOnCloseAsync(CancellationToken cancellation) =>
+        IsMember ? CommitAsync(cancellation) : Task.CompletedTask;
 
     private protected override Task FinishAsync() => UnsubscribeAsync();
 

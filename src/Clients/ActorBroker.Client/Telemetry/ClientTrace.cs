@@ -42,4 +42,17 @@ internal static partial class ClientTrace
 
     [LoggerMessage(9284, LogLevel.Warning, "Failed to fetch {Partition}; retrying: {Error}")]
     public static partial void FetchRetried(ILogger logger, TopicPartition partition, Protocol.ErrorCode error);
+
+    [LoggerMessage(9285, LogLevel.Warning,
+        "The position {Position} of {Partition} is out of range, probably because records were deleted; reset to offset {Offset}")]
+    public static partial void OffsetReset(ILogger logger, TopicPartition partition, long position, long offset);
+
+    [LoggerMessage(9286, LogLevel.Information, "Group {Group} has no committed offset for {Partition}; starting at offset {Offset}")]
+    public static partial void NoCommittedOffset(ILogger logger, string? group, TopicPartition partition, long offset);
+
+    [LoggerMessage(9287, LogLevel.Warning, "The topic of {Partition} was recreated, so the position {Position} no longer applies")]
+    public static partial void TopicRecreated(ILogger logger, TopicPartition partition, long position);
+
+    [LoggerMessage(9288, LogLevel.Warning, "Group {Group}: an automatic commit failed, so records may be delivered again: {Reason}")]
+    public static partial void CommitFailed(ILogger logger, string? group, string reason);
 }

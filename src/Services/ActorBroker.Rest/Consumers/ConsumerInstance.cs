@@ -166,7 +166,8 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
                 await consumer.CommitAsync(offsets ?? Positions(), cancellation).ConfigureAwait(false);
                 return;
             }
-            catch (KafkaException error) when (error.Error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId)
+            catch (KafkaException error) when (error.Error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId
+                or ErrorCode.RebalanceInProgress or ErrorCode.IllegalGeneration)
             {
                 RequireState(attempt < 5, "the group rejected the commit because its members have changed. Poll, then commit again.");
                 await Task.Delay(PollBackoff.Delay(attempt), Time, cancellation).ConfigureAwait(false);
