@@ -59,6 +59,12 @@ internal sealed class ClientScenario
         workloads = SpansDay ? all : all[..2];
         var faults = new ClusterFaults(cluster);
         var rounds = SpansDay ? 9 : dice.Pick(2, 2, 3);
+        if (seed % 3 == 0)
+        {
+            var downgrade = cluster.Admin.Features.UpdateAsync([new("transaction.version", 0, FeatureUpdateKind.SafeDowngrade)]);
+            await cluster.ExpectAsync("the downgrade of transaction.version", downgrade);
+        }
+
         await ForAllAsync("start", workload => workload.StartAsync());
         for (var round = 1; round <= rounds && !Report.IsAborted; round++)
         {

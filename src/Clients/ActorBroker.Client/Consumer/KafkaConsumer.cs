@@ -168,6 +168,9 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
         var finder = session is ClassicSession ? new TopicFinder(Cluster, subscription) : null;
         await UnsubscribeAsync(cancellation).ConfigureAwait(false);
         this.listener = listener;
+
+        // Loading the metadata of a matching topic that was deleted would create it again.
+        Cluster.AutoCreateTopics = options.AllowAutoCreateTopics && subscription.Pattern is null;
         SubscribedTopics = subscription.Topics;
         var member = new Member(this);
         Join(async leaving =>
