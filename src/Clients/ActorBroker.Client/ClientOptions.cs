@@ -12,6 +12,9 @@ namespace ActorBroker.Client;
 /// </summary>
 public class ClientOptions
 {
+    /// <summary>The properties that the options were created from; null for typed options.</summary>
+    private readonly PropertyValues? source;
+
     /// <summary>
     /// Creates options with default values. To use Kafka property names, call <see cref="FromProperties"/>.
     /// </summary>
@@ -22,6 +25,7 @@ public class ClientOptions
     [SetsRequiredMembers]
     internal ClientOptions(PropertyValues values)
     {
+        source = values;
         BootstrapServers = values.Text("bootstrap.servers") ?? throw values.Wrong("bootstrap.servers", "is missing.");
         Security = SecurityProperties.Bind(values);
         ClientId = values.Text("client.id") ?? ClientId;
@@ -38,6 +42,8 @@ public class ClientOptions
         MetadataMaxIdleMs = values.Number("metadata.max.idle.ms", MetadataMaxIdleMs);
         SendBufferBytes = values.Number("send.buffer.bytes", SendBufferBytes);
         ReceiveBufferBytes = values.Number("receive.buffer.bytes", ReceiveBufferBytes);
+        ConnectionsMaxIdleMs = values.Number("connections.max.idle.ms", ConnectionsMaxIdleMs);
+        EnableSocketKeepAlive = values.Flag("socket.keepalive.enable", EnableSocketKeepAlive);
         PushMetrics = values.Flag("enable.metrics.push", PushMetrics);
         EnableBusyPolling = values.Flag("enable.busy.polling", EnableBusyPolling);
         var rebootstraps = !string.Equals(values.Text("metadata.recovery.strategy"), "none", StringComparison.OrdinalIgnoreCase);
@@ -92,6 +98,19 @@ public class ClientOptions
 
     /// <summary>Gets the TCP connection timeout. The default is 10,000 ms.</summary>
     public int ConnectTimeoutMs { get; init; } = 10_000;
+
+    /// <summary>
+    /// Gets the time after which a connection without requests is closed (<c>connections.max.idle.ms</c>); 0 or -1 for never.
+    /// Values below 1,000 ms are rounded up. Keep it below the idle timeout of any load balancer or firewall. The default is
+    /// 540,000 ms, as in the Java client.
+    /// </summary>
+    public int ConnectionsMaxIdleMs { get; init; } = 540_000;
+
+    /// <summary>
+    /// Gets whether sockets send TCP keep-alive probes, at the intervals that the OS sets (<c>socket.keepalive.enable</c>). It
+    /// does not apply to streams from <see cref="Connect"/>. The default is false.
+    /// </summary>
+    public bool EnableSocketKeepAlive { get; init; }
 
     /// <summary>Gets the initial reconnect backoff, which doubles after each failure. The default is 50 ms.</summary>
     public int ReconnectBackoffMs { get; init; } = 50;
@@ -154,11 +173,24 @@ public class ClientOptions
 
     /// <summary>
     /// Creates options from Java client or librdkafka properties; see <see cref="ClientPropertyNames"/>. Properties for
-    /// other client types are ignored, so all clients can share one set.
+    /// other client types are ignored, so all clients can share one set. A property without effect causes a warning in the
+    /// log, or on standard error if <paramref name="loggers"/> is null.
     /// </summary>
     /// <param name="loggers">The value of <see cref="LoggerFactory"/>, which has no property name.</param>
     /// <exception cref="ClientPropertyException">A property is unknown or has an invalid value.</exception>
-    public static ClientOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) => new(new PropertyValues(properties)) { LoggerFactory = loggers };
+    public static ClientOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) =>
+        Reported(new ClientOptions(new PropertyValues(properties)) { LoggerFactory = loggers });
+
+    /// <summary>
+    /// Creates options like <see cref="FromProperties"/>, for OAUTHBEARER with tokens from the application, such as those of
+    /// AWS IAM or Microsoft Entra ID.
+    /// </summary>
+    /// <param name="token">The value of <see cref="ClientSasl.Token"/>.</param>
+    /// <exception cref="ClientPropertyException">A property is unknown or invalid, or the mechanism is not OAUTHBEARER.</exception>
+    public static ClientOptions FromOAuthProperties(
+        IEnumerable<KeyValuePair<string, string>> properties, Func<CancellationToken, ValueTask<string>> token,
+        ILoggerFactory? loggers = null) =>
+        Reported(new ClientOptions(new PropertyValues(properties) { OAuthToken = token }) { LoggerFactory = loggers });
 
     internal ILogger Log => field ??= LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? (ILogger)NullLogger.Instance;
 
@@ -191,6 +223,16 @@ public class ClientOptions
         AtLeast(0, RetryBackoffMs, nameof(RetryBackoffMs));
         AtLeast(0, ReconnectBackoffMs, nameof(ReconnectBackoffMs));
         AtLeast(1024, ReceiveMaxBytes, nameof(ReceiveMaxBytes));
+        AtLeast(Timeout.Infinite, ConnectionsMaxIdleMs, nameof(ConnectionsMaxIdleMs));
+        Security?.Sasl?.Validate();
+        source?.Report(LoggerFactory);
+    }
+
+    private protected static T Reported<T>(T options)
+        where T : ClientOptions
+    {
+        options.source!.Report(options.LoggerFactory);
+        return options;
     }
 
     internal static void AtLeast(long least, long value, string name)

@@ -42,6 +42,10 @@ internal sealed class ClientPropertiesFile
             {
                 Add(property);
             }
+            else if (ClientPropertyNames.LibrdkafkaWithoutEffect.Contains(name))
+            {
+                Warnings.Add($"{Label(property)} has no effect in this client, and is ignored.");
+            }
             else if (!ClientPropertyNames.Records.Contains(name) && !ClientPropertyNames.WithoutEffect.Contains(name)
                 && !ConfigProviders.IsDeclaration(name))
             {

@@ -70,7 +70,7 @@ internal sealed class WorkerPropertiesFile
 
     /// <summary>Returns whether a setting concerns only the JVM, or is one that Java's standalone worker ignores too.</summary>
     private static bool HasNoEffect(string name) => ClientPropertyNames.WithoutEffect.Contains(name)
-        || name is "plugin.discovery" or "group.id"
+        || name is "plugin.discovery" or "group.id" or "retries"
         || name.Split('.') is ["config" or "offset" or "status", "storage", "topic" or "partitions" or "replication", ..]
             or ["internal", _, "converter", ..] or ["rest", "advertised", _];
 

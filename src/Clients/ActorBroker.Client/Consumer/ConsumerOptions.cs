@@ -53,13 +53,27 @@ public sealed class ConsumerOptions : ReadingOptions
             "auto.offset.reset", AutoOffsetReset, ("latest", AutoOffsetReset.Latest), ("earliest", AutoOffsetReset.Earliest), ("none", AutoOffsetReset.None), ("error", AutoOffsetReset.None),
             ("largest", AutoOffsetReset.Latest), ("end", AutoOffsetReset.Latest), ("smallest", AutoOffsetReset.Earliest), ("beginning", AutoOffsetReset.Earliest));
         EnableAutoCommit = values.Flag("enable.auto.commit", EnableAutoCommit);
-        AutoCommitIntervalMs = values.Number("auto.commit.interval.ms", AutoCommitIntervalMs);
+        AutoCommitIntervalMs = values.Number("auto.commit.interval.ms", AutoCommitIntervalMs) is not 0 and var intervalMs
+            ? intervalMs
+            : int.MaxValue; // In librdkafka, 0 leaves only the commits at a rebalance and at the end.
+        EnableAutoOffsetStore = values.Flag("enable.auto.offset.store", EnableAutoOffsetStore);
         SessionTimeoutMs = values.Number("session.timeout.ms", SessionTimeoutMs);
         HeartbeatIntervalMs = values.Number("heartbeat.interval.ms", HeartbeatIntervalMs);
         Assignors = AssignorsOf(values) ?? Assignors;
         MaxPartitionFetchBytes = values.Number("max.partition.fetch.bytes", MaxPartitionFetchBytes);
         QueuedMaxBytes = 1024 * values.LongNumber("queued.max.messages.kbytes", QueuedMaxBytes / 1024, long.MaxValue / 1024);
         ReadCommitted = values.OneOf("isolation.level", ReadCommitted, ("read_uncommitted", false), ("read_committed", true));
+        if (values.IsForLibrdkafka && values.Text("isolation.level") is null)
+        {
+            values.Warn("isolation.level", "defaults to read_uncommitted, unlike in librdkafka. Set read_committed to skip aborted records.");
+        }
+
+        if (values.Text("topic.blacklist") is not null)
+        {
+            throw values.Wrong(
+                "topic.blacklist",
+                "is not supported, and ignoring it would deliver the excluded topics. Remove it, and use a narrower subscription pattern.");
+        }
     }
 
     /// <summary>Gets the consumer group id, which is required to subscribe and to commit offsets.</summary>
@@ -148,7 +162,14 @@ public sealed class ConsumerOptions : ReadingOptions
     internal Action? OnFetched { get; init; }
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
-    public static new ConsumerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) => new(new PropertyValues(properties)) { LoggerFactory = loggers };
+    public static new ConsumerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) =>
+        Reported(new ConsumerOptions(new PropertyValues(properties)) { LoggerFactory = loggers });
+
+    /// <inheritdoc cref="ClientOptions.FromOAuthProperties"/>
+    public static new ConsumerOptions FromOAuthProperties(
+        IEnumerable<KeyValuePair<string, string>> properties, Func<CancellationToken, ValueTask<string>> token,
+        ILoggerFactory? loggers = null) =>
+        Reported(new ConsumerOptions(new PropertyValues(properties) { OAuthToken = token }) { LoggerFactory = loggers });
 
     /// <summary>Java names them by their classes, librdkafka by a word.</summary>
     private static List<PartitionAssignor>? AssignorsOf(PropertyValues values)
@@ -158,7 +179,7 @@ public sealed class ConsumerOptions : ReadingOptions
         {
             "range" or "org.apache.kafka.clients.consumer.rangeassignor" => PartitionAssignor.Range,
             "roundrobin" or "org.apache.kafka.clients.consumer.roundrobinassignor" => PartitionAssignor.RoundRobin,
-            "cooperative-sticky" or "org.apache.kafka.clients.consumer.cooperativestickyassignor" => PartitionAssignor.CooperativeSticky,
+            "cooperative-sticky" or "cooperativesticky" or "org.apache.kafka.clients.consumer.cooperativestickyassignor" => PartitionAssignor.CooperativeSticky,
             _ => throw values.Wrong(name, $"supports only range, roundrobin and cooperative-sticky, found \"{word}\"."),
         }).ToList();
     }

@@ -16,14 +16,22 @@ public abstract class ReadingOptions : ClientOptions
         ClientRack = values.Text("client.rack");
         MaxPollIntervalMs = values.Number("max.poll.interval.ms", MaxPollIntervalMs);
         FetchMinBytes = values.Number("fetch.min.bytes", FetchMinBytes);
-        FetchMaxBytes = values.Number("fetch.max.bytes", FetchMaxBytes);
+        FetchMaxBytes = values.Number("fetch.max.bytes", FetchMaxBytes) is not 0 and var maxBytes ? maxBytes : 1; // One batch either way.
+        if (values.Text("receive.message.max.bytes") is not null)
+        {
+            // As in librdkafka, a full fetch must fit in a response.
+            ReceiveMaxBytes = Math.Max(1024, values.Number("receive.message.max.bytes", ReceiveMaxBytes));
+            FetchMaxBytes = Math.Min(FetchMaxBytes, ReceiveMaxBytes - 512);
+        }
+
         FetchMaxWaitMs = values.Number("fetch.max.wait.ms", FetchMaxWaitMs);
         CheckCrcs = values.Flag("check.crcs", CheckCrcs);
         AllowAutoCreateTopics = values.Flag("allow.auto.create.topics", AllowAutoCreateTopics);
     }
 
     /// <summary>
-    /// Gets the consumer's rack, for rack-aware assignment (<c>client.rack</c>). The default is null.
+    /// Gets the consumer's rack, for rack-aware assignment and for fetching from a follower in that rack (KIP-392,
+    /// <c>client.rack</c>). The default is null.
     /// </summary>
     public string? ClientRack { get; init; }
 

@@ -35,6 +35,11 @@ internal sealed class BrokerConnection : IDisposable
     private Exception? failure;
     private int lastCorrelationId;
     private int answers;
+    private int unwritten;
+    private long lastUsedAt = Environment.TickCount64;
+
+    /// <summary>A share session ends with its connection, which would release the records that the member holds.</summary>
+    private bool hasShareSession;
 
     private BrokerConnection(ByteStream stream, TurnSocket? turns, BrokerAddress address, ClientOptions options)
     {
@@ -59,6 +64,19 @@ internal sealed class BrokerConnection : IDisposable
     public BrokerSelector? Selector { get; set; }
 
     public bool IsUsable => Volatile.Read(ref failure) is null;
+
+    /// <summary>Records a use, which restarts the idle time.</summary>
+    public void Touch() => Volatile.Write(ref lastUsedAt, Environment.TickCount64);
+
+    /// <summary>Returns the milliseconds since the last use, or 0 while closing the connection would affect a caller.</summary>
+    public long IdleMs()
+    {
+        lock (gate)
+        {
+            var isBusy = waiting.Count > 0 || Volatile.Read(ref unwritten) > 0 || hasShareSession;
+            return isBusy ? 0 : Environment.TickCount64 - Volatile.Read(ref lastUsedAt);
+        }
+    }
 
     /// <summary>Tells which node it is, when the connection was opened to an address of which only that was known.</summary>
     public void Identify(BrokerAddress node)
@@ -162,8 +180,17 @@ internal sealed class BrokerConnection : IDisposable
     {
         var writer = Serialize(request, version, Interlocked.Increment(ref lastCorrelationId));
         var written = new TaskCompletionSource<byte[]>();
-        await EnqueueAsync(writer, cancellation, written).ConfigureAwait(false);
-        await AnswerAsync(written.Task, request.ApiKey, 0, cancellation).ConfigureAwait(false);
+        Interlocked.Increment(ref unwritten);
+        try
+        {
+            await EnqueueAsync(writer, cancellation, written).ConfigureAwait(false);
+            await AnswerAsync(written.Task, request.ApiKey, 0, cancellation).ConfigureAwait(false);
+            Touch();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref unwritten);
+        }
     }
 
     /// <summary>
@@ -352,6 +379,7 @@ internal sealed class BrokerConnection : IDisposable
             }
 
             waiting.Add(correlationId, answer);
+            hasShareSession |= key == ApiKey.ShareFetch;
         }
 
         receiver.Expect();
@@ -498,6 +526,7 @@ internal sealed class BrokerConnection : IDisposable
     private void Answer(byte[] frame)
     {
         answers++;
+        Touch();
         TaskCompletionSource<byte[]>? answer;
         lock (gate)
         {

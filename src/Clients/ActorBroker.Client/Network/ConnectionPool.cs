@@ -13,10 +13,17 @@ internal enum ConnectionPurpose
 /// <param name="figures">Where connections and requests are counted; null for nowhere.</param>
 internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false, OwnFigures? figures = null) : IDisposable
 {
+    /// <summary>Leaves a caller enough time between getting a connection and sending its request.</summary>
+    private const int MinIdleMs = 1000;
+
     /// <summary>By host. Keys of several parts would have to be compiled in each process, before the first connection.</summary>
     private readonly Dictionary<string, List<Slot>> slots = [];
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
+
+    /// <summary>0 for no limit. The requests of a synchronous client are not tracked, and it does not live long.</summary>
+    private readonly int maxIdleMs = inTurn || options.ConnectionsMaxIdleMs <= 0 ? 0 : Math.Max(MinIdleMs, options.ConnectionsMaxIdleMs);
+    private bool isSweeping;
 
     /// <inheritdoc cref="BrokerConnection.Selector"/>
     public BrokerSelector? Selector { get; init; }
@@ -35,9 +42,14 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
         {
             ObjectDisposedException.ThrowIf(stopping.IsCancellationRequested, this);
             var slot = Find(address, purpose) ?? Add(address, purpose);
-            if (slot.Opening is not { } opening || opening.IsFaulted || opening.IsCanceled || (opening.IsCompletedSuccessfully && !opening.Result.IsUsable))
+            if (slot.Opening is not { } opening || opening.IsFaulted || opening.IsCanceled || (opening.IsCompletedSuccessfully && !TryUse(opening.Result)))
             {
                 slot.Opening = opening = OpenAsync(slot, address);
+                if (maxIdleMs > 0 && !isSweeping)
+                {
+                    isSweeping = true;
+                    _ = CloseIdleAsync();
+                }
             }
 
             if (!opening.IsCompletedSuccessfully)
@@ -55,7 +67,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     {
         lock (gate)
         {
-            if (Find(address, purpose)?.Opening is not { IsCompletedSuccessfully: true } opened || !opened.Result.IsUsable)
+            if (Find(address, purpose)?.Opening is not { IsCompletedSuccessfully: true } opened || !TryUse(opened.Result))
             {
                 return null;
             }
@@ -106,6 +118,53 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
 
             _ = slot.Opening?.ContinueWith(
                 static opened => opened.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+        }
+    }
+
+    /// <summary>Reserves a connection for a request. The sweep can be late, for example after the machine was suspended.</summary>
+    private bool TryUse(BrokerConnection connection)
+    {
+        if (maxIdleMs > 0 && connection.IdleMs() >= maxIdleMs)
+        {
+            connection.Dispose();
+        }
+
+        connection.Touch();
+        return connection.IsUsable;
+    }
+
+    /// <summary>Runs while any connection is open. A sweep holds the pool's lock, so it cannot race with <see cref="TryUse"/>.</summary>
+    private async Task CloseIdleAsync()
+    {
+        for (int? waitMs = maxIdleMs; waitMs is { } ms; waitMs = Sweep())
+        {
+            await Task.Delay(ms, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Closes the idle connections, and returns the milliseconds until the next one can be idle; null if none is open.</summary>
+    private int? Sweep()
+    {
+        lock (gate)
+        {
+            int? waitMs = null;
+            foreach (var opening in slots.Values.SelectMany(static ofHost => ofHost).Select(static slot => slot.Opening).ToList())
+            {
+                var isOpening = opening is { IsCompleted: false };
+                var open = opening is { IsCompletedSuccessfully: true, Result.IsUsable: true } ? opening.Result : null;
+                var leftMs = maxIdleMs - (open?.IdleMs() ?? 0);
+                if (leftMs <= 0)
+                {
+                    open!.Dispose();
+                }
+                else if (open is not null || isOpening)
+                {
+                    waitMs = (int)Math.Min(leftMs, waitMs ?? maxIdleMs);
+                }
+            }
+
+            isSweeping = waitMs is not null && !stopping.IsCancellationRequested;
+            return isSweeping ? waitMs : null;
         }
     }
 

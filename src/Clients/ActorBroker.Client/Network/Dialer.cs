@@ -80,6 +80,11 @@ internal static class Dialer
     {
         var socket = family is { } known ? new Socket(known, SocketType.Stream, ProtocolType.Tcp) : new Socket(SocketType.Stream, ProtocolType.Tcp);
         socket.NoDelay = true;
+        if (options.EnableSocketKeepAlive)
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        }
+
         if (options.SendBufferBytes > 0)
         {
             socket.SendBufferSize = options.SendBufferBytes;

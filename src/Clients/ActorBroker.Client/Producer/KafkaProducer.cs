@@ -274,10 +274,13 @@ public sealed partial class KafkaProducer : IKafkaProducer, IAsyncDisposable
                 : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {given}");
         }
 
-        return (record.Key, options.Partitioner) switch
+        var key = record.Key.GetValueOrDefault().Span;
+        var isHashed = record.Key.HasValue || options.HashMissingKeys;
+        return options.Partitioner switch
         {
-            ({ } key, Partitioner.Murmur2) => Murmur2.PartitionOf(key.Span, topic.Partitions.Count),
-            ({ IsEmpty: false } key, Partitioner.Crc32) => Crc32.PartitionOf(key.Span, topic.Partitions.Count),
+            Partitioner.Murmur2 when isHashed => Murmur2.PartitionOf(key, topic.Partitions.Count),
+            Partitioner.Crc32 when !key.IsEmpty || options.HashMissingKeys => Crc32.PartitionOf(key, topic.Partitions.Count),
+            Partitioner.Fnv1a when isHashed => Fnv1a.PartitionOf(key, topic.Partitions.Count),
             _ => sticky.Next(topic, size),
         };
     }

@@ -59,6 +59,9 @@ internal sealed class ProducerBatch : RecordsPayload
 
     public int Attempts { get; set; }
 
+    /// <summary>Gets or sets the number of attempts that failed with a transient error of the cluster or the network.</summary>
+    public int Failures { get; set; }
+
     public long RetryAt { get; set; }
 
     public int BaseSequence { get; private set; } = RecordBatch.NoSequence;

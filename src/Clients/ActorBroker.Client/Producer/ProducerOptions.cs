@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using ActorBroker.Model;
 using ActorBroker.Records;
 using Microsoft.Extensions.Logging;
@@ -29,6 +30,9 @@ public enum Partitioner
 
     /// <summary>Ignores keys, and distributes all records like records without a key.</summary>
     None,
+
+    /// <summary>Uses the FNV-1a hash, like Sarama and librdkafka's <c>fnv1a_random</c>.</summary>
+    Fnv1a,
 }
 
 /// <summary>The options of a <see cref="KafkaProducer"/>. Names and defaults follow Kafka's.</summary>
@@ -49,19 +53,38 @@ public sealed class ProducerOptions : ClientOptions
         EnableIdempotence = values.Text("enable.idempotence") is null ? null : values.Flag("enable.idempotence", otherwise: true);
         TransactionalId = values.Text("transactional.id");
         TransactionTimeoutMs = values.Number("transaction.timeout.ms", TransactionTimeoutMs);
-        LingerMs = values.Text("linger.ms") is null ? null : values.Number("linger.ms", 0);
+        LingerMs = LingerOf(values);
         BatchSizeBytes = values.Number("batch.size", BatchSizeBytes);
         MaxRequestBytes = values.Number("max.request.size", MaxRequestBytes);
         BufferMemoryBytes = values.LongNumber("buffer.memory", 1024 * values.LongNumber("queue.buffering.max.kbytes", BufferMemoryBytes / 1024, long.MaxValue / 1024));
         MaxBlockMs = values.Number("max.block.ms", MaxBlockMs);
-        DeliveryTimeoutMs = values.Number("delivery.timeout.ms", DeliveryTimeoutMs);
+        DeliveryTimeoutMs = values.Number("delivery.timeout.ms", DeliveryTimeoutMs) is not 0 and var timeoutMs
+            ? timeoutMs
+            : int.MaxValue; // In librdkafka, 0 is no limit.
         MaxInFlightRequestsPerConnection = values.Number("max.in.flight.requests.per.connection", MaxInFlightRequestsPerConnection);
         Compression = values.OneOf(
-            "compression.type", Compression, ("none", CompressionCodec.None), ("gzip", CompressionCodec.Gzip), ("snappy", CompressionCodec.Snappy), ("lz4", CompressionCodec.Lz4), ("zstd", CompressionCodec.Zstd));
+            "compression.type", Compression, ("none", CompressionCodec.None), ("gzip", CompressionCodec.Gzip), ("snappy", CompressionCodec.Snappy), ("lz4", CompressionCodec.Lz4), ("zstd", CompressionCodec.Zstd),
+            ("inherit", Compression));
         CompressionLevel = LevelOf(values, values.Text($"compression.{Compression}.level".ToLowerInvariant()) is null ? "compression.level" : $"compression.{Compression}.level".ToLowerInvariant());
-        Partitioner = values.Flag("partitioner.ignore.keys", otherwise: false)
-            ? Partitioner.None
-            : values.OneOf("partitioner", Partitioner, ("murmur2_random", Partitioner.Murmur2), ("consistent_random", Partitioner.Crc32), ("random", Partitioner.None));
+        (Partitioner, HashMissingKeys) = values.Flag("partitioner.ignore.keys", otherwise: false) ? (Partitioner.None, false) : values.OneOf(
+            "partitioner", (Partitioner, HashMissingKeys), ("random", (Partitioner.None, false)),
+            ("murmur2_random", (Partitioner.Murmur2, false)), ("murmur2", (Partitioner.Murmur2, true)),
+            ("consistent_random", (Partitioner.Crc32, false)), ("consistent", (Partitioner.Crc32, true)),
+            ("fnv1a_random", (Partitioner.Fnv1a, false)), ("fnv1a", (Partitioner.Fnv1a, true)));
+        if (values.IsForLibrdkafka && Partitioner == Partitioner.Murmur2 && values.Text("partitioner") is null)
+        {
+            values.Warn(
+                "partitioner", "defaults to murmur2_random, unlike in librdkafka. Set consistent_random to keep each key in its partition.");
+        }
+
+        if (values.Flag("enable.gapless.guarantee", otherwise: false))
+        {
+            throw values.Wrong(
+                "enable.gapless.guarantee",
+                "is not supported: the producer continues after a failed record. Remove it, and use a transaction to prevent gaps.");
+        }
+
+        MaxRetries = values.LongNumber("retries", -1) is >= 0 and var retries ? int.CreateSaturating(retries) : MaxRetries;
         ClientRack = values.Text("client.rack");
         PartitionerRackAware = values.Flag("partitioner.rack.aware", PartitionerRackAware);
         if (PartitionerRackAware && string.IsNullOrWhiteSpace(ClientRack))
@@ -131,6 +154,12 @@ public sealed class ProducerOptions : ClientOptions
     /// </summary>
     public int DeliveryTimeoutMs { get; init; } = 120_000;
 
+    /// <summary>
+    /// Gets the maximum number of times that a batch is sent again after a transient error (<c>retries</c>). With the default,
+    /// <see cref="int.MaxValue"/>, only <see cref="DeliveryTimeoutMs"/> limits the retries.
+    /// </summary>
+    public int MaxRetries { get; init; } = int.MaxValue;
+
     /// <summary>Gets the maximum number of unacknowledged requests per broker. The default is 5.</summary>
     public int MaxInFlightRequestsPerConnection { get; init; } = 5;
 
@@ -147,6 +176,12 @@ public sealed class ProducerOptions : ClientOptions
     public Partitioner Partitioner { get; init; } = Partitioner.Murmur2;
 
     /// <summary>
+    /// Gets whether all records without a key go to the partition of the empty key, as with librdkafka's partitioners
+    /// <c>consistent</c>, <c>murmur2</c> and <c>fnv1a</c>. The default, false, spreads them over the partitions.
+    /// </summary>
+    public bool HashMissingKeys { get; init; }
+
+    /// <summary>
     /// Gets whether records without a key go to partitions whose leader is in <see cref="ClientRack"/>, if the topic has
     /// any (<c>partitioner.rack.aware</c>). The default is false.
     /// </summary>
@@ -159,7 +194,20 @@ public sealed class ProducerOptions : ClientOptions
     public bool AllowAutoCreateTopics { get; init; } = true;
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
-    public static new ProducerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) => new(new PropertyValues(properties)) { LoggerFactory = loggers };
+    public static new ProducerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) =>
+        Reported(new ProducerOptions(new PropertyValues(properties)) { LoggerFactory = loggers });
+
+    /// <inheritdoc cref="ClientOptions.FromOAuthProperties"/>
+    public static new ProducerOptions FromOAuthProperties(
+        IEnumerable<KeyValuePair<string, string>> properties, Func<CancellationToken, ValueTask<string>> token,
+        ILoggerFactory? loggers = null) =>
+        Reported(new ProducerOptions(new PropertyValues(properties) { OAuthToken = token }) { LoggerFactory = loggers });
+
+    /// <summary>librdkafka accepts fractions of a millisecond, which are rounded.</summary>
+    private static int? LingerOf(PropertyValues values) => values.Text("linger.ms") is not { } text ? null
+        : decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var ms)
+        ? int.CreateSaturating(Math.Round(ms))
+        : values.Number("linger.ms", 0);
 
     /// <summary>Java has a name for each codec, librdkafka one for all.</summary>
     private static int? LevelOf(PropertyValues values, string name) => values.Text(name) is null or "-1" ? null : values.Number(name, 0);
@@ -182,6 +230,7 @@ public sealed class ProducerOptions : ClientOptions
     {
         AtLeast(0, LingerMs ?? 0, nameof(LingerMs));
         AtLeast(Timeout.Infinite, MaxBlockMs, nameof(MaxBlockMs));
+        AtLeast(0, MaxRetries, nameof(MaxRetries));
         AtLeast(1, BatchSizeBytes, nameof(BatchSizeBytes));
         AtLeast(1, MaxRequestBytes, nameof(MaxRequestBytes));
         AtLeast(1, BufferMemoryBytes, nameof(BufferMemoryBytes));

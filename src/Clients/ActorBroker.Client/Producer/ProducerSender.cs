@@ -491,6 +491,8 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
             batch.MayBeStored = true;
             if (error != ErrorCode.ConcurrentTransactions)
             {
+                batch.Failures++;
+
                 // Timeouts and missing replicas are also what a replaced leader reports while it is cut off.
                 cluster.RequestRefresh(leader);
             }
@@ -502,6 +504,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         var resequence = isSequenceRejected && !follows && transactions is null && !batch.MayBeStoredInParent;
         var now = Environment.TickCount64;
         var retry = (error.IsRetriable() || follows || resequence)
+            && batch.Failures <= options.MaxRetries
             && now - batch.CreatedAt < options.DeliveryTimeoutMs
             && !stopping.IsCancellationRequested;
         if (!retry || !queue.TryRetry(batch, follows ? now : now + (long)options.RetryPause(batch.Attempts).TotalMilliseconds, resequence))

@@ -16,6 +16,9 @@ public static class ClientPropertyNames
         "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.scope", "sasl.oauthbearer.token.endpoint.url", "sasl.password", "sasl.username",
         "ssl.certificate.location", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.location", "ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location",
         "ssl.keystore.password", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password",
+        "connections.max.idle.ms", "socket.keepalive.enable", "enable.ssl.certificate.verification", "https.ca.location", "https.ca.pem",
+        "ssl.crl.location", "enable.sasl.oauthbearer.unsecure.jwt", "sasl.oauthbearer.config", "sasl.oauthbearer.extensions",
+        "sasl.oauthbearer.grant.type", "sasl.oauthbearer.metadata.authentication.type", "sasl.oauthbearer.method",
     };
 
     /// <summary>Gets the additional properties of producers and consumers.</summary>
@@ -27,22 +30,45 @@ public static class ClientPropertyNames
         "partition.assignment.strategy", "partitioner", "partitioner.ignore.keys", "partitioner.rack.aware",
         "queue.buffering.max.kbytes", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode",
         "share.acquire.mode", "transaction.timeout.ms", "transactional.id",
+        "enable.auto.offset.store", "enable.gapless.guarantee", "receive.message.max.bytes", "retries", "topic.blacklist",
+    };
+
+    /// <summary>Gets the properties of librdkafka and Confluent.Kafka among <see cref="WithoutEffect"/>.</summary>
+    internal static IReadOnlySet<string> LibrdkafkaWithoutEffect { get; } = new HashSet<string>
+    {
+        "api.version.fallback.ms", "api.version.request", "api.version.request.timeout.ms", "batch.num.messages", "broker.address.family",
+        "broker.address.ttl", "broker.version.fallback", "builtin.features", "client.software.name", "client.software.version",
+        "consume.callback.max.messages", "coordinator.query.interval.ms", "debug", "delivery.report.only.error",
+        "dotnet.cancellation.delay.max.ms", "dotnet.consumer.consume.result.fields", "dotnet.producer.delivery.report.fields",
+        "dotnet.producer.enable.background.poll", "dotnet.producer.enable.delivery.reports", "enable.partition.eof", "enable.random.seed",
+        "enabled_events", "fetch.error.backoff.ms", "fetch.queue.backoff.ms", "group.protocol.type", "internal.termination.signal",
+        "log.connection.close", "log.queue", "log.thread.name", "message.copy.max.bytes", "offset.store.method", "offset.store.path",
+        "offset.store.sync.interval.ms", "plugin.library.paths", "produce.offset.report", "queue.buffering.backpressure.threshold",
+        "queued.min.messages", "queuing.strategy", "reconnect.backoff.jitter.ms", "sasl.oauthbearer.assertion.algorithm",
+        "sasl.oauthbearer.assertion.claim.aud", "sasl.oauthbearer.assertion.claim.exp.seconds", "sasl.oauthbearer.assertion.claim.iss",
+        "sasl.oauthbearer.assertion.claim.jti.include", "sasl.oauthbearer.assertion.claim.nbf.seconds",
+        "sasl.oauthbearer.assertion.claim.sub", "sasl.oauthbearer.assertion.file", "sasl.oauthbearer.assertion.jwt.template.file",
+        "sasl.oauthbearer.assertion.private.key.file", "sasl.oauthbearer.assertion.private.key.passphrase",
+        "sasl.oauthbearer.assertion.private.key.pem", "sasl.oauthbearer.sub.claim.name", "socket.blocking.max.ms", "socket.max.fails",
+        "ssl.ca.certificate.stores", "ssl.cipher.suites", "ssl.curves.list", "ssl.engine.id", "ssl.engine.location", "ssl.providers",
+        "ssl.sigalgs.list", "sticky.partitioning.linger.ms", "topic.metadata.propagation.max.ms", "topic.metadata.refresh.fast.cnt",
+        "topic.metadata.refresh.fast.interval.ms", "topic.metadata.refresh.sparse",
     };
 
     /// <summary>
     /// Gets the properties that have no effect, but are accepted so that configurations of other clients work
-    /// unchanged.
+    /// unchanged. Each causes a warning.
     /// </summary>
-    public static IReadOnlySet<string> WithoutEffect { get; } = new HashSet<string>
+    public static IReadOnlySet<string> WithoutEffect { get; } = new HashSet<string>(LibrdkafkaWithoutEffect)
     {
         "buffer.memory.allocation.strategy",
-        "auto.include.jmx.reporter", "client.dns.lookup", "connections.max.idle.ms", "exclude.internal.topics", "key.deserializer", "key.serializer",
+        "auto.include.jmx.reporter", "client.dns.lookup", "exclude.internal.topics", "key.deserializer", "key.serializer",
         "metadata.recovery.rebootstrap.trigger.ms", "metric.reporters", "metrics.num.samples", "metrics.recording.level", "metrics.sample.window.ms",
-        "partitioner.adaptive.partitioning.enable", "partitioner.availability.timeout.ms", "retries", "sasl.login.connect.timeout.ms", "sasl.login.read.timeout.ms", "sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", "sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
+        "partitioner.adaptive.partitioning.enable", "partitioner.availability.timeout.ms", "sasl.login.connect.timeout.ms", "sasl.login.read.timeout.ms", "sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", "sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
         "sasl.kerberos.ticket.renew.window.factor", "sasl.login.refresh.buffer.seconds", "sasl.login.refresh.min.period.seconds",
         "sasl.login.refresh.window.factor", "sasl.login.refresh.window.jitter", "socket.connection.setup.timeout.max.ms", "ssl.keystore.type", "ssl.protocol", "ssl.provider",
         "ssl.keymanager.algorithm", "ssl.trustmanager.algorithm", "ssl.truststore.type", "value.deserializer", "value.serializer",
-        "log_level", "queue.buffering.max.messages", "socket.keepalive.enable", "socket.nagle.disable", "statistics.interval.ms",
+        "log_level", "queue.buffering.max.messages", "socket.nagle.disable", "statistics.interval.ms",
     };
 
     /// <summary>Names of librdkafka's for what has another one in Java.</summary>
@@ -54,6 +80,7 @@ public static class ClientPropertyNames
         ["fetch.wait.max.ms"] = "fetch.max.wait.ms",
         ["max.in.flight"] = "max.in.flight.requests.per.connection",
         ["message.max.bytes"] = "max.request.size",
+        ["message.send.max.retries"] = "retries",
         ["message.timeout.ms"] = "delivery.timeout.ms",
         ["metadata.broker.list"] = "bootstrap.servers",
         ["queue.buffering.max.ms"] = "linger.ms",

@@ -1,5 +1,4 @@
 using ActorBroker.Model.Security;
-using ActorBroker.Model.Text;
 
 namespace ActorBroker.Client;
 
@@ -7,15 +6,16 @@ namespace ActorBroker.Client;
 internal static class SaslProperties
 {
     private const string Jaas = "sasl.jaas.config";
-    private const string Endpoint = "sasl.oauthbearer.token.endpoint.url";
-    private const string ClientId = "sasl.oauthbearer.client.credentials.client.id";
-    private const string ClientSecret = "sasl.oauthbearer.client.credentials.client.secret";
-    private const string Scope = "sasl.oauthbearer.scope";
-    private const string Handler = "sasl.login.callback.handler.class";
+
+    private static readonly string[] Mechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI"];
 
     public static ClientSasl Bind(PropertyValues values)
     {
-        var mechanism = values.Text("sasl.mechanism") ?? (values.Text(Jaas)?.StartsWith(KerberosProperties.Module, StringComparison.Ordinal) == true ? "GSSAPI" : null) ?? throw values.Wrong("security.protocol", "needs sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.");
+        var isKerberos = values.Text(Jaas)?.StartsWith(KerberosProperties.Module, StringComparison.Ordinal) == true
+            || values.FirstOf(static name => name.StartsWith("sasl.kerberos.", StringComparison.Ordinal)) is not null;
+        var given = values.Text("sasl.mechanism") ?? (isKerberos ? "GSSAPI" : null)
+            ?? throw values.Wrong("security.protocol", "needs sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.");
+        var mechanism = Array.Find(Mechanisms, word => PropertyValues.Matches(word, given)) ?? given;
         var module = mechanism switch
         {
             "PLAIN" => "org.apache.kafka.common.security.plain.PlainLoginModule",
@@ -31,7 +31,7 @@ internal static class SaslProperties
             throw values.Wrong(Jaas, $"names {login.Module}, but {mechanism} needs {module}.");
         }
 
-        return mechanism == "OAUTHBEARER" ? new ClientSasl { Mechanism = mechanism, Token = Token(values, login) }
+        return mechanism == "OAUTHBEARER" ? OAuthProperties.Bind(values, login)
             : mechanism == "GSSAPI" ? KerberosProperties.Bind(values, login)
             : values.Text("sasl.username") is { } user ? new ClientSasl { Mechanism = mechanism, UserName = user, Password = values.Text("sasl.password") ?? throw values.Wrong("sasl.username", "needs sasl.password.") }
             : WithPassword(values, mechanism, login ?? throw values.Wrong("sasl.mechanism", $"needs {Jaas}: {module} required username=\"…\" password=\"…\";"));
@@ -49,43 +49,16 @@ internal static class SaslProperties
         };
     }
 
-    private static Func<CancellationToken, ValueTask<string>> Token(PropertyValues values, JaasEntry? login)
-    {
-        const string UnsecuredSubject = "unsecuredLoginStringClaim_sub";
-        Allow(values, login, ["clientId", "clientSecret", "scope", UnsecuredSubject]);
-        if (values.Text(Handler) is { } handler && !handler.EndsWith(".OAuthBearerLoginCallbackHandler", StringComparison.Ordinal))
-        {
-            throw values.Wrong(Handler, "names a Java class that cannot be used here; the token comes from " + Endpoint + ".");
-        }
-
-        if (values.Text(Endpoint) is not { } address)
-        {
-            return login?.Find(UnsecuredSubject) is { } subject
-                ? _ => ValueTask.FromResult(UnsecuredToken.For(subject, TimeProvider.System))
-                : throw values.Wrong("sasl.mechanism", $"needs {Endpoint}.");
-        }
-
-        if (!Uri.TryCreate(address, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https" or "file"))
-        {
-            throw values.Wrong(Endpoint, "must be an https:, http: or file: URL.");
-        }
-
-        if (url.IsFile)
-        {
-            return async cancellation => (await Task.Run(() => TextInput.ReadText(url.LocalPath), cancellation)).Trim();
-        }
-
-        var id = values.Text(ClientId) ?? login?.Find("clientId") ?? throw values.Wrong(Endpoint, $"needs {ClientId}.");
-        var secret = values.Text(ClientSecret) ?? login?.Find("clientSecret") ?? throw values.Wrong(Endpoint, $"needs {ClientSecret}.");
-        return new OAuthTokenEndpoint(url, id, secret, values.Text(Scope) ?? login?.Find("scope")).GetTokenAsync;
-    }
-
     /// <summary>Refuses other options.</summary>
-    public static void Allow(PropertyValues values, JaasEntry? login, string[] options)
+    public static void Allow(PropertyValues values, JaasEntry? login, string[] options, params string[] prefixes)
     {
-        if (login?.Options.Keys.FirstOrDefault(option => !options.Contains(option)) is { } unknown)
+        if (login?.Options.Keys.FirstOrDefault(option => !IsAllowed(option)) is { } unknown)
         {
-            throw values.Wrong(Jaas, $"has the unknown option {unknown}; valid options are {string.Join(", ", options)}.");
+            var valid = string.Join(", ", options.Concat(prefixes.Select(static prefix => prefix + "NAME")));
+            throw values.Wrong(Jaas, $"has the unknown option {unknown}; valid options are {valid}.");
         }
+
+        bool IsAllowed(string option) =>
+            options.Contains(option) || Array.Exists(prefixes, prefix => option.StartsWith(prefix, StringComparison.Ordinal));
     }
 }

@@ -8,7 +8,8 @@ internal static class TlsProperties
 {
     public static ClientTls Bind(PropertyValues values) => new()
     {
-        TrustStore = TrustStore(values),
+        TrustStore = TrustStore(values, "ssl.truststore.location", "ssl.truststore.certificates"),
+        CheckCertificate = values.Flag("enable.ssl.certificate.verification", otherwise: true),
         KeyStore = KeyStore(values),
         CheckHostName = values.TextOrEmpty("ssl.endpoint.identification.algorithm")?.ToLowerInvariant() switch
         {
@@ -24,26 +25,32 @@ internal static class TlsProperties
         }),
     };
 
-    private static CertificateStore? TrustStore(PropertyValues values)
+    /// <summary>Returns the certificates of a file, a directory or PEM text; null for the OS trust store.</summary>
+    public static CertificateStore? TrustStore(PropertyValues values, string locationName, string pemName)
     {
-        var location = values.Text("ssl.truststore.location");
-        if (values.Text("ssl.truststore.certificates") is { } certificates)
+        _ = values.Text("ssl.truststore.type"); // The content shows the format.
+        var location = values.Text(locationName) is { } path and not "probe" ? path : null;
+        if (values.Text(pemName) is { } certificates)
         {
             return location is null
-                ? values.Try("ssl.truststore.certificates", () => CertificateStore.FromPem(certificates))
-                : throw values.Wrong("ssl.truststore.certificates", "and ssl.truststore.location are mutually exclusive.");
+                ? values.Try(pemName, () => CertificateStore.FromPem(certificates))
+                : throw values.Wrong(pemName, $"and {locationName} are mutually exclusive.");
         }
 
-        return location is null ? null : values.Try("ssl.truststore.location", () => CertificateStore.FromFile(location, values.Text("ssl.truststore.password")));
+        return location is null ? null : values.Try(locationName, () => Directory.Exists(location)
+            ? CertificateStore.FromDirectory(location)
+            : CertificateStore.FromFile(location, values.Text("ssl.truststore.password")));
     }
 
     private static CertificateStore? KeyStore(PropertyValues values)
     {
+        _ = values.Text("ssl.keystore.type"); // The content shows the format.
         var location = values.Text("ssl.keystore.location");
         var keyPassword = values.Text("ssl.key.password");
         if (values.Text("ssl.keystore.certificate.chain") is { } chain)
         {
-            var key = values.Text("ssl.keystore.key") ?? throw values.Wrong("ssl.keystore.certificate.chain", "needs ssl.keystore.key.");
+            var key = values.Text("ssl.keystore.key") ?? KeyFile()
+                ?? throw values.Wrong("ssl.keystore.certificate.chain", "needs ssl.keystore.key.");
             return location is null
                 ? values.Try("ssl.keystore.key", () => CertificateStore.FromPem(chain, key, keyPassword))
                 : throw values.Wrong("ssl.keystore.certificate.chain", "and ssl.keystore.location are mutually exclusive.");
@@ -52,7 +59,7 @@ internal static class TlsProperties
         if (values.Text("ssl.certificate.location") is { } certificate)
         {
             return values.Try("ssl.certificate.location", () => CertificateStore.FromPem(
-                TextInput.ReadText(certificate), values.Text("ssl.key.location") is { } key ? TextInput.ReadText(key) : null, keyPassword));
+                TextInput.ReadText(certificate), KeyFile() ?? values.Text("ssl.keystore.key"), keyPassword));
         }
 
         if (location is null)
@@ -62,5 +69,8 @@ internal static class TlsProperties
 
         var store = values.Try("ssl.keystore.location", () => CertificateStore.FromFile(location, values.Text("ssl.keystore.password"), keyPassword));
         return store.HasKey ? store : throw values.Wrong("ssl.keystore.location", $"cannot be used: {location} has no private key.");
+
+        string? KeyFile() =>
+            values.Text("ssl.key.location") is { } path ? values.Try("ssl.key.location", () => TextInput.ReadText(path)) : null;
     }
 }

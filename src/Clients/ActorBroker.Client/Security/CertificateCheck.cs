@@ -17,6 +17,11 @@ internal sealed class CertificateCheck(string host, ClientTls tls)
             return false;
         }
 
+        if (!tls.CheckCertificate)
+        {
+            return true;
+        }
+
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && tls.CheckHostName)
         {
             Refusal = $"its certificate {certificate.Subject} is not valid for {host}{Names(certificate)}";

@@ -69,6 +69,29 @@ public sealed class CertificateStore
         }
     }
 
+    /// <summary>Loads the PEM certificates of all files in a directory, and ignores other content.</summary>
+    /// <exception cref="FormatException">There is no certificate, or one is invalid.</exception>
+    internal static CertificateStore FromDirectory(string path)
+    {
+        var certificates = new X509Certificate2Collection();
+        try
+        {
+            foreach (var file in new DirectoryInfo(path).EnumerateFiles())
+            {
+                if ((file.ResolveLinkTarget(returnFinalTarget: true) ?? file).Exists)
+                {
+                    certificates.ImportFromPemFile(file.FullName);
+                }
+            }
+        }
+        catch (CryptographicException problem)
+        {
+            throw new FormatException($"{path} contains an invalid certificate: {problem.Message}", problem);
+        }
+
+        return certificates.Count > 0 ? new(certificates, null) : throw new FormatException($"{path} contains no PEM certificate.");
+    }
+
     private static CertificateStore ReadPem(string text, string? key, string? keyPassword)
     {
         var certificates = new X509Certificate2Collection();

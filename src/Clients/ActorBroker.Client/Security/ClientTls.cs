@@ -20,6 +20,12 @@ public sealed class ClientTls
     public bool CheckHostName { get; init; } = true;
 
     /// <summary>
+    /// Gets whether a broker's certificate is verified at all (<c>enable.ssl.certificate.verification</c>). If false, any
+    /// host can impersonate a broker, so use that only for development. The default is true.
+    /// </summary>
+    public bool CheckCertificate { get; init; } = true;
+
+    /// <summary>
     /// Gets the enabled TLS versions. The default, <see cref="SslProtocols.None"/>, lets the OS choose.
     /// </summary>
     public SslProtocols Protocols { get; init; }
@@ -33,7 +39,7 @@ public sealed class ClientTls
         CertificateChainPolicy = TrustStore is null ? null : Policy(TrustStore),
     };
 
-    private static X509ChainPolicy Policy(CertificateStore trusted)
+    internal static X509ChainPolicy Policy(CertificateStore trusted)
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
         policy.CustomTrustStore.AddRange(trusted.Certificates);

@@ -17,10 +17,13 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
     private const int TimeoutMs = 10_000;
     private const int MaxAnswerBytes = 1024 * 1024;
 
-    private static readonly Lazy<HttpClient> Http = new(static () => new HttpClient { Timeout = TimeSpan.FromMilliseconds(TimeoutMs), MaxResponseContentBufferSize = MaxAnswerBytes });
+    private static readonly Lazy<HttpClient> Http = new(static () => CreateClient(null));
 
     private readonly Lock gate = new();
     private Task<(string Token, long UseUntil)>? last;
+
+    /// <summary>Gets the certificates that an https endpoint must chain to; null for the OS trust store.</summary>
+    internal CertificateStore? TrustStore { get; init; }
 
     /// <summary>Returns a valid token, and requests a new token if necessary.</summary>
     /// <exception cref="KafkaException">
@@ -43,8 +46,16 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
         return (await current.WaitAsync(cancellation).ConfigureAwait(false)).Token;
     }
 
+    private static HttpClient CreateClient(CertificateStore? trusted) =>
+        new(new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = trusted is null ? null : ClientTls.Policy(trusted) } })
+        {
+            Timeout = TimeSpan.FromMilliseconds(TimeoutMs),
+            MaxResponseContentBufferSize = MaxAnswerBytes,
+        };
+
     private async Task<(string Token, long UseUntil)> AskAsync()
     {
+        using var dedicated = TrustStore is null ? null : CreateClient(TrustStore);
         using var request = new HttpRequestMessage(HttpMethod.Post, url);
         request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{clientId}:{clientSecret}")));
         request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
@@ -52,7 +63,7 @@ public sealed class OAuthTokenEndpoint(Uri url, string clientId, string clientSe
             scope is null ? [new("grant_type", "client_credentials")] : [new("grant_type", "client_credentials"), new KeyValuePair<string, string>("scope", scope)]);
         try
         {
-            using var response = await Http.Value.SendAsync(request).ConfigureAwait(false);
+            using var response = await (dedicated ?? Http.Value).SendAsync(request).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode)
             {
                 var refusal = $"{url} did not issue a token to client {clientId}: {(int)response.StatusCode} {response.ReasonPhrase}";

@@ -67,7 +67,14 @@ public sealed class ShareConsumerOptions : ReadingOptions
     public int MaxPollRecords { get; init; } = 500;
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
-    public static new ShareConsumerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) => new(new PropertyValues(properties)) { LoggerFactory = loggers };
+    public static new ShareConsumerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) =>
+        Reported(new ShareConsumerOptions(new PropertyValues(properties)) { LoggerFactory = loggers });
+
+    /// <inheritdoc cref="ClientOptions.FromOAuthProperties"/>
+    public static new ShareConsumerOptions FromOAuthProperties(
+        IEnumerable<KeyValuePair<string, string>> properties, Func<CancellationToken, ValueTask<string>> token,
+        ILoggerFactory? loggers = null) =>
+        Reported(new ShareConsumerOptions(new PropertyValues(properties) { OAuthToken = token }) { LoggerFactory = loggers });
 
     internal override void ValidateReading()
     {

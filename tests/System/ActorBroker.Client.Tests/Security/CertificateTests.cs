@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -37,6 +39,37 @@ public sealed class CertificateTests : IDisposable
         Assert.Contains("CN=stranger is not accepted: its issuer (", problem.Message);
         Assert.Contains(") is not in the trust store", problem.Message);
         Assert.Equal(1, broker.Connections);
+    }
+
+    [Fact]
+    public async Task Any_certificate_is_accepted_if_verification_is_turned_off()
+    {
+        using var broker = Broker(TestCertificates.IssueSelfSigned("CN=stranger"));
+        var tls = TlsProperties.Bind(new PropertyValues([new("enable.ssl.certificate.verification", "false")]));
+
+        Assert.Equal("encrypted", await ClusterIdAsync(broker, tls));
+    }
+
+    [Fact]
+    public async Task A_token_endpoint_is_verified_with_its_own_authorities()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var sasl = SaslProperties.Bind(new PropertyValues(
+        [
+            new("sasl.mechanism", "OAUTHBEARER"), new("sasl.oauthbearer.token.endpoint.url", $"https://{listener.LocalEndpoint}/"),
+            new("sasl.oauthbearer.client.id", "a"), new("sasl.oauthbearer.client.secret", "b"),
+            new("https.ca.location", certificates.RootFile),
+        ]));
+
+        var token = sasl.Token!(CancellationToken.None).AsTask();
+        using var client = await listener.AcceptTcpClientAsync();
+        await using var stream = new SslStream(client.GetStream());
+        await stream.AuthenticateAsServerAsync(Options(certificates.Issue("CN=issuer")));
+        await stream.ReadAtLeastAsync(new byte[4096], 1);
+        await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 22\r\n\r\n{\"access_token\":\"abc\"}"u8.ToArray());
+
+        Assert.Equal("abc", await token);
     }
 
     [Fact]

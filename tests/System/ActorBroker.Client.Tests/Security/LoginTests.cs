@@ -112,6 +112,29 @@ public sealed class LoginTests
     }
 
     [Fact]
+    public async Task Extensions_follow_the_token_and_cannot_forge_other_pairs()
+    {
+        var seen = "";
+        using var broker = new ScriptedBroker(request =>
+        {
+            seen = request is SaslAuthenticateRequest login ? Encoding.UTF8.GetString(login.AuthBytes.Span) : seen;
+            return Answer(request);
+        });
+
+        await ClusterIdAsync(broker, WithCluster("one"));
+
+        Assert.Equal("n,,\u0001auth=Bearer good\u0001logicalCluster=one\u0001\u0001", seen);
+        await Assert.ThrowsAsync<ArgumentException>(() => ClusterIdAsync(broker, WithCluster("one\u0001pool=two")));
+
+        static ClientSasl WithCluster(string name) => new()
+        {
+            Mechanism = "OAUTHBEARER",
+            Token = static _ => ValueTask.FromResult("good"),
+            Extensions = new Dictionary<string, string> { ["logicalCluster"] = name },
+        };
+    }
+
+    [Fact]
     public async Task A_refused_token_is_named_with_the_brokers_reason()
     {
         using var broker = new ScriptedBroker(static request => Answer(request));
