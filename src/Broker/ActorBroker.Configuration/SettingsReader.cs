@@ -213,7 +213,7 @@ internal sealed class SettingsReader
             {
                 Add(name, value, problem + ".");
             }
-            else if (text != definition.Default)
+            else if (text != definition.Default || OverridesClusterDefault(definition, value))
             {
                 defaults.Add(definition.Name, text!);
                 if (InertConfigs.TopicWarning(definition.Name, text, OptionalText("tiering.store") is { Length: > 0 }) is { } warning)
@@ -224,6 +224,10 @@ internal sealed class SettingsReader
         }
 
         return defaults;
+
+        // An upgraded cluster has another default than reference.conf, so even the same value is a choice.
+        static bool OverridesClusterDefault(ConfigDefinition definition, HoconValue value) =>
+            definition.Name == TopicConfigNames.MessageTimestampAfterMaxMs && value.Origin.Source != SettingsDocument.ReferenceName;
     }
 
     /// <summary>Records what is wrong with a key's value.</summary>

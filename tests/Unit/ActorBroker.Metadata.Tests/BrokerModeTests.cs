@@ -38,7 +38,7 @@ public sealed class BrokerModeTests
 
         Edit(Maintenance, "1", ConfigOperation.Subtract);
         Assert.Equal("leader 1 isr 1,2,3", controller.Partition().Form());
-        Assert.Empty(controller.Image.Configs);
+        Assert.Equal([ClusterDefaults.TimestampAfterKey], controller.Image.Configs.Values.SelectMany(static settings => settings.Keys));
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class ContinuousBalancerTests
 
         controller.ProposeIsr([1, 2, Target]);
         Assert.Empty(Run(minutes: 600));
-        Assert.Empty(controller.Image.Configs);
+        Assert.Equal([ClusterDefaults.TimestampAfterKey], controller.Image.Configs.Values.SelectMany(static settings => settings.Keys));
     }
 
     [Fact]

@@ -51,7 +51,7 @@ internal sealed class TestController
     public Decision Decide(ControllerCommand command) => core.Decide(State, command, Now);
 
     /// <summary>Another controller takes over: it has the image, and has heard of nobody.</summary>
-    public void Succeed() => State = core.Begin(Image);
+    public void Succeed(ClusterImage? image = null) => State = core.Begin(image ?? Image);
 
     public PartitionImage Partition(string topic = "t", int index = 0) => Image.FindTopic(topic)!.Partitions[index];
 

@@ -10,6 +10,9 @@ namespace ActorBroker.Server.Configs;
 /// </summary>
 public sealed class ConfigView(LiveOptions live)
 {
+    private const string TimestampAfter = TopicConfigNames.MessageTimestampAfterMaxMs;
+    private const string BrokerTimestampAfter = "log." + TimestampAfter;
+
     /// <summary>Settings that are internal in Kafka, which lists them only where they are set.</summary>
     private static readonly HashSet<string> InternalNames =
     [
@@ -19,12 +22,17 @@ public sealed class ConfigView(LiveOptions live)
     ];
 
     /// <summary>All settings of a topic with these of its own.</summary>
-    public IEnumerable<DescribedConfig> OfTopic(ClusterImage image, IReadOnlyDictionary<string, string> overrides) => DescribedConfig.OfTopic(
-        overrides, live.Started.Topics.Defaults, BrokerConfigs.TopicDefaults(OwnSettings(image)), BrokerConfigs.TopicDefaults(image.ConfigOf(ConfigResource.AllBrokers)));
+    public IEnumerable<DescribedConfig> OfTopic(ClusterImage image, IReadOnlyDictionary<string, string> overrides) => DescribedConfig
+        .OfTopic(
+            overrides, live.Started.Topics.Defaults, BrokerConfigs.TopicDefaults(OwnSettings(image)),
+            BrokerConfigs.TopicDefaults(image.ConfigOf(ConfigResource.AllBrokers)))
+        .Select(config => config.Name == TimestampAfter ? WithClusterDefault(config, image, overrides) : config);
 
     /// <summary>The effective settings of this broker, under Kafka's names.</summary>
     public IEnumerable<DescribedConfig> OfThisBroker(ClusterImage image) =>
-        BrokerConfigs.Describe(live.Started, OwnSettings(image), image.ConfigOf(ConfigResource.AllBrokers)).Where(IsListed);
+        BrokerConfigs.Describe(live.Started, OwnSettings(image), image.ConfigOf(ConfigResource.AllBrokers)).Where(IsListed)
+            .Select(config =>
+                config.Name == BrokerTimestampAfter ? WithClusterDefault(config, image, ImmutableDictionary<string, string>.Empty) : config);
 
     /// <summary>All settings of a group, which need not exist.</summary>
     public IEnumerable<DescribedConfig> OfGroup(ClusterImage image, string groupId) =>
@@ -34,8 +42,27 @@ public sealed class ConfigView(LiveOptions live)
     public static IEnumerable<DescribedConfig> OfAllBrokers(ClusterImage image) => BrokerConfigs.DescribeDefaults(image.ConfigOf(ConfigResource.AllBrokers));
 
     /// <summary>The typed settings of a topic in an image.</summary>
-    public static TopicConfig TypedTopic(LiveOptions live, ClusterImage image, string topic) =>
-        TopicConfig.From(image.ConfigOf(ConfigResource.Topic(topic)), live.In(image).Topics.Defaults);
+    public static TopicConfig TypedTopic(LiveOptions live, ClusterImage image, string topic)
+    {
+        var overrides = image.ConfigOf(ConfigResource.Topic(topic));
+        var defaults = new Dictionary<string, string>(live.In(image).Topics.Defaults);
+        defaults.TryAdd(TimestampAfter, ClusterDefaults.TimestampAfterMaxMs(image, overrides, defaults));
+        return TopicConfig.From(overrides, defaults);
+    }
+
+    /// <summary>Replaces the release's default of the timestamp limit with the cluster's.</summary>
+    private DescribedConfig WithClusterDefault(DescribedConfig config, ClusterImage image, IReadOnlyDictionary<string, string> overrides)
+    {
+        var synonyms = config.Synonyms.Where(static one => one.Source is not (ConfigSource.StaticBroker or ConfigSource.Default)).ToList();
+        if (live.Started.Topics.Defaults.TryGetValue(TimestampAfter, out var configured))
+        {
+            synonyms.Add(new(BrokerTimestampAfter, configured, ConfigSource.StaticBroker));
+        }
+
+        var byDefault = ClusterDefaults.TimestampAfterMaxMs(image, overrides, live.In(image).Topics.Defaults);
+        synonyms.Add(new(BrokerTimestampAfter, byDefault, ConfigSource.Default));
+        return config with { Value = synonyms[0].Value, Source = synonyms[0].Source, Synonyms = synonyms };
+    }
 
     private static bool IsListed(DescribedConfig config) => config.Source != ConfigSource.Default || !InternalNames.Contains(config.Name);
 

@@ -169,6 +169,11 @@ public sealed record TopicConfig
             _ => flushesByCount ? FlushMode.Interval : FlushMode.Os,
         };
         var difference = read.Long(N.MessageTimestampDifferenceMaxMs);
+
+        // The default of this limit depends on the cluster, so the caller supplies it with the broker's defaults.
+        var after = overrides.ContainsKey(N.MessageTimestampAfterMaxMs) || brokerDefaults.ContainsKey(N.MessageTimestampAfterMaxMs)
+            ? read.Long(N.MessageTimestampAfterMaxMs)
+            : long.MaxValue;
         return new TopicConfig
         {
             CleanupPolicy = Cleanup(read.Text(N.CleanupPolicy)),
@@ -188,7 +193,7 @@ public sealed record TopicConfig
             MaxDecompressedMessageBytes = read.Int(N.MaxDecompressedMessageBytes),
             MaxMessageBytes = read.Int(N.MaxMessageBytes),
             MessageDownconversionEnable = read.Bool(N.MessageDownconversionEnable),
-            MessageTimestampAfterMaxMs = read.Long(N.MessageTimestampAfterMaxMs) is var after && after == long.MaxValue ? difference : after,
+            MessageTimestampAfterMaxMs = after == long.MaxValue ? difference : after,
             MessageTimestampBeforeMaxMs = read.Long(N.MessageTimestampBeforeMaxMs) is var before && before == long.MaxValue ? difference : before,
             UsesLogAppendTime = read.Text(N.MessageTimestampType) == "LogAppendTime",
             MinCleanableDirtyRatio = double.Parse(read.Text(N.MinCleanableDirtyRatio), CultureInfo.InvariantCulture),

@@ -86,9 +86,9 @@ public static class TopicConfigs
             { Synonyms = [new("log.message.downconversion.enable")] },
         new(N.MessageFormatVersion, ConfigType.String, "3.0-IV1", "Accepted for compatibility, but has no effect: the format is always v2.")
             { Synonyms = [new("log.message.format.version")] },
-        new(N.MessageTimestampAfterMaxMs, ConfigType.Long, MaxLong,
+        new(N.MessageTimestampAfterMaxMs, ConfigType.Long, "3600000",
             "The maximum time in milliseconds that a record's timestamp may be ahead of the broker's clock; with CreateTime only. "
-            + "Kafka's default is 1 hour since 4.0.")
+            + "In a cluster that was created before 0.5.0 or imported from Kafka, the default is no limit.")
             { Min = 0, Synonyms = [new("log.message.timestamp.after.max.ms")] },
         new(N.MessageTimestampBeforeMaxMs, ConfigType.Long, MaxLong,
             "The maximum time in milliseconds that a record's timestamp may be behind the broker's clock; with CreateTime only.")

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 
 namespace ActorBroker.Metadata.Decisions;
 
@@ -14,7 +15,8 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             return new BrokerRegistration(new BrokerEpoch(-1), problem);
         }
 
-        if (draft.Image.Brokers.IsEmpty && draft.Image.Topics.IsEmpty)
+        var isNewCluster = draft.Image.Brokers.IsEmpty && draft.Image.Topics.IsEmpty;
+        if (isNewCluster)
         {
             FeatureDecisions.Begin(draft, command.Features);
         }
@@ -29,6 +31,13 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
                 CordonedLogDirs = Cordoned(draft, command.CordonedDirs),
                 Features = command.Features,
             }));
+        if (isNewCluster)
+        {
+            draft.SetConfig(
+                ClusterDefaults.Resource, ClusterDefaults.TimestampAfterKey,
+                TopicConfigs.Find(TopicConfigNames.MessageTimestampAfterMaxMs)!.Default);
+        }
+
         if (!isRepeated)
         {
             BrokerModeRules.OnRegistered(draft, command);

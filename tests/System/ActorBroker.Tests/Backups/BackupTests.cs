@@ -94,7 +94,8 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
     [InlineData("LogAppendTime", "zstd", "--keep-offsets")]
     public async Task Records_and_settings_are_preserved(string timestamps, string codec, string offsets)
     {
-        await Create($"message.timestamp.type={timestamps}", "max.message.bytes=4000000");
+        const string AnyTime = "message.timestamp.after.max.ms=9223372036854775807";
+        await Create($"message.timestamp.type={timestamps}", "max.message.bytes=4000000", AnyTime);
         await using var producer = new KafkaProducer(ProducerOptions.FromProperties(new Dictionary<string, string>
         {
             ["bootstrap.servers"] = Clusters.Source.Address, ["max.request.size"] = "4000000", ["compression.type"] = codec,
@@ -107,7 +108,7 @@ public sealed class BackupTests(BackupClusters clusters) : BackupScenario(cluste
         Succeeded(await Restore(offsets));
 
         Assert.Equal((await ReadAll(Clusters.Source, Topic)).Select(Content), (await ReadAll(Clusters.Target, Topic)).Select(Content));
-        Assert.Equal(["max.message.bytes=4000000", $"message.timestamp.type={timestamps}", "retention.ms=-1"], await Overrides());
+        Assert.Equal(["max.message.bytes=4000000", AnyTime, $"message.timestamp.type={timestamps}", "retention.ms=-1"], await Overrides());
 
         static string Content(ConsumeResult record) =>
             JsonSerializer.Serialize(new { record.TimestampMs, record.Key, record.Value, record.Headers });

@@ -12,6 +12,7 @@ public sealed class Kafka44RequestTests(MonitoredNode monitored) : IClassFixture
 {
     private const string Limit = "max.decompressed.message.bytes";
 
+    private readonly long createdMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
     private readonly WireConnection connection = new(monitored.Node.EndPoint, 30_000);
     private readonly KafkaAdmin admin = new(new ClientOptions { BootstrapServers = monitored.Node.Address });
 
@@ -149,11 +150,10 @@ public sealed class Kafka44RequestTests(MonitoredNode monitored) : IClassFixture
     private ErrorCode Produce(string topic, CompressionCodec codec, params int[] lengths)
     {
         const int OtherFieldBytes = 7;
-        const long Year2100Ms = 4_102_444_800_000;
         using var builder = new RecordBatchBuilder(BatchProperties.Default with { Codec = codec });
         foreach (var length in lengths)
         {
-            builder.Append(Year2100Ms, default, (ReadOnlySpan<byte>)new byte[length - OtherFieldBytes]);
+            builder.Append(createdMs, default, (ReadOnlySpan<byte>)new byte[length - OtherFieldBytes]);
         }
 
         return connection.Call<ProduceResponse>(BrokerCalls.Produce(topic, 0, builder.BuildArray(), -1), BrokerCalls.ProduceVersion)

@@ -63,7 +63,7 @@ public sealed class LiveTopicDefaultsTests : IAsyncLifetime
 
     [Theory]
     [InlineData("log.message.timestamp.before.max.ms", -3_600_000)]
-    [InlineData("log.message.timestamp.after.max.ms", 3_600_000)]
+    [InlineData("log.message.timestamp.after.max.ms", 1_800_000)]
     [InlineData("log.message.timestamp.difference.max.ms", -3_600_000)]
     public async Task Records_of_a_time_that_is_too_far_away_now_are_refused(string setting, int awayMs)
     {

@@ -111,9 +111,7 @@ public sealed class TopicConfigsTests
         {
             var config = TopicConfigs.Find(row[0])!;
             Assert.Equal(row[1], config.Type.ToString().ToUpperInvariant());
-            // Kafka 4 refuses records whose time is more than an hour ahead. Here producers that were served before still are.
-            var expected = row[0] == "message.timestamp.after.max.ms" ? $"{long.MaxValue}" : row[2];
-            Assert.Equal(expected, config.Default == "" ? "\"\"" : config.Default);
+            Assert.Equal(row[2], config.Default == "" ? "\"\"" : config.Default);
             Assert.Equal(row[5], string.Join(',', config.Synonyms.Select(synonym => synonym.Name + synonym.Factor switch { 60_000 => " (minutes to ms)", 3_600_000 => " (hours to ms)", _ => "" })));
         });
     }
