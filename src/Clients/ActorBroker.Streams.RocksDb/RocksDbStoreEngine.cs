@@ -14,9 +14,10 @@ public sealed class RocksDbStoreEngine : StoreEngine
     // These native objects live as long as the process.
     private static readonly Lock Gate = new();
     private static readonly Cache Blocks = Cache.CreateLru(DefaultBudgetBytes);
-    private static readonly nint WriteBuffers =
-        Native.Instance.rocksdb_write_buffer_manager_create_with_cache((nuint)DefaultBudgetBytes / 2, Blocks.Handle, 0);
 
+    // Without a size, the manager only charges memtables to the cache, and never flushes them.
+    private static readonly nint WriteBuffers = Native.Instance.rocksdb_write_buffer_manager_create_with_cache(0, Blocks.Handle, 0);
+    private static readonly MemtableBudget Memtables = new(DefaultBudgetBytes / 2);
     private static readonly DbOptions Options = CreateOptions();
 
     /// <summary>
@@ -32,7 +33,7 @@ public sealed class RocksDbStoreEngine : StoreEngine
             lock (Gate)
             {
                 Blocks.SetCapacity((ulong)value);
-                Native.Instance.rocksdb_write_buffer_manager_set_buffer_size(WriteBuffers, (nuint)value / 2);
+                Memtables.SetLimit(value / 2);
                 field = value;
             }
         }
@@ -41,7 +42,7 @@ public sealed class RocksDbStoreEngine : StoreEngine
     /// <summary>Gets the memory that counts against <see cref="MemoryBudgetBytes"/>.</summary>
     public static long MemoryUsedBytes => (long)Blocks.GetUsage();
 
-    internal override ITaskStorage Open(string directory) => new RocksDbTaskStorage(Options, directory);
+    internal override ITaskStorage Open(string directory) => new RocksDbTaskStorage(Options, Memtables, directory);
 
     private static DbOptions CreateOptions()
     {

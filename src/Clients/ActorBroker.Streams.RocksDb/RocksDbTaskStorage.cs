@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorBroker.Records;
@@ -17,6 +18,8 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
     private const int MarkersTable = -1;
     private const long FormatVersion = 1;
 
+    private static readonly nint InBackground = CreateFlushOptions();
+
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? keyBuffer;
 
@@ -25,6 +28,10 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
 
     private readonly Dictionary<string, long> numbers = [];
     private readonly string directory;
+    private readonly MemtableBudget memtables;
+
+    /// <summary>Keeps the database open while another task's thread starts a flush.</summary>
+    private readonly Lock closing = new();
     private RocksDb? database;
     private WriteBatch? batch;
     private long commits;
@@ -32,9 +39,9 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
     /// <summary>Damage that a read found. The next commit reports it too, because a query cannot rebuild the state.</summary>
     private volatile RocksDbException? damage;
 
-    public RocksDbTaskStorage(DbOptions options, string directory)
+    public RocksDbTaskStorage(DbOptions options, MemtableBudget memtables, string directory)
     {
-        this.directory = directory;
+        (this.directory, this.memtables) = (directory, memtables);
         try
         {
             Directory.CreateDirectory(directory);
@@ -167,6 +174,7 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
                 writes.Put(KeyOf(MarkersTable, StoreBytes.OfTime(commits + 1)), []);
                 Database.Write(writes);
                 commits++;
+                memtables.Report(Flush, long.Parse(Database.GetProperty("rocksdb.cur-size-active-mem-table"), CultureInfo.InvariantCulture));
             }
         }
         catch (RocksDbException error)
@@ -177,13 +185,42 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
 
     public void Dispose()
     {
-        batch?.Dispose();
-        database?.Dispose();
-        (batch, database) = (null, null);
+        memtables.Remove(Flush);
+        lock (closing)
+        {
+            batch?.Dispose();
+            database?.Dispose();
+            (batch, database) = (null, null);
+        }
+    }
+
+    private static nint CreateFlushOptions()
+    {
+        var options = Native.Instance.rocksdb_flushoptions_create();
+        Native.Instance.rocksdb_flushoptions_set_wait(options, 0);
+        return options;
     }
 
     private static ReadOnlySpan<byte> KeyOf(int table, ReadOnlySpan<byte> key) =>
         (keyBuffer ??= new()).Restart().AddInt32(table).AddBytes(key).WrittenSpan;
+
+    private void Flush()
+    {
+        lock (closing)
+        {
+            try
+            {
+                if (database is not null)
+                {
+                    Native.Instance.rocksdb_flush(database.Handle, InBackground);
+                }
+            }
+            catch (RocksDbException)
+            {
+                // The caller may be another task. RocksDB reports the same error to this task's next commit.
+            }
+        }
+    }
 
     private void LoadNumbers()
     {

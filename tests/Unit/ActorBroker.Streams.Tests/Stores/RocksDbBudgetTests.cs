@@ -33,4 +33,41 @@ public sealed class RocksDbBudgetTests
             RocksDbStoreEngine.MemoryBudgetBytes = original;
         }
     }
+
+    [Fact]
+    public void Small_commits_cause_no_flush_while_idle_tasks_fill_the_budget()
+    {
+        var (original, value) = (RocksDbStoreEngine.MemoryBudgetBytes, new string('x', 1000));
+        var definition = StoreHarness.Define() with { Logging = false };
+        var tasks = Enumerable.Range(0, 13).Select(_ => new StoreHarness(definition, onDisk: true)).ToList();
+        RocksDbStoreEngine.MemoryBudgetBytes = 8 << 20;
+        try
+        {
+            foreach (var idle in tasks.Skip(1))
+            {
+                for (var key = 0; key < 900; key++)
+                {
+                    idle.Table.Put($"{key}", value);
+                }
+
+                idle.Commit();
+            }
+
+            // Each flush starts a new write-ahead log.
+            var logs = new HashSet<string>();
+            for (var commit = 0; commit < 50; commit++)
+            {
+                tasks[0].Table.Put("counter", $"{commit}");
+                tasks[0].Commit();
+                logs.UnionWith(Directory.GetFiles(tasks[0].Folder, "*.log"));
+            }
+
+            Assert.Single(logs);
+        }
+        finally
+        {
+            tasks.ForEach(task => task.Dispose());
+            RocksDbStoreEngine.MemoryBudgetBytes = original;
+        }
+    }
 }
