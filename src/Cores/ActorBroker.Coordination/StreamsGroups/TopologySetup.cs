@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Coordination.ModernGroups;
 
 namespace ActorBroker.Coordination.StreamsGroups;
 
@@ -12,23 +11,24 @@ internal sealed class TopologySetup
     private const int MaxTasks = 100_000;
 
     private readonly StreamsTopology topology;
-    private readonly ITopicCatalog topics;
+    private readonly Func<string, int?> partitionCountOf;
 
     /// <summary>Partitions of the application's own topics, by name.</summary>
     private readonly Dictionary<string, int> decided = [];
     private readonly SortedDictionary<string, int> taskCounts = new(StringComparer.Ordinal);
 
-    private TopologySetup(StreamsTopology topology, ITopicCatalog topics)
+    private TopologySetup(StreamsTopology topology, Func<string, int?> partitionCountOf)
     {
         this.topology = topology;
-        this.topics = topics;
+        this.partitionCountOf = partitionCountOf;
     }
 
     private IEnumerable<StreamsTopic> RepartitionTopics => topology.Subtopologies.SelectMany(static part => part.RepartitionSources);
 
-    public static ConfiguredTopology Of(StreamsTopology topology, ITopicCatalog topics)
+    /// <param name="partitionCountOf">Returns null for a topic that does not exist.</param>
+    public static ConfiguredTopology Of(StreamsTopology topology, Func<string, int?> partitionCountOf)
     {
-        var setup = new TopologySetup(topology, topics);
+        var setup = new TopologySetup(topology, partitionCountOf);
         return setup.CheckShape() ?? setup.CheckSources() ?? setup.DecideRepartitionTopics() ?? setup.DecideCopartitioned() ?? setup.CountTasks() ?? setup.CompareTopics();
     }
 
@@ -62,7 +62,7 @@ internal sealed class TopologySetup
 
     private ConfiguredTopology? CheckSources()
     {
-        string[] missing = [.. topology.Subtopologies.SelectMany(static part => part.SourceTopics).Where(name => topics.Find(name) is null).Distinct().Order(StringComparer.Ordinal)];
+        string[] missing = [.. topology.Subtopologies.SelectMany(static part => part.SourceTopics).Where(name => partitionCountOf(name) is null).Distinct().Order(StringComparer.Ordinal)];
         return missing.Length == 0 ? null : new() { Problem = new StreamsStatus(StreamsStatusCode.MissingSourceTopics, $"Source topics {Summary(missing)} are missing.") };
     }
 
@@ -167,13 +167,13 @@ internal sealed class TopologySetup
         foreach (var topic in RepartitionTopics.Concat(topology.Subtopologies.SelectMany(static part => part.ChangelogTopics)).DistinctBy(static topic => topic.Name).OrderBy(static topic => topic.Name, StringComparer.Ordinal))
         {
             var expected = decided[topic.Name];
-            if (topics.Find(topic.Name) is not { } found)
+            if (partitionCountOf(topic.Name) is not { } found)
             {
                 missing.Add(topic with { Partitions = expected });
             }
-            else if (found.PartitionCount != expected)
+            else if (found != expected)
             {
-                return Misfit($"Existing topic {topic.Name} has different number of partitions: expected {expected}, found {found.PartitionCount}");
+                return Misfit($"Existing topic {topic.Name} has different number of partitions: expected {expected}, found {found}");
             }
         }
 
@@ -187,5 +187,5 @@ internal sealed class TopologySetup
         };
     }
 
-    private int? PartitionsOf(string name) => topics.Find(name)?.PartitionCount ?? (decided.TryGetValue(name, out var count) ? count : null);
+    private int? PartitionsOf(string name) => partitionCountOf(name) ?? (decided.TryGetValue(name, out var count) ? count : null);
 }

@@ -45,7 +45,7 @@ internal sealed class TopologyView(ITopicCatalog topics)
             return;
         }
 
-        configured = TopologySetup.Of(topology, topics);
+        configured = TopologySetup.Of(topology, name => topics.Find(name)?.PartitionCount);
         hash = topics.HashOf(topology.RequiredTopics.Select(topics.Find).OfType<CatalogTopic>());
         (version, seen) = (now, topology);
     }
