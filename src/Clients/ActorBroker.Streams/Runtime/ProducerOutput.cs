@@ -98,10 +98,10 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
         }
     }
 
-    public void CommitTransaction(Dictionary<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata member)
+    public void CommitTransaction(Dictionary<TopicPartition, OffsetAndMetadata> offsets, StreamGroupSession member)
     {
         Begin();
-        producer.SendOffsetsToTransactionAsync(offsets, member, aborted).Block();
+        member.SendOffsetsAsync(producer, offsets, aborted).Block();
         producer.CommitTransactionAsync(aborted).Block();
         isInTransaction = false;
     }

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
-using ActorBroker.Protocol;
 
 namespace ActorBroker.Streams;
 
@@ -8,10 +7,21 @@ namespace ActorBroker.Streams;
 internal static partial class StartupCheck
 {
     /// <summary>A broker may not know yet of a topic that was just created.</summary>
-    private const int MaxLookups = 5;
+    public const int MaxLookups = 5;
     private const string ChangelogSuffix = "-changelog";
 
-    public static async Task CheckSourcesAsync(StreamsInstance instance, CancellationToken cancellation)
+    public static async Task RunAsync(StreamsInstance instance, CancellationToken cancellation)
+    {
+        await CheckSourcesAsync(instance, cancellation).ConfigureAwait(false);
+        if (instance.Topology.Subtopologies.Count > 0)
+        {
+            await SinkCheck.RunAsync(instance, cancellation).ConfigureAwait(false);
+            instance.UsesClassicProtocol = await instance.Settings.Protocol.IsClassicAsync(instance, cancellation).ConfigureAwait(false);
+            await CheckOrphansAsync(instance, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task CheckSourcesAsync(StreamsInstance instance, CancellationToken cancellation)
     {
         var (topology, topics) = (instance.Topology, instance.Topics);
         var sources = ExternalNames(topology.Subtopologies.Concat(topology.GlobalSubtopologies)
@@ -46,14 +56,20 @@ internal static partial class StartupCheck
     /// <summary>Throws if the previous topology has internal topics that still exist and that this topology does not use.</summary>
     public static async Task CheckOrphansAsync(StreamsInstance instance, CancellationToken cancellation)
     {
-        if (instance.Options.AllowOrphanedState || instance.Topology.Subtopologies.Count == 0)
+        if (instance.Options.AllowOrphanedState)
         {
             return;
         }
 
-        var previous = await FindPreviousTopicsAsync(instance, cancellation).ConfigureAwait(false);
+        var (previous, possible) = await FindPreviousTopicsAsync(instance, cancellation).ConfigureAwait(false);
         var current = instance.Topology.Stores.Values.Where(static store => store.Logging).Select(static store => store.Changelog.Name)
             .Concat(instance.Topology.RepartitionTopics.Select(static topic => topic.Topic.Name)).Order(StringComparer.Ordinal).ToList();
+        if (instance.UsesClassicProtocol && possible.Except(current).ToList() is [_, ..] unused)
+        {
+            var names = string.Join(", ", unused.Select(name => $"{instance.Options.ApplicationId}-{name}"));
+            StreamGroupTrace.UnusedTopics(instance.Log, instance.Options.ApplicationId, names);
+        }
+
         var added = current.Except(previous).ToList();
         var advice = previous.Except(current).Order(StringComparer.Ordinal)
             .Select(orphan => $"{instance.Options.ApplicationId}-{orphan}: {Advise(orphan, added)}.").ToList();
@@ -68,33 +84,21 @@ internal static partial class StartupCheck
     private static List<string> ExternalNames(IEnumerable<TopologyTopic> topics) =>
         [.. topics.Where(static topic => !topic.IsInternal).Select(static topic => topic.Name)];
 
-    /// <summary>Returns the names without the application id.</summary>
-    private static async Task<List<string>> FindPreviousTopicsAsync(StreamsInstance instance, CancellationToken cancellation)
+    /// <summary>Returns the names without the application id: those of this application, and those that only look like it.</summary>
+    private static async Task<(List<string> Certain, List<string> Possible)> FindPreviousTopicsAsync(
+        StreamsInstance instance, CancellationToken cancellation)
     {
-        var session = new StreamGroupSession(instance);
         var prefix = $"{instance.Options.ApplicationId}-";
-        try
-        {
-            var group = await session.RetryAsync(session.DescribeAsync, cancellation).ConfigureAwait(false);
-            var declared = group?.Topology?.Subtopologies
-                ?.SelectMany(static part => part.StateChangelogTopics.Concat(part.RepartitionSourceTopics), static (_, topic) => topic.Name)
-                .ToHashSet();
+        var (_, group) = await new StreamsProtocolSession(instance).ProbeAsync(cancellation).ConfigureAwait(false);
+        var declared = group?.Topology?.Subtopologies
+            ?.SelectMany(static part => part.StateChangelogTopics.Concat(part.RepartitionSourceTopics), static (_, topic) => topic.Name)
+            .ToHashSet();
+        var names = (await instance.Topics.Admin.ListTopicsAsync(false, cancellation).ConfigureAwait(false))
+            .Where(topic => topic.Name.StartsWith(prefix, StringComparison.Ordinal)).Select(topic => topic.Name[prefix.Length..]).ToList();
 
-            // Without a streams group, only a generated name proves that a topic is not of an application with a longer id.
-            return
-            [
-                .. from topic in await instance.Topics.Admin.ListTopicsAsync(false, cancellation).ConfigureAwait(false)
-                   where topic.Name.StartsWith(prefix, StringComparison.Ordinal)
-                   let name = topic.Name[prefix.Length..]
-                   where declared?.Contains(topic.Name) ?? GeneratedName().IsMatch(name)
-                   select name,
-            ];
-        }
-        catch (KafkaException error) when (error.Error == ErrorCode.UnsupportedVersion)
-        {
-            throw new StreamsException(
-                "The cluster does not support streams groups (KIP-1071). Enable the feature streams.version.", error);
-        }
+        // Without a streams group, only a generated name proves that a topic is not of an application with a longer id.
+        var certain = names.FindAll(name => declared?.Contains(prefix + name) ?? GeneratedName().IsMatch(name));
+        return (certain, declared is null ? [.. names.Except(certain).Where(static name => InternalName().IsMatch(name))] : []);
     }
 
     /// <summary>Pairs an orphan with the first new topic whose name differs only in its number, and removes that from the list.</summary>
@@ -114,6 +118,9 @@ internal static partial class StartupCheck
 
     [GeneratedRegex(@"^(KSTREAM|KTABLE|COGROUPKSTREAM)-.*\d{10}.*-(changelog|repartition|topic)$")]
     private static partial Regex GeneratedName();
+
+    [GeneratedRegex("-(changelog|repartition)$")]
+    private static partial Regex InternalName();
 
     [GeneratedRegex(@"\d{10}")]
     private static partial Regex Number();

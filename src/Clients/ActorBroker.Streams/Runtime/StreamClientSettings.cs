@@ -9,9 +9,9 @@ internal sealed class StreamClientSettings
     /// <summary>Properties that would break the guarantee, or that a streams group does not have.</summary>
     private static readonly string[] Reserved =
     [
-        "auto.commit.interval.ms", "bootstrap.servers", "enable.auto.commit", "group.id", "group.instance.id", "group.protocol",
-        "group.remote.assignor", "heartbeat.interval.ms", "max.poll.records", "partition.assignment.strategy",
-        "partitioner.ignore.keys", "queued.max.messages.kbytes", "session.timeout.ms", "share.acknowledgement.mode",
+        "auto.commit.interval.ms", "bootstrap.servers", "enable.auto.commit", "group.id", "group.instance.id",
+        "group.remote.assignor", "max.poll.records", "partition.assignment.strategy",
+        "partitioner.ignore.keys", "queued.max.messages.kbytes", "share.acknowledgement.mode",
         "share.acquire.mode", "transactional.id",
     ];
 
@@ -27,6 +27,7 @@ internal sealed class StreamClientSettings
             throw given.Wrong(reserved, "is managed by the library or the streams group. Remove it from ClientProperties.");
         }
 
+        Protocol = new GroupProtocolChoice(options, given);
         values = new PropertyValues(
         [
             new("bootstrap.servers", options.BootstrapServers),
@@ -38,7 +39,8 @@ internal sealed class StreamClientSettings
             new("batch.size", "65536"),
             new("partitioner", options.Partitioner == Partitioner.Crc32 ? "consistent_random" : "murmur2_random"),
             new("transaction.timeout.ms", "10000"),
-            .. options.ClientProperties,
+            new("heartbeat.interval.ms", "1000"),
+            .. options.ClientProperties.Where(static property => property.Key != GroupProtocolChoice.Property),
         ]);
         Common = new ConsumerOptions(values)
         {
@@ -70,6 +72,8 @@ internal sealed class StreamClientSettings
 
     /// <summary>Gets the partitioner of the options or the client properties.</summary>
     public Partitioner Partitioner { get; }
+
+    public GroupProtocolChoice Protocol { get; }
 
     public KafkaConsumer CreateConsumer(AutoOffsetReset reset, bool readCommitted, Action onFetched) => new(new ConsumerOptions(values)
     {

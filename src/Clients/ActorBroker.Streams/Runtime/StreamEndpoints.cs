@@ -3,7 +3,7 @@ using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Streams;
 
-/// <summary>The query endpoints of the group's members, from the latest heartbeat that listed them. Thread-safe.</summary>
+/// <summary>The query endpoints of the group's members, from the latest response that listed them. Thread-safe.</summary>
 internal sealed class StreamEndpoints
 {
     private volatile List<StreamsGroupHeartbeatResponse.EndpointToPartitions> members = [];

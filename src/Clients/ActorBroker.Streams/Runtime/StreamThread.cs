@@ -27,7 +27,7 @@ internal sealed class StreamThread : IDisposable
     {
         this.instance = instance;
         name = $"{instance.Options.ApplicationId}-{instance.Tasks.ProcessId}-{number}";
-        membership = new StreamGroupMembership(instance, name, signal.Set);
+        membership = StreamGroupMembership.Create(instance, name, signal.Set);
         rejections = new RejectedRecords(instance.Options);
         tasks = new ThreadTasks(instance, number, signal.Set) { OnCallCompleted = OnCallCompleted, CommitsAfter = rejections.CommitsAfter };
     }
@@ -205,7 +205,7 @@ internal sealed class StreamThread : IDisposable
         {
             if (instance.Options.IsExactlyOnce)
             {
-                output.CommitTransaction(offsets, membership.Session.Metadata);
+                output.CommitTransaction(offsets, membership.Session);
             }
             else
             {

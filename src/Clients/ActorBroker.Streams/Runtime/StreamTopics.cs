@@ -14,7 +14,12 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
     public StreamTopics(StreamTopology topology, string applicationId, ConsumerOptions options)
     {
         (this.applicationId, reset, readCommitted) = (applicationId, options.AutoOffsetReset, options.ReadCommitted);
-        RequiredTopics = [.. topology.Subtopologies.Concat(topology.GlobalSubtopologies).SelectMany(SourcesOf)];
+        RequiredTopics =
+        [
+            .. topology.Subtopologies.Concat(topology.GlobalSubtopologies).SelectMany(SourcesOf),
+            .. topology.Subtopologies.SelectMany(static part => part.Stores).Where(static store => store.Logging)
+                .Select(store => store.Changelog.Resolve(applicationId)),
+        ];
         Cluster = new ClusterClient(options, autoCreateTopics: false) { Listener = this };
         Admin = new KafkaAdmin(options);
     }
@@ -31,11 +36,11 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
     public int PartitionCountOf(string topic) => Cluster.Snapshot.Topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0;
 
     /// <summary>Returns a task's input partitions according to the cached metadata.</summary>
-    public List<TopicPartition> InputsOf(LocalTask task) =>
-    [
-        .. SourcesOf(task.Subtopology).Where(topic => task.Id.Partition < PartitionCountOf(topic))
-            .Select(topic => new TopicPartition(topic, task.Id.Partition)),
-    ];
+    public List<TopicPartition> InputsOf(LocalTask task) => InputsOf(task.Subtopology, task.Id.Partition);
+
+    /// <inheritdoc cref="InputsOf(LocalTask)"/>
+    public List<TopicPartition> InputsOf(SubtopologyDefinition part, int partition) =>
+        [.. SourcesOf(part).Where(topic => partition < PartitionCountOf(topic)).Select(topic => new TopicPartition(topic, partition))];
 
     /// <summary>Returns where a task resumes, after any transaction of its previous owner that includes offsets has ended.</summary>
     public async Task<List<KeyValuePair<TopicPartition, OffsetAndMetadata>>> FindStartsAsync(LocalTask task, CancellationToken cancellation)

@@ -3,7 +3,7 @@ using System.Net;
 namespace ActorBroker.Streams;
 
 /// <summary>
-/// One instance of a stream processing application. The broker distributes the topology's tasks over all instances that
+/// One instance of a stream processing application. The group distributes the topology's tasks over all instances that
 /// have the same application id. An instance can be started once. All members are thread-safe.
 /// </summary>
 public sealed partial class StreamsApplication : IAsyncDisposable
@@ -68,7 +68,7 @@ public sealed partial class StreamsApplication : IAsyncDisposable
     /// <summary>Checks the topics and the topology, and then joins the group and restores state in the background.</summary>
     /// <param name="cancellation">Stops the instance if it is cancelled during the checks.</param>
     /// <exception cref="StreamsException">
-    /// The brokers are unreachable, a source topic is missing, partition counts differ, or state would be orphaned.
+    /// The brokers are unreachable, a source or sink topic is missing, partition counts differ, or state would be orphaned.
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
@@ -176,8 +176,7 @@ public sealed partial class StreamsApplication : IAsyncDisposable
         using var topics = new StreamTopics(Topology, Options.ApplicationId, settings.Common);
         using var tasks = new LocalTaskRegistry(Topology, Options);
         var shared = instance = new StreamsInstance(Topology, Options, settings, topics, tasks, RequestStop, stopping.Token, aborted.Token);
-        await StartupCheck.CheckSourcesAsync(shared, stopping.Token).ConfigureAwait(false);
-        await StartupCheck.CheckOrphansAsync(shared, stopping.Token).ConfigureAwait(false);
+        await StartupCheck.RunAsync(shared, stopping.Token).ConfigureAwait(false);
         tasks.Load();
         started.SetResult();
 

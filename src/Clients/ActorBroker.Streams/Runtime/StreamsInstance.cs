@@ -17,6 +17,9 @@ internal sealed record StreamsInstance(
 
     public StreamEndpoints Endpoints { get; } = new();
 
+    /// <summary>Gets or sets the group protocol, which is chosen before the threads start.</summary>
+    public bool UsesClassicProtocol { get; set; }
+
     /// <summary>Gets the committed offsets of repartition topics, below which the records have yet to be deleted.</summary>
     public ConcurrentDictionary<TopicPartition, long> PurgeableOffsets { get; } = [];
 

@@ -34,6 +34,33 @@ public sealed class StreamsOptions : StreamTaskOptions
     /// <summary>Gets or sets the number of processing threads, each of which is a group member. The default is 1.</summary>
     public int Threads { get; set; } = 1;
 
+    /// <summary>Gets or sets the group protocol (<c>group.protocol</c>). The default is the best that the cluster supports.</summary>
+    public StreamsGroupProtocol GroupProtocol { get; set; }
+
+    /// <summary>
+    /// Gets or sets the number of standby tasks for each stateful task, with the classic protocol. The default, null, is 0.
+    /// A streams group has the setting <c>streams.num.standby.replicas</c> instead.
+    /// </summary>
+    public int? StandbyReplicas { get; set; }
+
+    /// <summary>
+    /// Gets or sets the maximum number of warm-up tasks in the group, with the classic protocol. The default, null, is 2. With
+    /// 0, tasks move immediately. A streams group has the setting <c>streams.num.warmup.replicas</c> instead.
+    /// </summary>
+    public int? WarmupReplicas { get; set; }
+
+    /// <summary>
+    /// Gets or sets the lag in changelog offsets at which a task may move, with the classic protocol. The default, null, is
+    /// 10,000. A streams group has the setting <c>streams.acceptable.recovery.lag</c> instead.
+    /// </summary>
+    public long? AcceptableRecoveryLag { get; set; }
+
+    /// <summary>
+    /// Gets or sets how long to wait for members of another protocol. It exceeds the default session timeout, since classic
+    /// Kafka Streams does not leave its group when it stops.
+    /// </summary>
+    internal TimeSpan OtherProtocolGrace { get; set; } = TimeSpan.FromSeconds(60);
+
     /// <summary>Gets or sets the time between commits. The default is 100 ms with exactly-once, and otherwise 1 s.</summary>
     public TimeSpan? CommitInterval { get; set; }
 
@@ -92,6 +119,10 @@ public sealed class StreamsOptions : StreamTaskOptions
         Require(!string.IsNullOrWhiteSpace(BootstrapServers), BootstrapServers, "a list of host:port pairs");
         Require(Enum.IsDefined(Guarantee), Guarantee, "AtLeastOnce or ExactlyOnce");
         Require(Threads >= 1, Threads, "at least 1");
+        Require(Enum.IsDefined(GroupProtocol), GroupProtocol, "Automatic, Streams or Classic");
+        Require(StandbyReplicas is not < 0, StandbyReplicas, "null or at least 0");
+        Require(WarmupReplicas is not < 0, WarmupReplicas, "null or at least 0");
+        Require(AcceptableRecoveryLag is not < 0, AcceptableRecoveryLag, "null or at least 0");
         Require(CommitInterval is not { Ticks: < 0 }, CommitInterval, "at least zero");
         Require(MaxUncommittedBytes >= 1, MaxUncommittedBytes, "at least 1");
         Require(MaxInputWait is not { Ticks: < 0 }, MaxInputWait, "null or at least zero");

@@ -1,3 +1,4 @@
+using ActorBroker.Coordination.StreamsGroups;
 using Description = ActorBroker.Protocol.Messages.StreamsGroupTopologyDescriptionUpdateRequest;
 using Heartbeat = ActorBroker.Protocol.Messages.StreamsGroupHeartbeatRequest;
 
@@ -56,6 +57,23 @@ internal static class TopologyMessages
             ReplicationFactor = options.ReplicationFactor ?? -1, // as in Java, so that both can join one group
             TopicConfigs = [.. config.Select(static entry => new Heartbeat.KeyValue { Key = entry.Key, Value = entry.Value })],
         };
+    }
+
+    /// <summary>Returns the form from which the broker's <see cref="TopologySetup"/> derives the topics and tasks.</summary>
+    public static StreamsTopology ForSetup(Heartbeat.TopologyData topology)
+    {
+        return new StreamsTopology(topology.Epoch, [.. topology.Subtopologies.Select(Convert)]);
+
+        static Subtopology Convert(Heartbeat.Subtopology part) => new(
+            part.SubtopologyId, [.. part.SourceTopics], [], [.. part.StateChangelogTopics.Select(Topic)], [.. part.RepartitionSinkTopics],
+            [.. part.RepartitionSourceTopics.Select(Topic)], [.. part.CopartitionGroups.Select(Group)]);
+
+        static CopartitionGroup Group(Heartbeat.CopartitionGroup group) =>
+            new([.. group.SourceTopics], [], [.. group.RepartitionSourceTopics]);
+
+        static StreamsTopic Topic(Heartbeat.TopicInfo topic) => new(
+            topic.Name, topic.Partitions, topic.ReplicationFactor,
+            [.. topic.TopicConfigs.Select(static config => KeyValuePair.Create(config.Key, config.Value))]);
     }
 
     public static Description.TopologyDescriptionData Describe(StreamTopology topology, string applicationId)

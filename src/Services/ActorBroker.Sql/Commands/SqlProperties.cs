@@ -112,6 +112,7 @@ internal static class SqlProperties
         {
             Guarantee = IsExactlyOnce(properties) ? ProcessingGuarantee.ExactlyOnce : ProcessingGuarantee.AtLeastOnce,
             CommitInterval = Number(CommitInterval) is { } commitMs ? TimeSpan.FromMilliseconds(commitMs) : null,
+            GroupProtocol = StreamsGroupProtocol.Streams, // the service reads the owners of tasks from the coordinator
             Threads = Number(Threads) ?? 1,
             MaxInputWait = (Number(TaskIdle) ?? 0) is >= 0 and var waitMs ? TimeSpan.FromMilliseconds(waitMs) : null,
             IdleTimeout = Number(IdleTimeout) is > 0 and var idleMs ? TimeSpan.FromMilliseconds(idleMs) : null,

@@ -1,14 +1,12 @@
-using System.Globalization;
 using ActorBroker.Client;
-using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Streams;
 
 /// <summary>The requests of one member to the coordinator of a streams group (KIP-1071).</summary>
-internal sealed class StreamGroupSession(StreamsInstance instance)
-    : GroupSession(instance.Topics.Cluster, instance.Options.ApplicationId, null)
+internal sealed class StreamsProtocolSession(StreamsInstance instance)
+    : StreamGroupSession(instance.Topics.Cluster, instance.Options.ApplicationId)
 {
     private const int JoinEpoch = 0;
     private const int LeaveEpoch = -1;
@@ -16,18 +14,6 @@ internal sealed class StreamGroupSession(StreamsInstance instance)
 
     private readonly string memberId = Guid.NewGuid().ToString();
     private int endpointEpoch = UnknownEndpoints;
-
-    public bool IsMember => Generation > JoinEpoch;
-
-    /// <summary>Gets the identity for a commit. A commit without a member id would not be fenced.</summary>
-    public ConsumerGroupMetadata Metadata => Generation is > JoinEpoch and var epoch
-        ? new ConsumerGroupMetadata(GroupId, epoch, memberId)
-        : throw new KafkaException(ErrorCode.UnknownMemberId, $"the thread is no longer a member of group {GroupId}");
-
-    public static IEnumerable<StreamTaskId> ToTasks(string subtopology, List<int> partitions) =>
-        partitions.Select(partition => new StreamTaskId(int.Parse(subtopology, CultureInfo.InvariantCulture), partition));
-
-    public void ForgetEpoch() => Become(memberId, NoGeneration);
 
     public async Task<StreamsGroupHeartbeatResponse> HeartbeatAsync(ThreadAssignment owned, CancellationToken cancellation)
     {
@@ -60,7 +46,7 @@ internal sealed class StreamGroupSession(StreamsInstance instance)
         return response;
     }
 
-    public async Task LeaveAsync(CancellationToken cancellation)
+    public override async Task LeaveAsync(CancellationToken cancellation)
     {
         ForgetEpoch();
         var request = new StreamsGroupHeartbeatRequest { GroupId = GroupId, MemberId = memberId, MemberEpoch = LeaveEpoch };
@@ -78,6 +64,20 @@ internal sealed class StreamGroupSession(StreamsInstance instance)
             ErrorCode.GroupIdNotFound => null,
             _ => throw new KafkaException(group.ErrorCode, group.ErrorMessage ?? $"failed to describe group {GroupId}"),
         };
+    }
+
+    /// <summary>Returns whether the cluster has streams groups, and the group if it exists. Retries transient errors.</summary>
+    public async Task<(bool IsSupported, StreamsGroupDescribeResponse.DescribedGroup? Group)> ProbeAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return (true, await RetryAsync(DescribeAsync, cancellation).ConfigureAwait(false));
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.UnsupportedVersion)
+        {
+            // The API is missing, streams.version is 0, or group.coordinator.rebalance.protocols omits the protocol.
+            return (false, null);
+        }
     }
 
     /// <summary>Sends the processors, for tools to display (KIP-1331). The coordinator repeats its request if this fails.</summary>
@@ -112,49 +112,13 @@ internal sealed class StreamGroupSession(StreamsInstance instance)
         }
     }
 
-    public Task CommitAsync(Dictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation) => RetryAsync(
-        async token =>
-        {
-            var connection = await ConnectAsync(ConnectionPurpose.General, token).ConfigureAwait(false);
-            var identity = new GroupIdentity(Metadata.GenerationId, memberId, null);
-            foreach (var result in await GroupOffsets.CommitAsync(connection, GroupId, identity, offsets, token).ConfigureAwait(false))
-            {
-                KafkaException.ThrowIf(result.Error, $"failed to commit {result.Item}");
-            }
-
-            return true;
-        },
-        cancellation);
-
-    /// <summary>Retries a request, also if a concurrent heartbeat has advanced the epoch.</summary>
-    public Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> request, CancellationToken cancellation) => Cluster.RetryAsync(
-        async token =>
-        {
-            try
-            {
-                return await request(token).ConfigureAwait(false);
-            }
-            catch (KafkaException)
-            {
-                ForgetCoordinator();
-                throw;
-            }
-        },
-        cancellation,
-        static error => error.Error == ErrorCode.StaleMemberEpoch);
+    protected override bool IsOutdated(ErrorCode error) => error == ErrorCode.StaleMemberEpoch;
 
     private static List<StreamsGroupHeartbeatRequest.TaskIds> ToMessage(IEnumerable<StreamTaskId> tasks) =>
     [
         .. tasks.GroupBy(static task => task.Subtopology, static task => task.Partition)
             .Select(static part => new StreamsGroupHeartbeatRequest.TaskIds { SubtopologyId = $"{part.Key}", Partitions = [.. part] }),
     ];
-
-    private async Task<T> SendAsync<T>(IApiRequest request, CancellationToken cancellation)
-        where T : IApiResponse, new()
-    {
-        var connection = await ConnectAsync(ConnectionPurpose.Coordinator, cancellation).ConfigureAwait(false);
-        return await connection.SendAsync<T>(request, cancellation).ConfigureAwait(false);
-    }
 
     private void Introduce(StreamsGroupHeartbeatRequest request)
     {
@@ -171,17 +135,13 @@ internal sealed class StreamGroupSession(StreamsInstance instance)
     private void AddOffsets(StreamsGroupHeartbeatRequest request)
     {
         (request.TaskOffsets, request.TaskEndOffsets) = ([], []);
-        foreach (var task in instance.Tasks.All.Where(static task => task.Changelogs.Count > 0))
+        foreach (var (task, (sum, lag)) in TaskProgress.Of(instance.Tasks))
         {
-            var (subtopology, sum, lag) = ($"{task.Id.Subtopology}", task.OffsetSum, task.Status?.RestoreLag);
-            if (sum > 0 || lag is not null)
-            {
-                request.TaskOffsets.Add(new() { SubtopologyId = subtopology, Partition = task.Id.Partition, Offset = sum });
-            }
-
+            var subtopology = $"{task.Subtopology}";
+            request.TaskOffsets.Add(new() { SubtopologyId = subtopology, Partition = task.Partition, Offset = sum });
             if (lag is not null)
             {
-                request.TaskEndOffsets.Add(new() { SubtopologyId = subtopology, Partition = task.Id.Partition, Offset = sum + lag.Value });
+                request.TaskEndOffsets.Add(new() { SubtopologyId = subtopology, Partition = task.Partition, Offset = sum + lag.Value });
             }
         }
     }
