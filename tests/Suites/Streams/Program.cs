@@ -4,8 +4,8 @@ switch (args)
 {
     case ["faults", .. var options]:
         return await FaultRun.RunAsync(options);
-    case ["fault-instance", var bootstrap, var number, var directory]:
-        await FaultTopology.RunAsync(bootstrap, int.Parse(number), directory);
+    case ["fault-instance", var bootstrap, var number, var directory, var protocol]:
+        await FaultTopology.RunAsync(bootstrap, int.Parse(number), directory, isClassic: protocol == "classic");
         return 0;
     case ["takeover", var bootstrap, var platform, var directory]:
         return await new JavaTakeover(bootstrap, platform, directory).RunAsync();

@@ -12,21 +12,29 @@ internal sealed class FaultRun(Launcher cluster, KafkaAdmin admin, List<Instance
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
 
     private readonly List<Task> background = [];
+    private string groupType = "";
 
     public static async Task<int> RunAsync(string[] arguments)
     {
         var isShort = arguments.Contains("--short");
-        var options = new Options([.. arguments.Where(static word => word != "--short")], "minutes", "nodes", "seed", "launcher", "dir");
+        var options = new Options(
+            [.. arguments.Where(static word => word != "--short")],
+            "minutes", "nodes", "seed", "launcher", "dir", "port", "group-protocol", "transaction-version");
+        var protocol = options.Text("group-protocol", "streams");
+        if (protocol is not ("streams" or "classic"))
+        {
+            throw new ArgumentException($"--group-protocol must be streams or classic, found {protocol}");
+        }
 
         // A single Apache Kafka broker can drop transaction markers while it restarts, which blocks its readers permanently.
         var nodes = options.Number("nodes", isShort && !arguments.Contains("--launcher") ? 1 : 3);
         var seed = options.Number("seed", Random.Shared.Next());
         var directory = Path.GetFullPath(Path.Combine(options.Text("dir", Path.GetTempPath()), $"streams-{Path.GetRandomFileName()[..8]}"));
         var ids = Enumerable.Range(1, nodes).ToList();
-        var port = FreePorts.With([.. ids.SelectMany(static id => new[] { id, 100 + id, 200 + id })]);
-        var cluster = new Launcher(options.Text("launcher", "deploy/local-cluster"), directory, port, Settings(nodes), nodes);
+        var port = options.Number("port", FreePorts.With([.. ids.SelectMany(static id => new[] { id, 100 + id, 200 + id })]));
+        var cluster = new Launcher(options.Text("launcher", "deploy/local-cluster"), directory, port, Settings(nodes, protocol), nodes);
         var bootstrap = string.Join(',', ids.Select(cluster.AddressOf));
-        var instances = Enumerable.Range(1, 3).Select(number => new InstanceProcess(bootstrap, number, directory)).ToList();
+        var instances = Enumerable.Range(1, 3).Select(number => new InstanceProcess(bootstrap, number, directory, protocol)).ToList();
         var report = new CheckReport("streams");
         Console.WriteLine($"seed {seed}, {nodes} brokers, logs in {directory}");
         Console.CancelKeyPress += (_, _) => Stop();
@@ -35,7 +43,14 @@ internal sealed class FaultRun(Launcher cluster, KafkaAdmin admin, List<Instance
             cluster.Start();
             using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = bootstrap, RequestTimeoutMs = 10_000 });
             var duration = isShort ? TimeSpan.Zero : TimeSpan.FromMinutes(options.Number("minutes", 30));
-            await new FaultRun(cluster, admin, instances, new FaultWorkload(bootstrap, seed)).ExecuteAsync(duration, seed, report);
+            var run = new FaultRun(cluster, admin, instances, new FaultWorkload(bootstrap, seed));
+            if (options.Number("transaction-version", -1) is >= 0 and var level)
+            {
+                await run.LowerTransactionVersionAsync((short)level);
+            }
+
+            await run.ExecuteAsync(duration, seed, report);
+            report.Add($"the group uses the {protocol} protocol", run.groupType == protocol, run.groupType);
         }
         catch (Exception error)
         {
@@ -58,7 +73,7 @@ internal sealed class FaultRun(Launcher cluster, KafkaAdmin admin, List<Instance
         }
     }
 
-    private static string[] Settings(int nodes) =>
+    private static string[] Settings(int nodes, string protocol) =>
     [
         $"default.replication.factor={Math.Min(nodes, 3)}", $"min.insync.replicas={(nodes >= 3 ? 2 : 1)}",
         "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3", "auto.create.topics.enable=false",
@@ -66,6 +81,8 @@ internal sealed class FaultRun(Launcher cluster, KafkaAdmin admin, List<Instance
         $"group.streams.session.timeout.ms={FaultInjector.SessionTimeoutMs}", "group.streams.min.session.timeout.ms=1000",
         "group.streams.heartbeat.interval.ms=500", "group.streams.min.heartbeat.interval.ms=500",
         "group.streams.initial.rebalance.delay.ms=0", "group.streams.num.standby.replicas=1",
+        "group.min.session.timeout.ms=1000",
+        .. protocol == "classic" ? ["group.coordinator.rebalance.protocols=classic,consumer"] : Array.Empty<string>(),
     ];
 
     private static void Compare(CheckReport report, string check, List<string> expected, IEnumerable<(string Key, string Value)> records)
@@ -76,6 +93,26 @@ internal sealed class FaultRun(Launcher cluster, KafkaAdmin admin, List<Instance
         report.Add(check, expected.Count > 0 && missing.Count + unexpected.Count + duplicates == 0,
             $"{expected.Count} expected, {missing.Count} missing, {unexpected.Count} unexpected, {duplicates} duplicates "
             + string.Join(' ', missing.Take(3).Concat(unexpected.Take(3))));
+    }
+
+    private async Task LowerTransactionVersionAsync(short level)
+    {
+        const string feature = "transaction.version";
+        await WaitAsync($"{feature} is lowered", async () =>
+        {
+            await admin.Features.UpdateAsync([new FeatureLevelUpdate(feature, level, FeatureUpdateKind.SafeDowngrade)]);
+            return true;
+        });
+
+        // A connection retains the feature levels with which it was opened.
+        foreach (var address in Enumerable.Range(1, cluster.Processes.Count).Select(cluster.AddressOf))
+        {
+            await WaitAsync($"{address} has {feature} {level}", async () =>
+            {
+                using var broker = new KafkaAdmin(new ClientOptions { BootstrapServers = $"{address}" });
+                return (await broker.Features.DescribeAsync()).Single(static known => known.Name == feature).Level == level;
+            });
+        }
     }
 
     private async Task ExecuteAsync(TimeSpan duration, int seed, CheckReport report)
@@ -90,6 +127,7 @@ internal sealed class FaultRun(Launcher cluster, KafkaAdmin admin, List<Instance
         var producing = workload.ProduceAsync(stopInput.Token);
         background.AddRange(producing, workload.CollectAsync(stopOutput.Token));
         await WaitAsync("every instance runs a task", () => Task.FromResult(instances.All(static instance => instance.HasRunTask)));
+        groupType = (await admin.DescribeGroupsAsync([FaultTopology.ApplicationId]))[0].Type;
         var faults = await InjectAsync(duration, new Random(seed));
         await stopInput.CancelAsync();
         var model = await producing;

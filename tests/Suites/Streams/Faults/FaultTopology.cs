@@ -12,10 +12,10 @@ internal static class FaultTopology
     public const int Regions = 7;
 
     /// <summary>Runs until standard input closes, so that an instance never outlives the run.</summary>
-    public static async Task RunAsync(string bootstrap, int number, string directory)
+    public static async Task RunAsync(string bootstrap, int number, string directory, bool isClassic)
     {
         using var loggers = new LineLogger();
-        await using var application = new StreamsApplication(Build(), new StreamsOptions
+        var options = new StreamsOptions
         {
             ApplicationId = ApplicationId,
             BootstrapServers = bootstrap,
@@ -28,7 +28,17 @@ internal static class FaultTopology
 
             // Without lingering, a killed instance usually leaves records in an open transaction.
             ClientProperties = { ["linger.ms"] = "20", ["request.timeout.ms"] = "5000", ["transaction.timeout.ms"] = "6000" },
-        });
+        };
+        if (isClassic)
+        {
+            // The instance still chooses the protocol itself. A streams group has these settings on the brokers.
+            options.StandbyReplicas = 1;
+            options.AcceptableRecoveryLag = 100;
+            options.ClientProperties["session.timeout.ms"] = $"{FaultInjector.SessionTimeoutMs}";
+            options.ClientProperties["heartbeat.interval.ms"] = "500";
+        }
+
+        await using var application = new StreamsApplication(Build(), options);
         await application.StartAsync();
         await Task.WhenAny(application.Completion, Task.Run(Console.In.ReadToEnd));
         await application.StopAsync();

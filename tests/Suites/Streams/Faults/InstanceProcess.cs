@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace StreamsSuite;
 
 /// <summary>An instance of the application in a child process.</summary>
-internal sealed class InstanceProcess(string bootstrap, int number, string directory) : IDisposable
+internal sealed class InstanceProcess(string bootstrap, int number, string directory, string protocol) : IDisposable
 {
     private Process? process;
     private volatile bool hasRunTask;
@@ -21,7 +21,8 @@ internal sealed class InstanceProcess(string bootstrap, int number, string direc
 
     public void Start()
     {
-        string[] arguments = [typeof(InstanceProcess).Assembly.Location, "fault-instance", bootstrap, $"{number}", StateDirectory];
+        string[] arguments =
+            [typeof(InstanceProcess).Assembly.Location, "fault-instance", bootstrap, $"{number}", StateDirectory, protocol];
         var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardError = true };
         start.Environment["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0";
         start.Environment["DOTNET_EnableDiagnostics"] = "0";
