@@ -14,9 +14,11 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
 
     /// <summary>After a follower has failed, the leader would keep choosing it for as long as it is in sync.</summary>
     private const int FollowerBackoffMs = 30_000;
+    private const int UnknownFollowerBackoffMs = 5000;
 
     private readonly ConcurrentDictionary<int, bool> busy = new();
     private long followersFrom = long.MinValue;
+    private ClusterSnapshot? checkedSnapshot;
     private bool hasRecreated;
 
     private long BufferLimit => options.BufferLimit?.Invoke() ?? long.MaxValue;
@@ -25,12 +27,18 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
     /// <returns>Whether metadata should be loaded again because a partition has no leader.</returns>
     public bool Start()
     {
-        if (states.IsBufferFull(Math.Min(options.QueuedMaxBytes, BufferLimit)))
+        var snapshot = cluster.Snapshot;
+        if (snapshot != checkedSnapshot)
+        {
+            // A partition that is paused or full must not keep committing its old position.
+            states.ForRecreated(checkedSnapshot = snapshot, Recreate);
+        }
+
+        if (!hasRecreated && states.IsBufferFull(Math.Min(options.QueuedMaxBytes, BufferLimit)))
         {
             return false;
         }
 
-        var snapshot = cluster.Snapshot;
         var missing = false;
         var now = Environment.TickCount64;
 
@@ -38,14 +46,14 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         var busyLeaders = busy.Keys;
         bool HasFreeLeader(PartitionState state)
         {
-            var leader = snapshot.LeaderOf(state.Partition.Topic, state.Partition.Partition);
-            if (leader is not null && state.IsRecreatedIn(snapshot))
+            if (state.IsRecreatedIn(snapshot))
             {
-                Recreate(state, now);
+                Recreate(PartitionStates.TargetOf(state));
                 return false;
             }
 
-            if (leader is not null && state.TryAcceptLeader(snapshot, now, options.RequestTimeoutMs))
+            if (snapshot.LeaderOf(state.Partition.Topic, state.Partition.Partition) is { } leader
+                && state.TryAcceptLeader(snapshot, now, options.RequestTimeoutMs))
             {
                 state.Source = state.FindPreferredReplica(snapshot, now) ?? leader;
                 return !busyLeaders.Contains(state.Source.NodeId);
@@ -80,16 +88,24 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             ? FirstVersionWithTopicIds
             : versions.Choose(ApiKey.Fetch);
 
-    private void Recreate(PartitionState state, long now)
+    /// <summary>Reads the new topic from its start, or fails until the application seeks. The caller holds the states' lock.</summary>
+    private void Recreate(FetchTarget target)
     {
+        var state = target.State;
         if (!state.IsRecreationReported)
         {
             ClientTrace.TopicRecreated(options.Log, state.Partition, state.Position);
         }
 
-        state.NotBefore = now + options.RetryBackoffMs;
-        states.Recreate(state, mayReset: options.AutoOffsetReset != AutoOffsetReset.None);
-        hasRecreated = true;
+        (state.NotBefore, state.IsRecreationReported, hasRecreated) = (Environment.TickCount64 + options.RetryBackoffMs, true, true);
+        if (options.AutoOffsetReset != AutoOffsetReset.None)
+        {
+            states.Seek(state.Partition, null, OffsetSpec.Earliest);
+            return;
+        }
+
+        var message = $"Topic {state.Partition.Topic} was recreated, so the position {state.Position} of {state.Partition} is invalid.";
+        states.Fail(new(ErrorCode.UnknownTopicId, $"{message} Seek to the offset at which to continue."), target);
     }
 
     /// <summary>Sends a partition back to its leader if the fetch went to a follower, and returns whether it did.</summary>
@@ -252,6 +268,8 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         states.IfCurrent(target, state => state.PreferReplica(replica, now + Math.Max(FollowerBackoffMs, options.MetadataMaxAgeMs)));
         if (!isKnown)
         {
+            // Older brokers also select replicas that are out of sync. The leader serves the partition meanwhile.
+            Volatile.Write(ref followersFrom, now + UnknownFollowerBackoffMs);
             cluster.RequestRefresh();
         }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -5,22 +6,34 @@ namespace ActorBroker.Client;
 
 public sealed partial class KafkaConsumer
 {
+    private readonly SemaphoreSlim commitOrder = new(1, 1);
+
+    /// <summary>A box, so that a task which a listener starts does not count as the listener after that has returned.</summary>
+    private readonly AsyncLocal<StrongBox<bool>?> isInListener = new();
+
     /// <summary>
     /// Commits the positions of all assigned partitions. The last consumed record is considered processed. Without
     /// <see cref="ConsumerOptions.EnableAutoOffsetStore"/>, it commits the stored offsets instead.
     /// </summary>
+    /// <remarks>A call from an <see cref="IRebalanceListener"/> omits a record that the application is still processing.</remarks>
     /// <exception cref="KafkaException">
-    /// The commit was rejected, or the consumer has lost a partition with uncommitted records since the last consume call.
+    /// The commit was rejected, or the consumer has lost a partition with uncommitted records since the last commit.
     /// </exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
         _ = Session;
+        if (isInListener.Value?.Value == true)
+        {
+            await CommitPositionsAsync(null, cancellation).ConfigureAwait(false);
+            return;
+        }
+
         states.FinishInHand();
         await CommitPositionsAsync(null, cancellation).ConfigureAwait(false);
         states.WithHandover(static handover =>
         {
             handover.ReleaseIfUnused();
-            if (handover.CheckPositions() is { } error)
+            if (handover.TakeLoss() is { } error)
             {
                 throw error;
             }
@@ -35,7 +48,7 @@ public sealed partial class KafkaConsumer
     public async Task CommitAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation = default)
     {
         KafkaException? tooLate = null;
-        await CommitInEpochAsync(() => offsets.Where(IsInTime).ToDictionary(), cancellation).ConfigureAwait(false);
+        await CommitInEpochAsync(() => offsets.Where(IsInTime).ToDictionary(), finishes: true, cancellation).ConfigureAwait(false);
         if (tooLate is not null)
         {
             throw tooLate;
@@ -43,7 +56,7 @@ public sealed partial class KafkaConsumer
 
         bool IsInTime(KeyValuePair<TopicPartition, OffsetAndMetadata> offset)
         {
-            var error = states.CheckCommit(offset.Key, offset.Value.Offset);
+            var error = states.CheckCommit(offset.Key, offset.Value.Offset, IsMember);
             tooLate ??= error;
             return error is null;
         }
@@ -59,7 +72,7 @@ public sealed partial class KafkaConsumer
             throw new InvalidOperationException("StoreOffset requires enable.auto.offset.store=false.");
         }
 
-        if (states.CheckCommit(record.Partition, record.Offset + 1) is { } tooLate)
+        if (states.CheckCommit(record.Partition, record.Offset + 1, IsMember) is { } tooLate)
         {
             throw tooLate;
         }
@@ -71,13 +84,31 @@ public sealed partial class KafkaConsumer
         });
     }
 
+    private async Task NotifyAsync(Func<IRebalanceListener, Task> call)
+    {
+        if (listener is not { } current)
+        {
+            return;
+        }
+
+        var scope = isInListener.Value = new(true);
+        try
+        {
+            await call(current).ConfigureAwait(false);
+        }
+        finally
+        {
+            scope.Value = false;
+        }
+    }
+
     /// <summary>Runs one commit at a time, so that a retry cannot overwrite newer positions.</summary>
     private async Task CommitPositionsAsync(IReadOnlyCollection<TopicPartition>? only, CancellationToken cancellation)
     {
         await commitOrder.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            await CommitInEpochAsync(() => states.Uncommitted(only), cancellation).ConfigureAwait(false);
+            await CommitInEpochAsync(() => states.Uncommitted(only), finishes: !states.FinishesOnConsume, cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -86,14 +117,15 @@ public sealed partial class KafkaConsumer
     }
 
     /// <summary>Reads the member's identity before it selects the offsets, so that the coordinator fences a partition that moves.</summary>
-    private async Task CommitInEpochAsync(Func<Dictionary<TopicPartition, OffsetAndMetadata>> select, CancellationToken cancellation)
+    private async Task CommitInEpochAsync(
+        Func<Dictionary<TopicPartition, OffsetAndMetadata>> select, bool finishes, CancellationToken cancellation)
     {
         while (true)
         {
             var member = Session.Identity;
             try
             {
-                await CommitAsync(member, select(), cancellation).ConfigureAwait(false);
+                await CommitAsync(member, select(), finishes, cancellation).ConfigureAwait(false);
                 return;
             }
             catch (KafkaException error) when (error.Error == ErrorCode.StaleMemberEpoch && Session.Identity is { Generation: >= 0 } now
@@ -106,7 +138,7 @@ public sealed partial class KafkaConsumer
 
     /// <param name="member">The same for all attempts, because other members may commit after a rebalance.</param>
     private async Task CommitAsync(
-        GroupIdentity member, Dictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
+        GroupIdentity member, Dictionary<TopicPartition, OffsetAndMetadata> offsets, bool finishes, CancellationToken cancellation)
     {
         if (offsets.Count == 0)
         {
@@ -119,7 +151,7 @@ public sealed partial class KafkaConsumer
         foreach (var result in results.OrderBy(static result => result.Error != ErrorCode.None))
         {
             KafkaException.ThrowIf(result.Error, $"failed to commit {result.Item}");
-            states.MarkCommitted(result.Item, offsets[result.Item]);
+            states.MarkCommitted(result.Item, offsets[result.Item], finishes);
         }
     }
 

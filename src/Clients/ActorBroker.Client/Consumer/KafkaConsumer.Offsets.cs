@@ -225,10 +225,7 @@ public sealed partial class KafkaConsumer
             consumer.states.Add(added.Select(partition => (partition, (long?)null)), isHeld: true);
             try
             {
-                if (consumer.listener is { } listener)
-                {
-                    await listener.OnAssignedAsync(added, cancellation).ConfigureAwait(false);
-                }
+                await consumer.NotifyAsync(listener => listener.OnAssignedAsync(added, cancellation)).ConfigureAwait(false);
             }
             finally
             {
@@ -257,10 +254,7 @@ public sealed partial class KafkaConsumer
                     await consumer.TryCommitAsync(removed, cancellation).ConfigureAwait(false);
                 }
 
-                if (consumer.listener is { } listener)
-                {
-                    await listener.OnRevokedAsync(removed, cancellation).ConfigureAwait(false);
-                }
+                await consumer.NotifyAsync(listener => listener.OnRevokedAsync(removed, cancellation)).ConfigureAwait(false);
             }
             finally
             {
@@ -277,10 +271,7 @@ public sealed partial class KafkaConsumer
 
             ClientTrace.LostPartitions(consumer.options.Log, consumer.options.GroupId, string.Join(", ", removed));
             consumer.states.Revoke(removed, isLost: true);
-            if (consumer.listener is { } listener)
-            {
-                await listener.OnLostAsync(removed, cancellation).ConfigureAwait(false);
-            }
+            await consumer.NotifyAsync(listener => listener.OnLostAsync(removed, cancellation)).ConfigureAwait(false);
         }
 
         public void Fail(KafkaException failure) => consumer.Fail(failure);

@@ -17,7 +17,6 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
     private readonly GroupSession? session;
     private IRebalanceListener? listener;
     private GroupIdentity? reader;
-    private readonly SemaphoreSlim commitOrder = new(1, 1);
     private long nextCommit;
     private Task resolving = Task.CompletedTask;
     private Task committing = Task.CompletedTask;
@@ -99,7 +98,7 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
     {
         await LeaveAsync().WaitAsync(cancellation).ConfigureAwait(false);
         states.Remove(states.Assigned);
-        states.WithHandover(static handover => handover.Clear());
+        states.WithHandover(static handover => handover.OnLeft());
         reader = null;
     }
 
@@ -147,8 +146,11 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
 
     private protected override void EndWait() => states.WithHandover(static handover => handover.EndConsume());
 
-    private protected override Task CommitOnCloseAsync(CancellationToken cancellation) =>
-        options.EnableAutoCommit && session is not null ? CommitAsync(cancellation) : Task.CompletedTask;
+    private protected override Task CommitOnCloseAsync(CancellationToken cancellation)
+    {
+        states.FinishInHand();
+        return options.EnableAutoCommit && session is not null ? CommitAsync(cancellation) : Task.CompletedTask;
+    }
 
     /// <summary>Commits the processed records, which exclude the last one.</summary>
     private protected override async Task FinishAsync()

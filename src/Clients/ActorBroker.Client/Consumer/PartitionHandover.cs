@@ -16,9 +16,10 @@ internal sealed class PartitionHandover
     private bool isWaiting;
 
     /// <summary>Notes that the application requests a record, and so is between records.</summary>
-    public void BeginConsume()
+    /// <param name="forgetsLoss">Whether commits are automatic, so that no later commit is meant for the earlier records.</param>
+    public void BeginConsume(bool forgetsLoss)
     {
-        (isWaiting, lostInUse) = (true, null);
+        (isWaiting, lostInUse) = (true, forgetsLoss ? null : lostInUse);
         if (pending is not null)
         {
             ReleaseIfUnused();
@@ -50,20 +51,20 @@ internal sealed class PartitionHandover
     public void OnRemoved(PartitionState state, bool isLost)
     {
         former[state.Partition] = (state.InUseUntil ?? former.GetValueOrDefault(state.Partition).InUseUntil, isLost);
-        lostInUse = isLost && state.InUseUntil is not null && !isWaiting ? state.Partition : lostInUse;
+        lostInUse = isLost && state.InUseUntil is not null ? state.Partition : lostInUse;
     }
 
     /// <summary>After a seek, a lower offset is the application's intention.</summary>
     public void OnSeek(TopicPartition partition) => former.Remove(partition);
 
-    public void Clear()
-    {
-        former.Clear();
-        (pending, lostInUse) = (null, null);
-    }
+    public void OnLeft() => (pending, lostInUse) = (null, null);
 
     /// <summary>Returns the error for a commit of the positions, if the application has a record that it cannot include.</summary>
-    public KafkaException? CheckPositions() => lostInUse is { } partition ? TooLate(partition, isLost: true) : null;
+    public KafkaException? TakeLoss()
+    {
+        (var lost, lostInUse) = (lostInUse, null);
+        return lost is { } partition ? TooLate(partition, isLost: true) : null;
+    }
 
     /// <summary>Returns the error for an offset that another member's commits may have overtaken; null if it can be committed.</summary>
     /// <param name="current">The partition's state if it is assigned.</param>

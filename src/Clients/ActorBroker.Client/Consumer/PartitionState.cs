@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
@@ -10,6 +11,8 @@ internal sealed class PartitionState(TopicPartition partition)
 
     private Guid topicId;
     private Guid deletedTopicId;
+    private long? deletedSeenSince;
+    private bool wasRecreated;
     private string? clusterId;
     private (int Id, int LeaderEpoch, long Until)? preferredReplica;
     private int currentLeaderEpoch = NoLeaderEpoch;
@@ -88,6 +91,32 @@ internal sealed class PartitionState(TopicPartition partition)
         Refetch(leaderEpoch);
     }
 
+    /// <summary>Keeps what is stored below the offset, so that a retry of one record does not repeat the earlier ones.</summary>
+    public void Seek(long offset, int leaderEpoch)
+    {
+        var (stored, origin) = (Stored, Origin);
+        MoveTo(offset, leaderEpoch);
+        (Stored, Origin) = (stored?.Offset <= offset ? stored : null, origin >= 0 ? Math.Min(origin, offset) : offset);
+    }
+
+    /// <summary>Marks the records below a committed offset as processed, or the next automatic commit would move the offset back.</summary>
+    public void Finish(OffsetAndMetadata offset)
+    {
+        InUseUntil = offset.Offset >= InUseUntil ? null : InUseUntil;
+        Stored = offset.Offset >= Stored?.Offset ? offset : Stored;
+        if (offset.Offset > SafePosition && offset.Offset == Position)
+        {
+            MarkProcessed();
+        }
+    }
+
+    public bool NeedsCommit(OffsetAndMetadata next) => !IsRecreationReported && (next.Offset, next.LeaderEpoch) != Committed;
+
+    /// <summary>Returns the error for an offset that can only come from the deleted topic; otherwise null.</summary>
+    public KafkaException? CheckCommit(long offset) => IsRecreationReported || (wasRecreated && offset > Math.Max(0, Position))
+        ? new(ErrorCode.UnknownTopicId, $"Failed to commit offset {offset} of {Partition}: the topic was recreated after that record.")
+        : null;
+
     /// <summary>Discards the prefetched records, and fetches from the position again.</summary>
     public void Refetch(int leaderEpoch)
     {
@@ -107,12 +136,13 @@ internal sealed class PartitionState(TopicPartition partition)
 
     /// <summary>Returns whether the position belongs to a deleted topic. A copy in another cluster has the same offsets.</summary>
     public bool IsRecreatedIn(ClusterSnapshot snapshot) => snapshot.ClusterId == clusterId && topicId != Guid.Empty
-        && snapshot.Topics[Partition.Topic].TopicId is var id && id != topicId && id != Guid.Empty && id != deletedTopicId;
+        && snapshot.Topics.GetValueOrDefault(Partition.Topic) is { Error: ErrorCode.None, TopicId: var id }
+        && id != topicId && id != Guid.Empty && id != deletedTopicId;
 
     public void AcceptRecreation()
     {
-        (deletedTopicId, topicId, IsRecreationReported) = (topicId, Guid.Empty, false);
-        Committed = (UnknownPosition, NoLeaderEpoch);
+        (deletedTopicId, topicId, IsRecreationReported, wasRecreated) = (topicId, Guid.Empty, false, true);
+        (Committed, Stored) = ((UnknownPosition, NoLeaderEpoch), null);
     }
 
     /// <summary>Reads from the replica that the leader has chosen (KIP-392), or with null from the leader again.</summary>
@@ -143,9 +173,12 @@ internal sealed class PartitionState(TopicPartition partition)
         var currentId = snapshot.Topics[Partition.Topic].TopicId;
         if (currentId != Guid.Empty && currentId == deletedTopicId)
         {
-            return false; // The metadata is from a broker that has not seen the deletion yet.
+            // A broker has not seen the deletion yet. If that lasts, the id that seemed newer was the outdated one.
+            deletedTopicId = now - (deletedSeenSince ??= now) >= maxWaitMs ? Guid.Empty : deletedTopicId;
+            return false;
         }
 
+        deletedSeenSince = null;
         var isCopy = topicId != Guid.Empty && topicId != currentId;
         (topicId, clusterId, currentLeaderEpoch) = (currentId, snapshot.ClusterId, snapshot.LeaderEpochOf(Partition));
         if (isCopy || currentLeaderEpoch == NoLeaderEpoch || now - leaderOutdatedSince >= maxWaitMs)

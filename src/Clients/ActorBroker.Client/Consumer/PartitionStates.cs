@@ -131,11 +131,12 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     }
 
     /// <inheritdoc cref="PartitionHandover.Check"/>
-    public KafkaException? CheckCommit(TopicPartition partition, long offset)
+    public KafkaException? CheckCommit(TopicPartition partition, long offset, bool isMember)
     {
         lock (gate)
         {
-            return handover.Check(partition, offset, states.GetValueOrDefault(partition));
+            var state = states.GetValueOrDefault(partition);
+            return state?.CheckCommit(offset) ?? (isMember ? handover.Check(partition, offset, state) : null);
         }
     }
 
@@ -171,7 +172,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
 
             if (offset is { } to)
             {
-                state.MoveTo(to, leaderEpoch);
+                state.Seek(to, leaderEpoch);
             }
             else
             {
@@ -233,21 +234,16 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
     }
 
-    /// <summary>Handles a partition whose topic was recreated. The caller holds the lock.</summary>
-    /// <param name="mayReset">Whether to read the new topic from its start. Otherwise the application receives an error.</param>
-    public void Recreate(PartitionState state, bool mayReset)
+    /// <summary>Runs with each partition whose position belongs to a topic that has since been recreated.</summary>
+    public void ForRecreated(ClusterSnapshot snapshot, Action<FetchTarget> handle)
     {
-        if (mayReset)
+        lock (gate)
         {
-            Drop(state);
-            state.AcceptRecreation();
-            state.Reset(OffsetSpec.Earliest);
-            return;
+            foreach (var state in states.Values.Where(state => state.IsRecreatedIn(snapshot)))
+            {
+                handle(TargetOf(state));
+            }
         }
-
-        state.IsRecreationReported = true;
-        var message = $"Topic {state.Partition.Topic} was recreated, so the position {state.Position} of {state.Partition} is invalid.";
-        Fail(new(ErrorCode.UnknownTopicId, $"{message} Seek to the offset at which to continue."), TargetOf(state));
     }
 
     /// <summary>Handles a leader's report that its log diverges from the fetched records (KIP-320).</summary>
@@ -348,7 +344,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         lock (gate)
         {
             FinishInHand();
-            handover.BeginConsume();
+            handover.BeginConsume(FinishesOnConsume);
             if (!TryTake(out record, out hasRoom))
             {
                 return false;
@@ -485,20 +481,24 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             return states.Values
                 .Where(state => only is null || only.Contains(state.Partition))
                 .Select(state => (State: state, Offset: CommitsStored ? state.Stored : new(state.SafePosition, state.SafeLeaderEpoch)))
-                .Where(static one => one.Offset is { Offset: >= 0 } next && (next.Offset, next.LeaderEpoch) != one.State.Committed)
+                .Where(static one => one.Offset is { Offset: >= 0 } next && one.State.NeedsCommit(next))
                 .ToDictionary(static one => one.State.Partition, static one => one.Offset!.Value);
         }
     }
 
-    public void MarkCommitted(TopicPartition partition, OffsetAndMetadata offset)
+    /// <param name="finishes">False if the offset may be from before a truncation, and so says nothing about the record in use.</param>
+    public void MarkCommitted(TopicPartition partition, OffsetAndMetadata offset, bool finishes = false)
     {
         lock (gate)
         {
             if (states.TryGetValue(partition, out var state))
             {
                 state.Committed = (offset.Offset, offset.LeaderEpoch);
-                state.InUseUntil = offset.Offset >= state.InUseUntil ? null : state.InUseUntil;
-                handover.ReleaseIfUnused();
+                if (finishes)
+                {
+                    state.Finish(offset);
+                    handover.ReleaseIfUnused();
+                }
             }
         }
     }
@@ -566,7 +566,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
 
     private bool IsFailureObsolete() => failedFetch is { } fetch && !IsCurrent(fetch);
 
-    private static FetchTarget TargetOf(PartitionState state) => new(state, state.FetchOffset, state.Epoch, state.FetchLeaderEpoch);
+    public static FetchTarget TargetOf(PartitionState state) => new(state, state.FetchOffset, state.Epoch, state.FetchLeaderEpoch);
 
     private void DropBuffered(PartitionState state)
     {

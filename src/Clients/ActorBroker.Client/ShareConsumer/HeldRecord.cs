@@ -20,4 +20,9 @@ internal sealed class HeldRecord(NodeSession session, TopicIdPartition partition
         get => Volatile.Read(ref lockedUntil);
         set => Volatile.Write(ref lockedUntil, value);
     }
+
+    /// <summary>Gets or sets whether the record was accepted, released or rejected, whatever the broker's response is.</summary>
+    public bool IsAcknowledged { get; set; }
+
+    public bool IsAcceptedImplicitly { get; set; }
 }

@@ -16,6 +16,7 @@ internal sealed class HeldRecords(bool acceptsByItself)
     private readonly Lock gate = new();
     private HeldRecord? inHand;
     private KafkaException? failure;
+    private ErrorCode? implicitError;
     private volatile int lockMs;
 
     /// <summary>How long records are locked, by the last answer of a broker; 0 before there is one.</summary>
@@ -44,6 +45,16 @@ internal sealed class HeldRecords(bool acceptsByItself)
         {
             FinishInHand();
             return [.. unanswered.Select(static statement => statement.Answer)];
+        }
+    }
+
+    /// <summary>Returns the first error of an implicit acknowledgement since the last call.</summary>
+    public ErrorCode TakeImplicitError()
+    {
+        lock (gate)
+        {
+            (var error, implicitError) = (implicitError, null);
+            return error ?? ErrorCode.None;
         }
     }
 
@@ -97,9 +108,17 @@ internal sealed class HeldRecords(bool acceptsByItself)
     {
         lock (gate)
         {
-            if (inHand is { } processed && acceptsByItself && IsHeld(processed))
+            if (inHand is { IsAcknowledged: false } processed && acceptsByItself)
             {
-                Say(processed, AcknowledgeType.Accept);
+                if (IsHeld(processed))
+                {
+                    processed.IsAcceptedImplicitly = true;
+                    Say(processed, AcknowledgeType.Accept);
+                }
+                else
+                {
+                    implicitError ??= ErrorCode.InvalidRecordState;
+                }
             }
 
             inHand = null;
@@ -211,6 +230,7 @@ internal sealed class HeldRecords(bool acceptsByItself)
         lock (gate)
         {
             unanswered.Remove(statement);
+            implicitError ??= error != ErrorCode.None && statement.Record is { IsAcceptedImplicitly: true } ? error : null;
         }
 
         statement.Complete(error);
@@ -244,6 +264,7 @@ internal sealed class HeldRecords(bool acceptsByItself)
         if (type != AcknowledgeType.Renew)
         {
             held.Remove(KeyOf(record));
+            record.IsAcknowledged = true;
         }
 
         return Say(record.Session, statement);

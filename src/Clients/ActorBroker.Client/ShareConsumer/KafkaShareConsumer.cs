@@ -77,12 +77,13 @@ public sealed class KafkaShareConsumer : RecordConsumer, IKafkaShareConsumer
     /// Waits until all acknowledgements are stored. With <see cref="ShareAcknowledgementMode.Implicit"/>, the last
     /// consumed record is accepted.
     /// </summary>
-    /// <exception cref="KafkaException">An acknowledgement was rejected.</exception>
+    /// <exception cref="KafkaException">An acknowledgement failed, including an implicit one since the last commit.</exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
         var results = held.BeginCommit();
         Wake();
-        foreach (var error in await Task.WhenAll(results).WaitAsync(cancellation).ConfigureAwait(false))
+        var errors = await Task.WhenAll(results).WaitAsync(cancellation).ConfigureAwait(false);
+        foreach (var error in errors.Append(held.TakeImplicitError()))
         {
             KafkaException.ThrowIf(error, "acknowledgements of group " + options.GroupId);
         }

@@ -90,6 +90,33 @@ public sealed class HeldRecordTests(HeldRecordTests.Cluster cluster) : IClassFix
     }
 
     [Fact]
+    public async Task A_listener_does_not_commit_the_record_that_failed()
+    {
+        await CreateAsync(partitions: 1, records: 3);
+        await using (var consumer = new KafkaConsumer(Options("range", ("enable.auto.commit", "false"))))
+        {
+            await consumer.SubscribeAsync([topic], new CommittingListener(consumer));
+            await NextAsync(consumer);
+            await NextAsync(consumer);
+        }
+
+        Assert.Equal(1, await CommittedAsync());
+    }
+
+    [Fact]
+    public async Task Disposal_does_not_move_an_explicit_commit_back()
+    {
+        await CreateAsync(partitions: 1, records: 3);
+        await using (var consumer = await SubscribeAsync("range"))
+        {
+            var record = await NextAsync(consumer);
+            await consumer.CommitAsync(new Dictionary<TopicPartition, OffsetAndMetadata> { [record.Partition] = new(1) });
+        }
+
+        Assert.Equal(1, await CommittedAsync());
+    }
+
+    [Fact]
     public async Task A_share_consumer_that_is_disposed_releases_its_last_record()
     {
         await CreateAsync(partitions: 1, records: 2);
@@ -126,6 +153,7 @@ public sealed class HeldRecordTests(HeldRecordTests.Cluster cluster) : IClassFix
 
         consumer.StoreOffset(records[1]);
         consumer.StoreOffset(records[0]);
+        consumer.Seek(records[2].Partition, 2);
         await consumer.CloseAsync();
 
         Assert.Equal(2, await CommittedAsync());
@@ -186,7 +214,10 @@ public sealed class HeldRecordTests(HeldRecordTests.Cluster cluster) : IClassFix
             consumer.Seek(new(topic, 0), 0);
         }
 
-        Assert.Equal(0, (await NextAsync(consumer)).Offset);
+        var first = await NextAsync(consumer);
+        Assert.Equal(0, first.Offset);
+        await Assert.ThrowsAsync<KafkaException>(
+            () => consumer.CommitAsync(new Dictionary<TopicPartition, OffsetAndMetadata> { [first.Partition] = new(3) }));
     }
 
     [Fact]
@@ -272,6 +303,16 @@ public sealed class HeldRecordTests(HeldRecordTests.Cluster cluster) : IClassFix
             .Config("group.consumer.heartbeat.interval.ms", "100"));
 
         public async Task DisposeAsync() => await Kafka.DisposeAsync();
+    }
+
+    private sealed class CommittingListener(KafkaConsumer consumer) : IRebalanceListener
+    {
+        public Task OnAssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation) => Task.CompletedTask;
+
+        public Task OnRevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation) =>
+            consumer.CommitAsync(cancellation);
+
+        public Task OnLostAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation) => Task.CompletedTask;
     }
 
     private sealed class Warnings : ConcurrentQueue<string>, ILoggerFactory, ILogger
