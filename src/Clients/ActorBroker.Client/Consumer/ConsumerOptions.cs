@@ -108,7 +108,8 @@ public sealed class ConsumerOptions : ReadingOptions
 
     /// <summary>
     /// Gets whether requesting the next record marks the previous one as processed (<c>enable.auto.offset.store</c>). If false,
-    /// commits include only the records that are passed to <c>StoreOffset</c>. The default is true.
+    /// commits include only the records that are passed to <see cref="KafkaConsumer.StoreOffset"/>. The default
+    /// is true.
     /// </summary>
     public bool EnableAutoOffsetStore { get; init; } = true;
 
