@@ -18,6 +18,9 @@ public class KafkaException(ErrorCode error, string? message = null, Exception? 
     /// <summary>Gets the broker that did not respond in time, or null for all other errors.</summary>
     internal BrokerAddress? UnresponsiveBroker { get; init; }
 
+    /// <summary>Gets whether the request was not sent, because the client had just closed its connection as idle.</summary>
+    internal bool IsIdleClose { get; init; }
+
     internal static void ThrowIf(ErrorCode error, string? message = null)
     {
         if (error != ErrorCode.None)

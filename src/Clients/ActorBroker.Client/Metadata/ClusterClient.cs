@@ -239,6 +239,11 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             {
                 return await operation(cancellation).ConfigureAwait(false);
             }
+            catch (KafkaException problem) when (problem.IsIdleClose)
+            {
+                // The caller was paused between getting the connection and using it. That must not use up its timeout.
+                start = Environment.TickCount64;
+            }
             catch (KafkaException problem) when (problem.IsRetriable || alsoRetriable?.Invoke(problem) == true)
             {
                 if (problem.UnresponsiveBroker is { } broker)

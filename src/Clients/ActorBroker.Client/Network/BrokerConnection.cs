@@ -201,6 +201,9 @@ internal sealed class BrokerConnection : IDisposable
 
     public void Dispose() => Fail(new KafkaException(ErrorCode.NetworkException, $"the connection to {Address} was closed"), isClosed: true);
 
+    public void CloseAsIdle() =>
+        Fail(new KafkaException(ErrorCode.NetworkException, $"the idle connection to {Address} was closed") { IsIdleClose = true }, true);
+
     private static BrokerConnection ConnectInTurn(BrokerAddress address, ClientOptions options, CancellationToken cancellation)
     {
         var socket = Dialer.Connect(address, options, cancellation);

@@ -126,7 +126,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
     {
         if (maxIdleMs > 0 && connection.IdleMs() >= maxIdleMs)
         {
-            connection.Dispose();
+            connection.CloseAsIdle();
         }
 
         connection.Touch();
@@ -155,7 +155,7 @@ internal sealed class ConnectionPool(ClientOptions options, bool inTurn = false,
                 var leftMs = maxIdleMs - (open?.IdleMs() ?? 0);
                 if (leftMs <= 0)
                 {
-                    open!.Dispose();
+                    open!.CloseAsIdle();
                 }
                 else if (open is not null || isOpening)
                 {

@@ -30,6 +30,27 @@ public sealed class IdleConnectionTests
         Assert.NotSame(idle, await pool.GetAsync(address, ConnectionPurpose.General, CancellationToken.None));
     }
 
+    [Fact]
+    public async Task A_call_that_pauses_until_its_connection_is_closed_continues_on_a_new_one()
+    {
+        using var broker = new ScriptedBroker(static _ => new DescribeClusterResponse { ClusterId = "reached" });
+        var options = new ClientOptions { BootstrapServers = broker.Address, ConnectionsMaxIdleMs = 1000, ApiTimeoutMs = 1 };
+        await using var cluster = new ClusterClient(options, autoCreateTopics: false);
+        var attempts = 0;
+
+        var response = await cluster.RetryAsync(
+            async token =>
+            {
+                var connection = await cluster.ConnectAnyAsync(token);
+                await Eventually.Holds(() => attempts > 0 || !connection.IsUsable);
+                attempts++;
+                return await connection.SendAsync<DescribeClusterResponse>(new DescribeClusterRequest(), token);
+            },
+            CancellationToken.None);
+
+        Assert.Equal("reached", response.ClusterId);
+    }
+
     [Theory]
     [InlineData("true", true)]
     [InlineData("false", false)]
