@@ -36,19 +36,14 @@ internal sealed class HeldOrigins
             return;
         }
 
-        var size = EntryOverheadBytes + key.Length + SizeOf(headers)
-            + (input is null ? 0 : SizeOf(input.Headers) + input.Key.GetValueOrDefault().Length + input.Value.GetValueOrDefault().Length);
+        var size = EntryOverheadBytes + key.Length + SizeOf(headers) + (input is null ? 0 : SizeOf(input.Headers) + input.PayloadBytes());
         if (bytes + size > MaxBytes)
         {
             host.Warn(storeName, "The headers and input records of its waiting results exceed 16 MiB, so further ones are not retained.");
             return;
         }
 
-        // The copies do not keep the consumer's buffers alive.
-        var copy = input is null
-            ? null
-            : input with { Key = Copy(input.Key), Value = Copy(input.Value), Headers = DeferredRecord.Copy([.. input.Headers]) };
-        entries.Add(key, (copy, DeferredRecord.Copy(headers), size));
+        entries.Add(key, (input?.Detach(), DeferredRecord.Copy(headers), size));
         bytes += size;
     }
 
@@ -66,7 +61,4 @@ internal sealed class HeldOrigins
 
     private static long SizeOf(IReadOnlyList<RecordHeader> headers) =>
         headers.Sum(static header => header.Key.Length + (header.Value?.Length ?? 0L));
-
-    private static ReadOnlyMemory<byte>? Copy(ReadOnlyMemory<byte>? field) =>
-        field is { } present ? new ReadOnlyMemory<byte>(present.ToArray()) : field;
 }

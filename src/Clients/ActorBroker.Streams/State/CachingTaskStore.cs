@@ -30,6 +30,8 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
         return hasUpdates;
     }
 
+    public sealed override void DetachInputs() => cache.DetachInputs();
+
     public sealed override void PrepareCommit()
     {
         if (cache.Bytes > 0)
@@ -70,8 +72,7 @@ internal abstract class CachingTaskStore<TKey, TEntryKey, TValue>(
         writes.SetAt(slot, row);
         var size = key.Length + row.Bytes.Length + (oldRow?.Length ?? 0) + ByteMap.EntryOverheadBytes;
         var input = flushListener is null ? null : task.CurrentRecord;
-        var inputBytes = input is null ? 0 : input.Key.GetValueOrDefault().Length + input.Value.GetValueOrDefault().Length;
-        cache.Add(slot, new CachedUpdate(input, task.UpdateHeaders, timestampMs, oldRow, size, inputBytes));
+        cache.Add(slot, new CachedUpdate(input, task.UpdateHeaders, timestampMs, oldRow, size, input?.PayloadBytes() ?? 0));
         EvictTo(cacheBytes);
     }
 

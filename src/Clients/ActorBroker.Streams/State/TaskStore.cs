@@ -42,6 +42,11 @@ internal abstract class TaskStore(StoreDefinition definition, ITaskStorage stora
     /// <summary>Empties the cache, and returns whether it held anything.</summary>
     public virtual bool FlushCache() => false;
 
+    /// <inheritdoc cref="ITaskState.DetachInputs"/>
+    public virtual void DetachInputs()
+    {
+    }
+
     /// <summary>Does the part of a commit that reads the storage.</summary>
     public virtual void PrepareCommit()
     {

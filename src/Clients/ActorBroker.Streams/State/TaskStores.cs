@@ -132,6 +132,8 @@ internal sealed class TaskStores : ITaskState
         while (hasFlushed);
     }
 
+    public void DetachInputs() => Array.ForEach(writers, static store => store.DetachInputs());
+
     public void Commit(IReadOnlyDictionary<string, long> offsets)
     {
         Array.ForEach(writers, static store => store.PrepareCommit());

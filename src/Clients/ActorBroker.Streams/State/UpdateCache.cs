@@ -7,7 +7,10 @@ namespace ActorBroker.Streams;
 /// <param name="OldRow">The previous row: empty if there was none, and null if it is the committed one or not needed.</param>
 /// <param name="InputBytes">The size of the input record, which the update keeps in memory.</param>
 internal record struct CachedUpdate(
-    ConsumeResult? Input, RecordHeader[]? Headers, long TimestampMs, byte[]? OldRow, int Bytes, int InputBytes);
+    ConsumeResult? Input, RecordHeader[]? Headers, long TimestampMs, byte[]? OldRow, int Bytes, int InputBytes)
+{
+    public bool IsDetached { get; init; }
+}
 
 /// <summary>
 /// The slots of a write buffer that are not yet logged and forwarded, in the order of their last update. In that order,
@@ -53,6 +56,16 @@ internal sealed class UpdateCache
     {
         slot = nodes[0].Next - 1;
         return Remove(slot);
+    }
+
+    /// <summary>Copies the input records of the updates since the last call.</summary>
+    public void DetachInputs()
+    {
+        for (var node = nodes[0].Previous; node != 0 && !nodes[node].Update.IsDetached; node = nodes[node].Previous)
+        {
+            ref var update = ref nodes[node].Update;
+            update = update with { Input = update.Input?.Detach(), IsDetached = true };
+        }
     }
 
     public void Clear() => (nodes, Bytes, InputBytes) = ([default], 0, 0);

@@ -36,6 +36,9 @@ internal interface ITaskState : IDisposable
     /// <summary>Writes the cached updates to the changelogs and flush listeners, in topological order.</summary>
     void FlushCaches();
 
+    /// <summary>Copies the input records that the caches hold, which releases the fetch responses that they are part of.</summary>
+    void DetachInputs();
+
     /// <summary>Stores all flushed or restored writes and the given offsets atomically, and makes the writes visible to queries.</summary>
     /// <param name="offsets">
     /// The next changelog offsets that have changed. The name is the store's, or <c>store/partition</c> for a global store.

@@ -13,6 +13,9 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
     /// <summary>The maximum interval at which an idle task's time advances.</summary>
     private const long IdleStepMs = 1000;
 
+    /// <summary>The amount of input that the caches can keep in memory by referring to some of its records.</summary>
+    private const long MaxAttachedBytes = 32 << 20;
+
     private readonly SubtopologyDefinition subtopology;
     private readonly ITaskState state;
     private readonly ProcessorGraph graph;
@@ -23,6 +26,7 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
     private readonly TaskWarnings warnings;
     private readonly long? maxAheadMs;
     private long uncommittedRecords;
+    private long attachedBytes;
     private long reportedDrops;
     private long idleSinceMs;
     private long nextIdleStepMs;
@@ -154,6 +158,7 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
     public void CompleteCommit(IReadOnlyDictionary<string, long> changelogOffsets)
     {
         state.Commit(changelogOffsets);
+        attachedBytes = 0;
         var tags = StreamsTelemetry.Tags(ApplicationId, Id);
         StreamsTelemetry.Processed.Add(uncommittedRecords, tags);
         StreamsTelemetry.Dropped.Add(DroppedRecords - reportedDrops, tags);
@@ -311,6 +316,12 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         CurrentRecord = null;
         uncommittedRecords++;
         hasNewRecords = true;
+        attachedBytes += record.PayloadBytes();
+        if (attachedBytes > MaxAttachedBytes)
+        {
+            state.DetachInputs();
+            attachedBytes = 0;
+        }
     }
 
     private void Punctuate(PunctuationQueue queue, long timeMs)

@@ -88,6 +88,34 @@ public sealed class DelayedResultTests
     }
 
     [Fact]
+    public void The_cache_does_not_keep_old_fetch_responses_in_memory()
+    {
+        var failed = new List<ConsumeResult>();
+        var builder = new StreamBuilder();
+        builder.Stream<string, byte[]>("in").GroupByKey().Count().ToStream().Where(static (key, _) => int.Parse(key) > 0);
+        var options = TestDriverOptions.WithProductionCache();
+        options.OnError = error =>
+        {
+            failed.Add(error.Record!);
+            return StreamErrorAction.Skip;
+        };
+        using var driver = new TopologyTestDriver(builder.Build(), options);
+
+        driver.Write("in", "old", new byte[] { 1, 2 });
+        var original = Assert.Single(driver.ReadRaw("in")).Value!.Value;
+        for (var count = 0; count < 40; count++)
+        {
+            driver.Write("in", "1", new byte[1_000_000]);
+        }
+
+        driver.Commit();
+
+        var retained = Assert.Single(failed).Value!.Value;
+        Assert.Equal(original.ToArray(), retained.ToArray());
+        Assert.False(retained.Span.Overlaps(original.Span));
+    }
+
+    [Fact]
     public void The_test_in_the_guide_sees_merged_counts()
     {
         var builder = new StreamBuilder();
