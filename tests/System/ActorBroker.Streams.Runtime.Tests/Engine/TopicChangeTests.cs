@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model;
 
 namespace ActorBroker.Streams.Runtime.Tests;
 
@@ -91,6 +92,35 @@ public sealed class TopicChangeTests(RuntimeCluster cluster) : RuntimeScenario(c
         await RecreateAsync("b");
 
         Assert.Contains($"{Input} of a global table was recreated", (await FailureOf(instance)).Message);
+    }
+
+    [Fact]
+    public async Task A_source_that_is_recreated_while_it_is_read_is_read_from_its_start()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+        await StartAsync(builder => builder.Stream<string, string>(Input).To(Output));
+        await ExpectAsync("k=a");
+
+        await RecreateAsync("b", "c");
+
+        await ExpectAsync("k=a", "k=b", "k=c");
+    }
+
+    [Fact]
+    public async Task Skipping_deleted_records_is_logged()
+    {
+        await CreateAsync(Input);
+        await Task.WhenAll(SendAsync("k", "a"), SendAsync("k", "b"), SendAsync("k", "c"));
+        var partition = new TopicPartition(Input, 0);
+        await Kafka.Admin.AlterGroupOffsetsAsync(Id, new Dictionary<TopicPartition, OffsetAndMetadata> { [partition] = new(1) });
+        await Kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [partition] = 2 });
+
+        await StartAsync(builder => builder.Stream<string, string>(Input).To(Output));
+
+        await ExpectAsync("k=c");
+        Assert.DoesNotContain(Log, static line => line.Id == 8024);
+        await UntilAsync(() => Log.Any(line => line.Text.Contains($"{partition}")));
     }
 
     private async Task RecreateAsync(params string[] values)
