@@ -21,7 +21,7 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
     private const long MaxExcessBytes = 64 << 20;
 
     private readonly StreamsInstance instance;
-    private readonly RejectedRecords? rejections;
+    private readonly OutputRejections? rejections;
     private readonly List<(ProducerRecord Record, Action<DeliveryReport>? OnDelivery)> deferred = [];
     private readonly KafkaProducer producer;
     private readonly bool isTransactional;
@@ -32,7 +32,7 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
     private bool isInTransaction;
 
     /// <param name="rejections">Receives the records that brokers reject; null if they stop the instance.</param>
-    public ProducerOutput(StreamsInstance instance, string? transactionalId = null, RejectedRecords? rejections = null)
+    public ProducerOutput(StreamsInstance instance, string? transactionalId = null, OutputRejections? rejections = null)
     {
         (this.instance, this.rejections) = (instance, rejections);
         var options = instance.Settings.ForProducer(transactionalId, OnBatchCompleted);
@@ -177,7 +177,7 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
             new StreamsException($"Topic {topic} or the selected partition does not exist. Create it. ({error.Message})", error),
         KafkaException { Error: ErrorCode.RequestTimedOut } when IsMissing(topic) =>
             new StreamsException($"Topic {topic} does not exist. Create it. ({error.Message})", error),
-        KafkaException { Error: ErrorCode.TransactionAbortable, InnerException: { } cause } when RejectedRecords.IsRejection(cause) =>
+        KafkaException { Error: ErrorCode.TransactionAbortable, InnerException: { } cause } when OutputRejections.IsRejection(cause) =>
             new RecordRejectedException(cause),
         _ => error,
     });
@@ -211,7 +211,7 @@ internal sealed class ProducerOutput : ITaskOutput, IDisposable
 
     private void OnBatchCompleted(TopicPartition partition, long endOffset, Exception? error)
     {
-        if (rejections is not null && RejectedRecords.IsRejection(error))
+        if (rejections is not null && OutputRejections.IsRejection(error))
         {
             if (isTransactional || !rejections.IsTracking)
             {

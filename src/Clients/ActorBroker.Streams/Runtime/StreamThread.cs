@@ -15,7 +15,7 @@ internal sealed class StreamThread : IDisposable
     private readonly ThreadSignal signal = new();
     private readonly StreamGroupMembership membership;
     private readonly ThreadTasks tasks;
-    private readonly RejectedRecords rejections;
+    private readonly OutputRejections rejections;
     private ThreadAssignment assignment = ThreadAssignment.None;
     private ProducerOutput? output;
     private ClusterSnapshot? metadata;
@@ -28,7 +28,7 @@ internal sealed class StreamThread : IDisposable
         this.instance = instance;
         name = $"{instance.Options.ApplicationId}-{instance.Tasks.ProcessId}-{number}";
         membership = StreamGroupMembership.Create(instance, name, signal.Set);
-        rejections = new RejectedRecords(instance.Options);
+        rejections = new OutputRejections(instance.Options);
         tasks = new ThreadTasks(instance, number, signal.Set) { OnCallCompleted = OnCallCompleted, CommitsAfter = rejections.CommitsAfter };
     }
 

@@ -13,7 +13,7 @@ internal sealed class RecordRejectedException(Exception cause) : StreamsExceptio
 /// that happens before the next commit. A rejection fails a transaction, so the thread then rolls back, and the record
 /// fails in its sink when it is produced again.
 /// </summary>
-internal sealed class RejectedRecords(StreamsOptions options)
+internal sealed class OutputRejections(StreamsOptions options)
 {
     private const long TrackingMs = 60_000;
 
