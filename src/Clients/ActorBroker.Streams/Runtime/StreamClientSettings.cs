@@ -37,7 +37,12 @@ internal sealed class StreamClientSettings
             new("fetch.max.wait.ms", "250"),
             new("linger.ms", "100"),
             new("batch.size", "65536"),
-            new("partitioner", options.Partitioner == Partitioner.Crc32 ? "consistent_random" : "murmur2_random"),
+            new("partitioner", options.Partitioner switch
+            {
+                Partitioner.Crc32 => "consistent_random",
+                Partitioner.Fnv1a => "fnv1a_random",
+                _ => "murmur2_random",
+            }),
             new("transaction.timeout.ms", "10000"),
             new("heartbeat.interval.ms", "1000"),
             .. options.ClientProperties.Where(static property => property.Key != GroupProtocolChoice.Property),
@@ -52,10 +57,10 @@ internal sealed class StreamClientSettings
         Common.ValidateReading();
         var producer = ForProducer(options.IsExactlyOnce ? options.ApplicationId : null, null);
         producer.ValidateProducer();
-        Partitioner = producer.Partitioner is Partitioner.Murmur2 or Partitioner.Crc32
+        Partitioner = KeyPartitions.Hashes.Contains(producer.Partitioner)
             && (options.Partitioner == Partitioner.Murmur2 || options.Partitioner == producer.Partitioner)
             ? producer.Partitioner
-            : throw values.Wrong("partitioner", "must be murmur2_random or consistent_random, and must not contradict Partitioner.");
+            : throw values.Wrong("partitioner", "must hash the keys, and must not contradict the option Partitioner.");
         if (options.IsExactlyOnce && !Common.ReadCommitted)
         {
             throw values.Wrong("isolation.level", "must be read_committed with exactly-once processing.");

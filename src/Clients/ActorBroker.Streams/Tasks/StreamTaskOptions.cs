@@ -67,7 +67,7 @@ public abstract class StreamTaskOptions
         Require(CacheBytes >= 0, CacheBytes, "at least 0");
         Require(IdleTimeout is not { TotalMilliseconds: < 1 }, IdleTimeout, "at least 1 ms");
         Require(MaxTimestampAhead is not { Ticks: < 0 }, MaxTimestampAhead, "null or at least zero");
-        Require(Partitioner is Partitioner.Murmur2 or Partitioner.Crc32, Partitioner, "Murmur2 or Crc32");
+        Require(KeyPartitions.Hashes.Contains(Partitioner), Partitioner, "Murmur2, Crc32 or Fnv1a");
         return (StreamTaskOptions)MemberwiseClone();
     }
 

@@ -60,14 +60,16 @@ internal sealed class TaskWarnings(StreamTask task)
         var count = task.Environment.PartitionCountOf!(record.Partition.Topic);
         if (count > actual && partitioner.PartitionOf(key.Span[..^suffix], count) is var expected && expected != actual)
         {
-            var other = partitioner == Partitioner.Crc32 ? Partitioner.Murmur2 : Partitioner.Crc32;
-            var advice = other.PartitionOf(key.Span[..^suffix], count) == actual
-                ? $"The key matches the partitioner {other}: set the option Partitioner, or repartition the topic."
-                : "Repartition the topic, unless all joined topics are partitioned alike.";
+            var advice = Advise(key[..^suffix], actual, count);
             StreamsTrace.KeyInWrongPartition(log, record.Offset, record.Partition, expected, partitioner, advice);
             input.NextKeyCheckOffset = long.MaxValue;
         }
     }
+
+    private static string Advise(ReadOnlyMemory<byte> key, int partition, int count) =>
+        Array.FindAll(KeyPartitions.Hashes, hash => hash.PartitionOf(key.Span, count) == partition) is [_, ..] matches
+            ? $"The key matches the partitioner {string.Join(" or ", matches)}: set the option Partitioner, or repartition the topic."
+            : "Repartition the topic, unless all joined topics are partitioned alike.";
 
     private static string Describe(ConsumeResult? input) =>
         input is null ? "no input record" : $"offset {input.Offset} of {input.Partition}";

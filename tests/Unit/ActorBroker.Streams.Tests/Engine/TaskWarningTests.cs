@@ -86,6 +86,8 @@ public sealed class TaskWarningTests
     [Theory]
     [InlineData(Partitioner.Murmur2, Partitioner.Murmur2)]
     [InlineData(Partitioner.Crc32, Partitioner.Crc32)]
+    [InlineData(Partitioner.Fnv1a, Partitioner.Fnv1a)]
+    [InlineData(Partitioner.Fnv1a, Partitioner.Murmur2)]
     [InlineData(Partitioner.Crc32, Partitioner.Murmur2)]
     [InlineData(Partitioner.Murmur2, Partitioner.Crc32)]
     public void Joins_find_the_rows_of_the_configured_partitioner_and_warn_of_another(Partitioner written, Partitioner configured)
@@ -112,7 +114,7 @@ public sealed class TaskWarningTests
         else
         {
             Assert.InRange(warnings.Count, 1, 5);
-            Assert.All(warnings, text => Assert.Matches($"of rows-.* matches the partitioner {written}", text));
+            Assert.All(warnings, text => Assert.Matches($"of rows-.* matches the partitioner .*{written}", text));
         }
     }
 
