@@ -13,6 +13,7 @@ public static class ClientServices
 {
     /// <summary>
     /// Registers <see cref="KafkaProducer"/>, <see cref="KafkaAdmin"/> and <see cref="KafkaClients"/> for one cluster.
+    /// <see cref="IKafkaProducer"/> resolves to the same producer, unless it is already registered.
     /// Each service is created on first use and disposed with the service provider, which must be disposed
     /// asynchronously, as hosts do.
     /// </summary>
@@ -25,6 +26,7 @@ public static class ClientServices
         KeyValuePair<string, string>[] settings = [.. properties];
         services.Add(Singleton(key, provider => new KafkaClients(settings, provider.GetService<ILoggerFactory>())));
         services.Add(Singleton(key, provider => Clients(provider, key).CreateProducer()));
+        services.TryAdd(Singleton<IKafkaProducer>(key, provider => Get<KafkaProducer>(provider, key)));
         services.Add(Singleton(key, provider => Clients(provider, key).CreateAdmin()));
         return services;
     }
@@ -41,6 +43,7 @@ public static class ClientServices
 
     /// <summary>
     /// Registers a hosted consumer that joins a group and passes each record to a handler. Call it once per consumer.
+    /// It handles one record at a time, in partition order, and retries a failed record indefinitely.
     /// </summary>
     /// <param name="group">The consumer group id.</param>
     /// <param name="key">The service key with which the cluster was registered.</param>
@@ -48,16 +51,65 @@ public static class ClientServices
         this IServiceCollection services, string group, IReadOnlyCollection<string> topics, object? key = null)
         where THandler : class, IRecordHandler
     {
-        services.TryAddScoped<THandler>();
-        return services.AddSingleton<IHostedService>(provider => new ConsumerService<THandler>(
-            Clients(provider, key), group, topics, provider.GetRequiredService<IServiceScopeFactory>(), provider.GetRequiredService<ILogger<ConsumerService<THandler>>>()));
+        AddConsumer(services, new ConsumerRegistration { IsBasic = true }, key).Handle<THandler>().Configure(options =>
+        {
+            (options.GroupId, options.Topics) = (group, [.. topics]);
+            (options.Ordering, options.DrainTimeout) = (RecordOrdering.Partition, TimeSpan.MaxValue);
+        });
+        return services;
     }
+
+    /// <summary>Registers a hosted member of a consumer group. Add its handler with the returned builder.</summary>
+    /// <param name="key">The service key with which the cluster was registered.</param>
+    public static HostedConsumerBuilder AddActorBrokerConsumer(
+        this IServiceCollection services, Action<HostedConsumerOptions> configure, object? key = null) =>
+        AddConsumer(services, new ConsumerRegistration(), key).Configure(configure);
+
+    /// <summary>Registers a hosted member of a consumer group, with options from a configuration section.</summary>
+    /// <param name="section">The section with the <see cref="HostedConsumerOptions"/>. Unknown keys are errors.</param>
+    /// <param name="key">The service key with which the cluster was registered.</param>
+    public static HostedConsumerBuilder AddActorBrokerConsumer(
+        this IServiceCollection services, IConfiguration section, object? key = null) =>
+        services.AddActorBrokerConsumer(options => ConsumerOptionsBinder.Bind(section, options), key);
+
+    /// <summary>Registers a hosted member of a share group (KIP-932). Add its handler with the returned builder.</summary>
+    /// <param name="key">The service key with which the cluster was registered.</param>
+    public static HostedConsumerBuilder AddActorBrokerShareConsumer(
+        this IServiceCollection services, Action<HostedConsumerOptions> configure, object? key = null) =>
+        AddConsumer(services, new ConsumerRegistration { IsShare = true }, key).Configure(configure);
+
+    /// <summary>Registers a hosted member of a share group, with options from a configuration section.</summary>
+    /// <param name="section">The section with the <see cref="HostedConsumerOptions"/>. Unknown keys are errors.</param>
+    /// <param name="key">The service key with which the cluster was registered.</param>
+    public static HostedConsumerBuilder AddActorBrokerShareConsumer(
+        this IServiceCollection services, IConfiguration section, object? key = null) =>
+        services.AddActorBrokerShareConsumer(options => ConsumerOptionsBinder.Bind(section, options), key);
+
+    /// <summary>
+    /// Adds a health check for the progress of all hosted consumers. It fails if a consumer has stopped, or has been
+    /// stalled for its <see cref="HostedConsumerOptions.StallTimeout"/>. A consumer without records or partitions is healthy.
+    /// </summary>
+    /// <param name="failureStatus">The status of a failure; null for <see cref="HealthStatus.Unhealthy"/>.</param>
+    public static IHealthChecksBuilder AddActorBrokerConsumers(
+        this IHealthChecksBuilder checks, string name = "kafka-consumers", HealthStatus? failureStatus = null,
+        IEnumerable<string>? tags = null) =>
+        checks.Add(new HealthCheckRegistration(
+            name, static provider => new ConsumersHealthCheck(provider.GetServices<ConsumerService>()), failureStatus, tags));
 
     /// <summary>Adds a health check that verifies that a broker responds.</summary>
     /// <param name="key">The service key with which the cluster was registered.</param>
     /// <param name="timeout">The timeout of the check; null for five seconds.</param>
     public static IHealthChecksBuilder AddActorBroker(this IHealthChecksBuilder checks, string name = "kafka", object? key = null, TimeSpan? timeout = null) =>
         checks.Add(new HealthCheckRegistration(name, provider => new ClusterHealthCheck(Get<KafkaAdmin>(provider, key)), failureStatus: null, tags: null, CheckTimeout(timeout)));
+
+    private static HostedConsumerBuilder AddConsumer(IServiceCollection services, ConsumerRegistration registration, object? key)
+    {
+        services.AddSingleton(provider =>
+            new ConsumerService(registration, Clients(provider, key), provider, provider.GetRequiredService<ILogger<ConsumerService>>()));
+        services.AddSingleton<IHostedService>(provider =>
+            provider.GetServices<ConsumerService>().First(consumer => consumer.Registration == registration));
+        return new HostedConsumerBuilder(services, registration);
+    }
 
     /// <summary>Timers reject very long durations, which are infinite in practice.</summary>
     private static TimeSpan CheckTimeout(TimeSpan? timeout) =>

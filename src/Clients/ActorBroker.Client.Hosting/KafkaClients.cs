@@ -7,6 +7,10 @@ namespace ActorBroker.Client.Hosting;
 /// </summary>
 public sealed class KafkaClients(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null)
 {
+    internal IEnumerable<KeyValuePair<string, string>> Properties => properties;
+
+    internal ILoggerFactory? Loggers => loggers;
+
     /// <summary>Creates a client with the registered properties.</summary>
     /// <param name="more">Additional properties for this client, which override the registered properties.</param>
     /// <exception cref="ClientPropertyException">A property is unknown or has an invalid value.</exception>

@@ -124,6 +124,7 @@ public sealed class ClientServicesTests(OneNode node) : IClassFixture<OneNode>
         Assert.Single(cluster.Brokers);
         Assert.NotSame(services.GetRequiredKeyedService<KafkaProducer>("near"), services.GetRequiredKeyedService<KafkaProducer>("far"));
         Assert.Null(services.GetService<KafkaProducer>());
+        Assert.Same(services.GetRequiredKeyedService<KafkaProducer>("near"), services.GetRequiredKeyedService<IKafkaProducer>("near"));
     }
 
     [Fact]

@@ -19,8 +19,16 @@ public sealed class OneNode : IAsyncLifetime
         {
             Listeners = [new ListenerOptions { Port = port }],
             Storage = new StorageOptions { DataDirs = [directory.FullName] },
-            // Groups here have one member each: there is no other to wait for.
-            Groups = new GroupOptions { InitialRebalanceDelayMs = 0, OffsetsTopicPartitions = 1 },
+            Groups = new GroupOptions
+            {
+                InitialRebalanceDelayMs = 0,
+                OffsetsTopicPartitions = 1,
+                Consumer = new ConsumerGroupOptions { HeartbeatIntervalMs = 100, MinHeartbeatIntervalMs = 100 },
+            },
+            ShareGroups = new ShareOptions
+            {
+                HeartbeatIntervalMs = 100, MinHeartbeatIntervalMs = 100, MinRecordLockDurationMs = 1000, StateTopicPartitions = 1,
+            },
         });
         await node.Ready;
     }

@@ -35,7 +35,7 @@ public sealed class RoomReferencesTests
         ["Sasl"] = ["Model"],
         ["Server"] = ["Platform", "Network", "Sasl", "Model", "Records", "Protocol", "Metadata", "Coordination", "Engine", "Replicas", "Coordinators", "Akka"],
         ["Client"] = ["Model", "Network", "Sasl", "Records", "Protocol"],
-        ["Client.Hosting"] = ["Client", "Model"],
+        ["Client.Hosting"] = ["Client", "Model", "Protocol", "Records"],
         ["Client.Serdes"] = ["Client", "Model", "Network", "Records", "Schemas"],
         ["Streams"] = ["Client", "Model", "Records", "Protocol"],
         ["Streams.RocksDb"] = ["Streams", "Records"],

@@ -1,0 +1,82 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Client.Hosting;
+
+/// <summary>Ties a hosted consumer's lifetime to the host's. A fatal error stops the host, which then throws it.</summary>
+internal sealed class ConsumerService(
+    ConsumerRegistration registration, KafkaClients clients, IServiceProvider services, ILogger<ConsumerService> log)
+    : BackgroundService, IHostedLifecycleService
+{
+    /// <summary>The time for the last commit after the host's shutdown timeout has expired.</summary>
+    private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(5);
+
+    private readonly TaskCompletionSource stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource abandon = new();
+    private RunningConsumer? consumer;
+    private Task running = Task.CompletedTask;
+
+    public ConsumerRegistration Registration => registration;
+
+    /// <summary>Gets the consumer's progress; null until it has started.</summary>
+    public ProgressMonitor? Progress { get; private set; }
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        var options = new HostedConsumerOptions();
+        registration.Configurations.ForEach(configure => configure(options));
+        if (!registration.IsBasic)
+        {
+            ConsumerOptionsValidator.Validate(options, registration);
+        }
+
+        consumer = new RunningConsumer(options, registration, clients, services, log);
+        running = consumer.RunAsync(stopRequested.Task, abandon.Token);
+        Progress = new ProgressMonitor(consumer);
+        return base.StartAsync(cancellationToken);
+    }
+
+    /// <summary>The host stops its services one by one. Starting the drain here lets all consumers drain concurrently.</summary>
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
+    {
+        RequestStop();
+        return Task.CompletedTask;
+    }
+
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        RequestStop();
+        await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await abandon.CancelAsync().ConfigureAwait(false);
+        await running.WaitAsync(ShutdownGrace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // The host only logs a background service's failure. Rethrowing it gives the process a non-zero exit code.
+        if (consumer is { Failure.IsFaulted: true })
+        {
+            await consumer.Failure.ConfigureAwait(false);
+        }
+    }
+
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>A host can be disposed without being stopped. The consumer then closes in the background.</summary>
+    public override void Dispose()
+    {
+        RequestStop();
+        abandon.Cancel();
+        consumer?.Dispose();
+        base.Dispose();
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAny(consumer!.Failure, running).Unwrap();
+
+    private void RequestStop()
+    {
+        consumer?.Stop();
+        stopRequested.TrySetResult();
+    }
+}

@@ -1,0 +1,38 @@
+using PropertyList = System.Collections.Generic.IEnumerable<System.Collections.Generic.KeyValuePair<string, string>>;
+
+namespace ActorBroker.Client.Hosting;
+
+/// <summary>Combines the cluster's properties, the consumer's properties and those that the delivery guarantees depend on.</summary>
+internal sealed class HostedClientSettings(KafkaClients clients, HostedConsumerOptions options)
+{
+    private const int MaxAcquiredRecords = 500;
+
+    public ConsumerOptions Consumer() =>
+        ConsumerOptions.FromProperties(With(("group.id", options.GroupId), ("enable.auto.commit", "false")), clients.Loggers);
+
+    /// <summary>
+    /// Retry topics have a separate group. It must start at the earliest offset whatever the application chose, and it is
+    /// a consumer group because a share group cannot hold records for long delays.
+    /// </summary>
+    public ConsumerOptions RetryConsumer() => ConsumerOptions.FromProperties(
+        With(("group.id", $"{options.GroupId}.retry"), ("enable.auto.commit", "false"), ("auto.offset.reset", "earliest")),
+        clients.Loggers);
+
+    /// <param name="capacity">The number of records that can be handled concurrently. By default a fetch acquires no more.</param>
+    public ShareConsumerOptions ShareConsumer(long capacity)
+    {
+        var maxRecords = Math.Min(Math.Min(capacity, MaxAcquiredRecords), options.MaxBufferedRecords);
+        var defaults = ToProperties([("share.acquire.mode", "record_limit"), ("max.poll.records", $"{maxRecords}")]);
+        var properties = With(("group.id", options.GroupId), ("share.acknowledgement.mode", "explicit"));
+        return ShareConsumerOptions.FromProperties(defaults.Concat(properties), clients.Loggers);
+    }
+
+    /// <summary>A forwarded record is committed, so its copy must be replicated and outside any transaction.</summary>
+    public ProducerOptions Producer() => ProducerOptions.FromProperties(With(("acks", "all"), ("transactional.id", "")), clients.Loggers);
+
+    private static PropertyList ToProperties((string Name, string Value)[] settings) =>
+        settings.Select(static setting => KeyValuePair.Create(setting.Name, setting.Value));
+
+    private PropertyList With(params (string Name, string Value)[] required) =>
+        clients.Properties.Concat(options.Properties).Concat(ToProperties(required));
+}
