@@ -174,7 +174,8 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
                 writes.Put(KeyOf(MarkersTable, StoreBytes.OfTime(commits + 1)), []);
                 Database.Write(writes);
                 commits++;
-                memtables.Report(Flush, long.Parse(Database.GetProperty("rocksdb.cur-size-active-mem-table"), CultureInfo.InvariantCulture));
+                var size = Database.GetProperty("rocksdb.cur-size-active-mem-table");
+                memtables.Report(Flush, long.Parse(size, CultureInfo.InvariantCulture));
             }
         }
         catch (RocksDbException error)

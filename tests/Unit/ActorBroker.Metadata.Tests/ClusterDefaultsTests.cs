@@ -10,7 +10,8 @@ public sealed class ClusterDefaultsTests
     [Fact]
     public void An_upgraded_cluster_gets_no_limit_when_its_brokers_restart_or_others_join()
     {
-        var earlier = TestController.With(1).Image.Apply(new ConfigChanged(ClusterDefaults.Resource, ClusterDefaults.TimestampAfterKey, null));
+        var earlier = TestController.With(1).Image
+            .Apply(new ConfigChanged(ClusterDefaults.Resource, ClusterDefaults.TimestampAfterKey, null));
         var controller = new TestController();
         controller.Succeed(earlier);
 

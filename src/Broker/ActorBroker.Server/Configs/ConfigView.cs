@@ -31,8 +31,9 @@ public sealed class ConfigView(LiveOptions live)
     /// <summary>The effective settings of this broker, under Kafka's names.</summary>
     public IEnumerable<DescribedConfig> OfThisBroker(ClusterImage image) =>
         BrokerConfigs.Describe(live.Started, OwnSettings(image), image.ConfigOf(ConfigResource.AllBrokers)).Where(IsListed)
-            .Select(config =>
-                config.Name == BrokerTimestampAfter ? WithClusterDefault(config, image, ImmutableDictionary<string, string>.Empty) : config);
+            .Select(config => config.Name == BrokerTimestampAfter
+                ? WithClusterDefault(config, image, ImmutableDictionary<string, string>.Empty)
+                : config);
 
     /// <summary>All settings of a group, which need not exist.</summary>
     public IEnumerable<DescribedConfig> OfGroup(ClusterImage image, string groupId) =>

@@ -7,16 +7,21 @@ namespace ActorBroker.Streams;
 /// <summary>Keys and values as JSON. A JSON serde's own form is used, so that responses look like the topics.</summary>
 internal static class StoreQueryJson
 {
-    public static JsonSerializerOptions Options { get; } = new(JsonSerializerDefaults.Web)
+    private static readonly JsonSerializerOptions Plain = new(JsonSerializerDefaults.Web)
     {
         IncludeFields = true,
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
     };
 
+    public static JsonSerializerOptions Options { get; } = new(Plain)
+    {
+        Converters = { new SchemaValueConverter(new(Plain) { Converters = { new JsonStringEnumConverter() } }) },
+    };
+
     public static JsonSerializerOptions Peers { get; } = new(JsonSerializerDefaults.Web) { IgnoreReadOnlyProperties = true };
 
     public static JsonElement Format<T>(T value, Serde<T> serde) =>
-        serde is JsonTextSerde<T> ? JsonElement.Parse(serde.Serialize(value)) : JsonSerializer.SerializeToElement(value, Options);
+        TextOf(serde) is { } text ? JsonElement.Parse(text.Serialize(value)) : JsonSerializer.SerializeToElement(value, Options);
 
     /// <summary>Parses a key in a URL: JSON, in which a string needs no quotes. Returns no value if it is not valid.</summary>
     public static Maybe<T> Parse<T>(string text, Serde<T> serde) =>
@@ -24,12 +29,14 @@ internal static class StoreQueryJson
             ? key
             : Deserialize(JsonSerializer.Serialize(text), serde);
 
+    private static JsonTextSerde<T>? TextOf<T>(Serde<T> serde) => (serde as DefaultJsonSerde<T>)?.Display ?? serde as JsonTextSerde<T>;
+
     private static Maybe<T> Deserialize<T>(string json, Serde<T> serde)
     {
         try
         {
             var bytes = Encoding.UTF8.GetBytes(json);
-            return new(serde is JsonTextSerde<T> ? serde.Deserialize(bytes) : JsonSerializer.Deserialize<T>(bytes, Options));
+            return new(TextOf(serde) is { } text ? text.Deserialize(bytes) : JsonSerializer.Deserialize<T>(bytes, Options));
         }
         catch (Exception error) when (error is JsonException or NotSupportedException)
         {

@@ -91,6 +91,12 @@ public static class StreamQueryEndpoints
         {
             await Results.Problem(error.Message, statusCode: error.StatusCode).ExecuteAsync(context).ConfigureAwait(false);
         }
+        catch (SerdeUnavailableException error)
+        {
+            context.Response.Headers.RetryAfter = "1";
+            await Results.Problem(error.Message, statusCode: StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context)
+                .ConfigureAwait(false);
+        }
         catch (StoreQueryException error)
         {
             var status = StatusCodes.Status404NotFound;

@@ -40,10 +40,10 @@ internal sealed record ForeignKeyJoinPlan<TKey, TValue, TForeignKey, TRow, TResu
         var topic = SubscriptionTopic.Resolve(context.ApplicationId);
         return this with
         {
-            Keys = Keys.ForTopic($"{topic}-pk", isKey: true),
-            Values = Values.ForTopic($"{topic}-vh", isKey: false),
-            ForeignKeys = ForeignKeys.ForTopic($"{topic}-fk", isKey: true),
-            Rows = Rows.ForTopic(ResponseTopic.Resolve(context.ApplicationId), isKey: false),
+            Keys = Keys.ForState().ForTopic($"{topic}-pk", isKey: true),
+            Values = Values.ForHash().ForTopic($"{topic}-vh", isKey: false),
+            ForeignKeys = ForeignKeys.ForState().ForTopic($"{topic}-fk", isKey: true),
+            Rows = Rows.ForState().ForTopic(ResponseTopic.Resolve(context.ApplicationId), isKey: false),
         };
     }
 

@@ -65,7 +65,7 @@ internal sealed class GraceJoinProcessor<TKey, TValue, TRow, TResult>(
     {
         base.Initialize();
         var topic = store.Changelog.Resolve(Context.ApplicationId);
-        (keys, values) = (keys.ForTopic(topic, isKey: true), values.ForTopic(topic, isKey: false));
+        (keys, values) = (keys.ForState().ForTopic(topic, isKey: true), values.ForState().ForTopic(topic, isKey: false));
         buffer = Context.GetKeyValueStore<byte[], DeferredRecord>(store.Name);
         origins = HeldOrigins.Of(Context.Host, store.Name);
         clock = new OperatorClock(Context.Host, Context.Name, graceMs);

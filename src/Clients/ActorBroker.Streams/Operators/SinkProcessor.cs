@@ -68,11 +68,15 @@ internal sealed class SinkProcessor<TKey, TValue>(
     {
         if (!targets.TryGetValue(name, out var target))
         {
-            targets[name] = target = new(GraphBuilder.CheckName(name), keys.ForTopic(name, true), values.ForTopic(name, false));
+            var keySerde = keys.ForTopic(GraphBuilder.CheckName(name), true).ForPartitions(PartitionCounter(name));
+            targets[name] = target = new(name, keySerde, values.ForTopic(name, false));
         }
 
         return target;
     }
+
+    /// <summary>With a partitioner of the application, the bytes of a key do not select its partition.</summary>
+    private Func<int> PartitionCounter(string name) => () => partitioner is not null ? 1 : Context.Host.GetPartitionCount(name);
 
     private sealed record Target(string Name, Serde<TKey> Keys, Serde<TValue> Values);
 }

@@ -42,7 +42,7 @@ internal sealed class StreamJoinProcessor<TKey, TValue, TOther, TResult>(
         clock = Context.Host.Share(plan.Name, () => new OperatorClock(Context.Host, plan.Name, 0));
         if (plan.Unmatched is { } store)
         {
-            keys = plan.Keys.ForTopic(store.Changelog.Resolve(Context.ApplicationId), isKey: true);
+            keys = plan.Keys.ForState().ForTopic(store.Changelog.Resolve(Context.ApplicationId), isKey: true);
             values = ownStore.ValueSerde.ForTopic(ownStore.Changelog.Resolve(Context.ApplicationId), isKey: false);
             unmatched = Context.Host.Share(store.Name, () => new UnmatchedRecords(Context, store.Name, plan.Windows));
             unmatched.Emitters[side] = EmitUnmatched;

@@ -13,7 +13,7 @@ internal sealed record SuppressPlan<TKey, TValue>(
     public (Serde<TKey> Keys, Serde<TValue> Values) SerdesFor(ProcessorContext context)
     {
         var topic = Store.Changelog.Resolve(context.ApplicationId);
-        return (Keys.ForTopic(topic, isKey: true), Values.ForTopic(topic, isKey: false));
+        return (Keys.ForState().ForTopic(topic, isKey: true), Values.ForState().ForTopic(topic, isKey: false));
     }
 
     /// <summary>Returns a lookup that hides the updates which are still buffered.</summary>

@@ -16,6 +16,8 @@ internal sealed class TableChangeSerde<T>(Serde<T> inner) : Serde<TableChange<T>
 
     public override Serde<TableChange<T>> ForTopic(string topic, bool isKey) => new TableChangeSerde<T>(inner.ForTopic(topic, isKey));
 
+    internal override Serde<TableChange<T>> ForState() => new TableChangeSerde<T>(inner.ForState());
+
     public override void Serialize(TableChange<T> value, IBufferWriter<byte> output)
     {
         if (!value.New.HasValue || !value.Old.HasValue)

@@ -44,7 +44,7 @@ internal sealed class SourceProcessor<TKey, TValue>(
                 key is { } keyBytes ? new Maybe<TKey>(keys.Deserialize(keyBytes.Span, headers ?? [])) : default,
                 value is { } valueBytes ? new Maybe<TValue>(values.Deserialize(valueBytes.Span, headers ?? [])) : default,
                 timestampMs,
-                headers);
+                values.WithoutFraming(keys.WithoutFraming(headers)));
             if (extract is not null)
             {
                 head = head with { TimestampMs = extract(head) };

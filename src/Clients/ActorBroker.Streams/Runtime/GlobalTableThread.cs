@@ -39,6 +39,10 @@ internal sealed class GlobalTableThread(StreamsInstance instance, LocalTask loca
             {
                 instance.BackOffAsync($"update the global table of topic {topic}", cause, instance.Stopping).Block();
             }
+            catch (SerdeUnavailableException error)
+            {
+                instance.BackOffAsync($"update the global table of topic {topic}", error, instance.Stopping).Block();
+            }
             finally
             {
                 consumer.DisposeAsync().Block();

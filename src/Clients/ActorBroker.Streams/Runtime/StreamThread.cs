@@ -62,7 +62,7 @@ internal sealed class StreamThread : IDisposable
     {
         StreamOutputException or KafkaException { Error: ErrorCode.TransactionAbortable, InnerException: not null } =>
             IsRecoverable(error.InnerException),
-        RecordRejectedException => true,
+        RecordRejectedException or SerdeUnavailableException => true,
         KafkaException { Error: ErrorCode.CorruptMessage } => false,
         KafkaException known => known.IsRetriable || known.Error is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch
             or ErrorCode.InvalidProducerIdMapping or ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable

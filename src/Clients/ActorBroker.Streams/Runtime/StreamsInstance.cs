@@ -45,7 +45,7 @@ internal sealed record StreamsInstance(
     });
 
     /// <summary>Logs a transient failure, and waits before the next attempt.</summary>
-    public Task BackOffAsync(string operation, KafkaException error, CancellationToken cancellation)
+    public Task BackOffAsync(string operation, Exception error, CancellationToken cancellation)
     {
         StreamsTrace.OperationFailed(Log, operation, error.Message);
         return Task.Delay(Settings.Common.RetryBackoffMaxMs, cancellation);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
 
@@ -12,4 +13,11 @@ internal sealed class CastingSerde<T, TInner>(Serde<TInner> inner) : Serde<T>
     public override T Deserialize(ReadOnlySpan<byte> bytes) => (T)(object)inner.Deserialize(bytes)!;
 
     public override Serde<T> ForTopic(string topic, bool isKey) => new CastingSerde<T, TInner>(inner.ForTopic(topic, isKey));
+
+    internal override T Deserialize(ReadOnlySpan<byte> bytes, IReadOnlyList<RecordHeader> headers) =>
+        (T)(object)inner.Deserialize(bytes, headers)!;
+
+    internal override RecordHeader[]? WithoutFraming(RecordHeader[]? headers) => inner.WithoutFraming(headers);
+
+    internal override Serde<T> ForState() => new CastingSerde<T, TInner>(inner.ForState());
 }

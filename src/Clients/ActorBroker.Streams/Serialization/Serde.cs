@@ -28,4 +28,20 @@ public abstract class Serde<T>
 
     /// <summary>Deserializes the key or value of a source record, whose headers may name its schema.</summary>
     internal virtual T Deserialize(ReadOnlySpan<byte> bytes, IReadOnlyList<RecordHeader> headers) => Deserialize(bytes);
+
+    /// <summary>Removes the headers that describe a source record's bytes, because they do not describe its results.</summary>
+    internal virtual RecordHeader[]? WithoutFraming(RecordHeader[]? headers) => headers;
+
+    /// <summary>Returns the serde for stores and internal topics. Call it before <see cref="ForTopic"/>.</summary>
+    internal virtual Serde<T> ForState() => this;
+
+    /// <summary>Returns the serde for hashing rows, whose bytes are never read. Call it before <see cref="ForTopic"/>.</summary>
+    internal virtual Serde<T> ForHash() => this;
+
+    /// <summary>Returns the serde for the keys of one store. Call it after <see cref="ForTopic"/>.</summary>
+    /// <param name="findKeys">Returns the key of each row that has the given key, or of every row for null.</param>
+    internal virtual Serde<T> ForStore(Func<byte[]?, IEnumerable<byte[]>> findKeys) => this;
+
+    /// <summary>Returns the serde for the keys of one sink. Call it after <see cref="ForTopic"/>.</summary>
+    internal virtual Serde<T> ForPartitions(Func<int> count) => this;
 }

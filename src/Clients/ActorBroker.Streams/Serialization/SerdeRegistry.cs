@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -19,7 +20,7 @@ public sealed class SerdeRegistry
     /// <summary>The built-in serdes of nullable types, which avoid boxing.</summary>
     private readonly Dictionary<Type, object> nullableDefaults = [];
 
-    private JsonSerializerOptions json = DefaultJson();
+    private JsonFormats json = new(DefaultJson(), normalizesKeys: false);
 
     internal SerdeRegistry()
     {
@@ -57,14 +58,23 @@ public sealed class SerdeRegistry
     /// </summary>
     public SerdeRegistry UseJson(JsonSerializerOptions options)
     {
-        if (used.Keys.FirstOrDefault(type => !serdes.ContainsKey(type)) is { } inUse)
-        {
-            throw new InvalidOperationException($"The JSON serde for {inUse} is already in use. Call UseJson before adding operators.");
-        }
+        CheckJsonUnused(nameof(UseJson));
+        var copy = new JsonSerializerOptions(options);
+        copy.TypeInfoResolver ??= DefaultJson().TypeInfoResolver;
+        copy.MakeReadOnly();
+        json = new(copy, json.NormalizesKeys);
+        return this;
+    }
 
-        json = new JsonSerializerOptions(options);
-        json.TypeInfoResolver ??= DefaultJson().TypeInfoResolver;
-        json.MakeReadOnly();
+    /// <summary>
+    /// Writes equal JSON keys with the same bytes, so that they reach the same partition: decimals without trailing zeros, times
+    /// in UTC, and zero without a sign. State that has keys in another form is no longer found, so reset an existing application.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">An operator already uses the JSON serde.</exception>
+    public SerdeRegistry NormalizeKeys()
+    {
+        CheckJsonUnused(nameof(NormalizeKeys));
+        json = new(json.Plain, normalizesKeys: true);
         return this;
     }
 
@@ -92,8 +102,8 @@ public sealed class SerdeRegistry
             }
         }
 
-        return json.TryGetTypeInfo(typeof(T), out var typeInfo)
-            ? new JsonTextSerde<T>((JsonTypeInfo<T>)typeInfo)
+        return json.Plain.TryGetTypeInfo(typeof(T), out _)
+            ? new DefaultJsonSerde<T>(json)
             : throw new InvalidOperationException(
                 $"There is no serde for {typeof(T)}. Register one with Serdes.Add, or pass the options of a JsonSerializerContext " +
                 "that includes the type to Serdes.UseJson.");
@@ -107,6 +117,11 @@ public sealed class SerdeRegistry
             ? new DefaultJsonTypeInfoResolver { Modifiers = { RestoreReadOnlyMembers } }
             : JsonTypeInfoResolver.Combine();
         var options = new JsonSerializerOptions(JsonSerializerDefaults.Web) { IncludeFields = true, TypeInfoResolver = resolver };
+        if (JsonSerializer.IsReflectionEnabledByDefault && RuntimeFeature.IsDynamicCodeSupported)
+        {
+            options.Converters.Add(new StackConverterFactory());
+        }
+
         options.MakeReadOnly();
         return options;
     }
@@ -127,6 +142,14 @@ public sealed class SerdeRegistry
                     $"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } backing => backing.SetValue,
                 _ => null,
             };
+        }
+    }
+
+    private void CheckJsonUnused(string method)
+    {
+        if (used.Keys.FirstOrDefault(type => !serdes.ContainsKey(type)) is { } inUse)
+        {
+            throw new InvalidOperationException($"The JSON serde for {inUse} is already in use. Call {method} before adding operators.");
         }
     }
 

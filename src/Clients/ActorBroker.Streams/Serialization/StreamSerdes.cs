@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Records;
 
 namespace ActorBroker.Streams;
 
@@ -30,11 +31,11 @@ public static class StreamSerdes
 
     /// <summary>Gets the serde for big-endian single-precision numbers.</summary>
     public static Serde<float> Single { get; } =
-        new FixedSizeSerde<float>(BinaryPrimitives.WriteSingleBigEndian, BinaryPrimitives.ReadSingleBigEndian);
+        new FloatSerde<float>(new FixedSizeSerde<float>(BinaryPrimitives.WriteSingleBigEndian, BinaryPrimitives.ReadSingleBigEndian));
 
     /// <summary>Gets the serde for big-endian double-precision numbers.</summary>
     public static Serde<double> Double { get; } =
-        new FixedSizeSerde<double>(BinaryPrimitives.WriteDoubleBigEndian, BinaryPrimitives.ReadDoubleBigEndian);
+        new FloatSerde<double>(new FixedSizeSerde<double>(BinaryPrimitives.WriteDoubleBigEndian, BinaryPrimitives.ReadDoubleBigEndian));
 
     /// <summary>Gets the serde for Booleans as one byte, 0 or 1.</summary>
     public static Serde<bool> Boolean { get; } = new FixedSizeSerde<bool>(
@@ -45,7 +46,7 @@ public static class StreamSerdes
     public static Serde<Guid> Uuid { get; } =
         Create<Guid>(static (value, output) => String.Serialize(value.ToString(), output), static bytes => Guid.Parse(bytes));
 
-    /// <summary>Creates a JSON serde from a type's metadata, which works with Native AOT.</summary>
+    /// <summary>Creates a JSON serde from a type's metadata, which works with Native AOT. It does not check for lost data.</summary>
     public static Serde<T> Json<T>(JsonTypeInfo<T> typeInfo) =>
         new JsonTextSerde<T>(typeInfo ?? throw new ArgumentNullException(nameof(typeInfo)));
 
@@ -102,6 +103,13 @@ public static class StreamSerdes
         public override T? Deserialize(ReadOnlySpan<byte> bytes) => inner.Deserialize(bytes);
 
         public override Serde<T?> ForTopic(string topic, bool isKey) => new NullableSerde<T>(inner.ForTopic(topic, isKey));
+
+        internal override T? Deserialize(ReadOnlySpan<byte> bytes, IReadOnlyList<RecordHeader> headers) =>
+            inner.Deserialize(bytes, headers);
+
+        internal override RecordHeader[]? WithoutFraming(RecordHeader[]? headers) => inner.WithoutFraming(headers);
+
+        internal override Serde<T?> ForState() => new NullableSerde<T>(inner.ForState());
     }
 
     /// <param name="sizeMs">The window size; null for sessions, whose end is stored.</param>
@@ -133,5 +141,7 @@ public static class StreamSerdes
         }
 
         public override Serde<Windowed<T>> ForTopic(string topic, bool isKey) => new WindowedSerde<T>(inner.ForTopic(topic, isKey), sizeMs);
+
+        internal override Serde<Windowed<T>> ForState() => new WindowedSerde<T>(inner.ForState(), sizeMs);
     }
 }

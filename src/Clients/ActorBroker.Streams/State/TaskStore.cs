@@ -74,6 +74,7 @@ internal abstract class TaskStore(StoreDefinition definition, ITaskStorage stora
 internal abstract class TaskStore<TKey, TValue>(StoreDefinition<TKey, TValue> definition, ITaskStorage storage)
     : TaskStore(definition, storage)
 {
+    private readonly (Serde<TKey> Keys, Serde<TValue> Values) unbound = (definition.KeySerde, definition.ValueSerde);
     private readonly ArrayBufferWriter<byte> keyBuffer = new();
     private readonly ArrayBufferWriter<byte> valueBuffer = new();
     private bool isBound;
@@ -87,8 +88,22 @@ internal abstract class TaskStore<TKey, TValue>(StoreDefinition<TKey, TValue> de
         if (!isBound)
         {
             var topic = Definition.Changelog.Resolve(applicationId);
-            (KeySerde, ValueSerde, isBound) = (KeySerde.ForTopic(topic, isKey: true), ValueSerde.ForTopic(topic, isKey: false), true);
+            KeySerde = unbound.Keys.ForTopic(topic, isKey: true).ForStore(FindKeys);
+            (ValueSerde, isBound) = (unbound.Values.ForTopic(topic, isKey: false), true);
         }
+
+        IEnumerable<byte[]> FindKeys(byte[]? key)
+        {
+            var query = new RowQuery { Key = key };
+            return CandidatesOf(query).Select(row => Match(row, query)?.Key).OfType<byte[]>();
+        }
+    }
+
+    /// <summary>Binds the serdes again, because restoration may have added keys that the key serde has not seen.</summary>
+    public override void Activate(IStateHost task)
+    {
+        isBound = false;
+        base.Activate(task);
     }
 
     protected static OptionalBytes PayloadOf(OptionalBytes row) => row.HasValue ? row.Bytes[StoreBytes.TimeSize..] : default(OptionalBytes);

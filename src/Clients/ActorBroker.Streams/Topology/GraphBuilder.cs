@@ -96,6 +96,7 @@ internal sealed class GraphBuilder
             }
         }
 
+        (keys, values) = topics[0].IsInternal ? (keys.ForState(), values.ForState()) : (keys, values);
         var definition = new NodeDefinition(name, () => new SourceProcessor<TKey, TValue>(keys, values, extractTimestamp));
         var node = Add(
             definition with { SourceTopics = topics, Serdes = (keys, values), HasTimestampExtractor = extractTimestamp is not null }, []);
@@ -114,6 +115,7 @@ internal sealed class GraphBuilder
         Func<StreamRecord<TKey, TValue>, string>? selectTopic = null,
         Func<Partitioner, Func<TKey, TValue, int, int>?>? bindPartitioner = null)
     {
+        (keys, values) = topic is { IsInternal: true } ? (keys.ForState(), values.ForState()) : (keys, values);
         var definition = new NodeDefinition(
             name, () => new SinkProcessor<TKey, TValue>(topic, selectTopic, keys, values, bindPartitioner ?? (_ => partitioner)));
         return Add(definition with { IsSink = true, SinkTopic = topic, Serdes = (keys, values) }, parents);

@@ -79,6 +79,10 @@ internal abstract record StoreDefinition(string Name, StateStoreKind Kind)
 internal sealed record StoreDefinition<TKey, TValue>(string Name, StateStoreKind Kind, Serde<TKey> KeySerde, Serde<TValue> ValueSerde)
     : StoreDefinition(Name, Kind)
 {
+    public Serde<TKey> KeySerde { get; } = KeySerde.ForState();
+
+    public Serde<TValue> ValueSerde { get; } = ValueSerde.ForState();
+
     public override TResult Accept<TResult>(IStoreDefinitionVisitor<TResult> visitor) => visitor.Visit(this);
 
     public override string ToString() => $"a {Kind} store of {typeof(TKey)} and {typeof(TValue)}";
