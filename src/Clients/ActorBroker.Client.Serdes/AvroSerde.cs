@@ -57,7 +57,7 @@ public sealed class AvroSerde<T> : SchemaSerde<T>
     private protected override Task<string> SpellAsync(LocalSchema local, SchemaRegistryClient client, string subject) =>
         Primitive is null ? AvroLibraryText.FindOriginalAsync(local.Text, client, subject) : Task.FromResult(local.Text);
 
-    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest)
+    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest, WriteTarget target)
     {
         var resolver = isLatest ? new AvroResolver(AvroSchema.Parse(new(local.Text)), (AvroSchema)registered.Parsed) : null;
         return value =>

@@ -18,12 +18,13 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    private readonly bool isKey;
     private LocalSchema? local;
 
     /// <summary>Creates a serde. It does not dispose the registry client.</summary>
     public JsonSchemaSerde(SchemaRegistryClient registry, SerdeOptions? options = null)
-        : base(registry, options, SchemaType.Json) => isKey = options?.IsKey ?? false;
+        : base(registry, options, SchemaType.Json)
+    {
+    }
 
     /// <summary>
     /// Gets the schema to register or look up. The default, null, derives it from <typeparamref name="T"/> and forbids
@@ -48,12 +49,13 @@ public sealed class JsonSchemaSerde<T> : SchemaSerde<T>
 
     private protected override Task<IReadOnlyList<SchemaReference>> GetReferencesAsync() => Task.FromResult(Schema?.References ?? []);
 
-    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest) => value =>
+    private protected override Func<T, byte[]> CreateWriter(
+        LocalSchema local, RegistrySchema registered, bool isLatest, WriteTarget target) => value =>
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(value, JsonOptions);
 
         // The relaxed encoder still escapes emoji. A key keeps those escapes, because its bytes select its partition.
-        json = !isKey && JsonOptions == Defaults && json.AsSpan().IndexOf(@"\u"u8) >= 0
+        json = !target.Field.IsKey && JsonOptions == Defaults && json.AsSpan().IndexOf(@"\u"u8) >= 0
             ? CompactJson.Rewrite(json, keepsEscapes: false).ToArray()
             : json;
         return ValidateOnSerialize && registered.Parsed.Validate(json) is { } violation

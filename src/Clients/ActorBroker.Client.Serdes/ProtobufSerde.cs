@@ -35,7 +35,7 @@ public sealed class ProtobufSerde<T> : SchemaSerde<T>
         SchemaReference[] ReferencesOf(FileDescriptor file) => [.. file.Dependencies.Where(IsCustom).Select(import => registered[import])];
     }
 
-    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest)
+    private protected override Func<T, byte[]> CreateWriter(LocalSchema local, RegistrySchema registered, bool isLatest, WriteTarget target)
     {
         var indexes = registered.Parsed.FindMessage(Descriptor.FullName);
         if (isLatest)
@@ -48,7 +48,16 @@ public sealed class ProtobufSerde<T> : SchemaSerde<T>
             }
         }
 
-        return value => ConfluentFraming.Frame(registered.Id, value.ToByteArray(), indexes);
+        return value => ConfluentFraming.Frame(registered.Id, target.IsStateKey ? ToStableBytes(value) : value.ToByteArray(), indexes);
+    }
+
+    /// <summary>Sorts the entries of maps, so that equal keys have the same bytes.</summary>
+    private static byte[] ToStableBytes(T value)
+    {
+        var bytes = new byte[value.CalculateSize()];
+        using var output = new CodedOutputStream(bytes) { Deterministic = true };
+        value.WriteTo(output);
+        return bytes;
     }
 
     /// <summary>Checks the message's name first, because Protobuf reads most payloads as any type without an error.</summary>

@@ -39,6 +39,7 @@ public sealed class RoomReferencesTests
         ["Client.Serdes"] = ["Client", "Model", "Network", "Records", "Schemas"],
         ["Streams"] = ["Client", "Model", "Records", "Protocol"],
         ["Streams.RocksDb"] = ["Streams", "Records"],
+        ["Streams.Serdes"] = ["Streams", "Client", "Client.Serdes", "Records"],
         ["Streams.Hosting"] = ["Streams", "Client", "Model"],
         ["Services.Runtime"] = ["Platform", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol"],
         ["Http"] = ["Services.Runtime", "Client", "Model", "Protocol"],
