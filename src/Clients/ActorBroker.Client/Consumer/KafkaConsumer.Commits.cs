@@ -1,13 +1,10 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Model;
-using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
 public sealed partial class KafkaConsumer
 {
-    private readonly SemaphoreSlim commitOrder = new(1, 1);
-
     /// <summary>A box, so that a task which a listener starts does not count as the listener after that has returned.</summary>
     private readonly AsyncLocal<StrongBox<bool>?> isInListener = new();
 
@@ -21,15 +18,14 @@ public sealed partial class KafkaConsumer
     /// </exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
-        _ = Session;
         if (isInListener.Value?.Value == true)
         {
-            await CommitPositionsAsync(null, cancellation).ConfigureAwait(false);
+            await Committer.CommitPositionsAsync(null, cancellation).ConfigureAwait(false);
             return;
         }
 
         states.FinishInHand();
-        await CommitPositionsAsync(null, cancellation).ConfigureAwait(false);
+        await Committer.CommitPositionsAsync(null, cancellation).ConfigureAwait(false);
         states.WithHandover(static handover =>
         {
             handover.ReleaseIfUnused();
@@ -48,7 +44,8 @@ public sealed partial class KafkaConsumer
     public async Task CommitAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation = default)
     {
         KafkaException? tooLate = null;
-        await CommitInEpochAsync(() => offsets.Where(IsInTime).ToDictionary(), finishes: true, cancellation).ConfigureAwait(false);
+        await Committer.CommitInEpochAsync(() => offsets.Where(IsInTime).ToDictionary(), finishes: true, cancellation)
+            .ConfigureAwait(false);
         if (tooLate is not null)
         {
             throw tooLate;
@@ -99,81 +96,6 @@ public sealed partial class KafkaConsumer
         finally
         {
             scope.Value = false;
-        }
-    }
-
-    /// <summary>Runs one commit at a time, so that a retry cannot overwrite newer positions.</summary>
-    private async Task CommitPositionsAsync(IReadOnlyCollection<TopicPartition>? only, CancellationToken cancellation)
-    {
-        await commitOrder.WaitAsync(cancellation).ConfigureAwait(false);
-        try
-        {
-            await CommitInEpochAsync(() => states.Uncommitted(only), finishes: !states.FinishesOnConsume, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            commitOrder.Release();
-        }
-    }
-
-    /// <summary>Reads the member's identity before it selects the offsets, so that the coordinator fences a partition that moves.</summary>
-    private async Task CommitInEpochAsync(
-        Func<Dictionary<TopicPartition, OffsetAndMetadata>> select, bool finishes, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            var member = Session.Identity;
-            try
-            {
-                await CommitAsync(member, select(), finishes, cancellation).ConfigureAwait(false);
-                return;
-            }
-            catch (KafkaException error) when (error.Error == ErrorCode.StaleMemberEpoch && Session.Identity is { Generation: >= 0 } now
-                && now != member)
-            {
-                // The member has moved to a new epoch, with the partitions that it still owns.
-            }
-        }
-    }
-
-    /// <param name="member">The same for all attempts, because other members may commit after a rebalance.</param>
-    private async Task CommitAsync(
-        GroupIdentity member, Dictionary<TopicPartition, OffsetAndMetadata> offsets, bool finishes, CancellationToken cancellation)
-    {
-        if (offsets.Count == 0)
-        {
-            return;
-        }
-
-        var results = await AtCoordinatorAsync(
-            (connection, token) => GroupOffsets.CommitAsync(connection, options.GroupId!, member, offsets, token), cancellation)
-            .ConfigureAwait(false);
-        foreach (var result in results.OrderBy(static result => result.Error != ErrorCode.None))
-        {
-            KafkaException.ThrowIf(result.Error, $"failed to commit {result.Item}");
-            states.MarkCommitted(result.Item, offsets[result.Item], finishes);
-        }
-    }
-
-    /// <summary>Makes an automatic commit. The application receives an error that later commits would meet too.</summary>
-    private async Task TryCommitAsync(IReadOnlyCollection<TopicPartition>? only, CancellationToken cancellation)
-    {
-        try
-        {
-            await CommitPositionsAsync(only, cancellation).ConfigureAwait(false);
-        }
-        catch (KafkaException error)
-        {
-            ClientTrace.CommitFailed(options.Log, options.GroupId, error.Message);
-            if (error.Error is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidGroupId
-                or ErrorCode.FencedInstanceId or ErrorCode.InvalidCommitOffsetSize or ErrorCode.OffsetMetadataTooLarge)
-            {
-                Fail(error);
-            }
-        }
-        catch (OperationCanceledException) when (!Stopping.IsCancellationRequested)
-        {
-            ClientTrace.CommitFailed(options.Log, options.GroupId, "the commit was cancelled or timed out");
         }
     }
 }

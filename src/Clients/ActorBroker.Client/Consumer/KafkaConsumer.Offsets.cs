@@ -40,7 +40,7 @@ public sealed partial class KafkaConsumer
     /// <summary>Returns the group's committed offsets. Partitions without a committed offset are omitted.</summary>
     public async Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>> CommittedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default)
     {
-        var offsets = await AtCoordinatorAsync(
+        var offsets = await Committer.AtCoordinatorAsync(
             (connection, token) => GroupOffsets.FetchAsync(connection, options.GroupId!, partitions, requireStable: options.ReadCommitted, token, Session is ConsumerSession member ? member.Identity : GroupIdentity.None),
             cancellation,
             static problem => problem.Error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId).ConfigureAwait(false);
@@ -113,7 +113,12 @@ public sealed partial class KafkaConsumer
     {
         try
         {
-            await ResolvePositionsAsync(cancellation).ConfigureAwait(false);
+            if (states.Unresolved() is { Count: > 0 } unresolved)
+            {
+                await new PositionResolver(Cluster, options, states, CommittedAsync).ResolveAsync(unresolved, cancellation)
+                    .ConfigureAwait(false);
+                Wake();
+            }
         }
         catch (KafkaException error)
         {
@@ -124,91 +129,6 @@ public sealed partial class KafkaConsumer
 
             await Task.Delay(options.RetryBackoffMs, cancellation).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Finds the positions of partitions that have none: as asked for, as committed, or as the reset policy says.</summary>
-    private async Task ResolvePositionsAsync(CancellationToken cancellation)
-    {
-        var unresolved = states.Unresolved();
-        if (unresolved.Count == 0)
-        {
-            return;
-        }
-
-        var undecided = unresolved.Where(item => item.Reset is null).Select(item => item.Target.Partition).ToHashSet();
-        var specs = unresolved.Where(item => item.Reset is not null).ToDictionary(item => item.Target.Partition, item => item.Reset!);
-        var targets = unresolved.ToDictionary(item => item.Target.Partition, item => item.Target);
-        if (undecided.Count > 0)
-        {
-            var committed = session is null
-                ? new Dictionary<TopicPartition, OffsetAndMetadata>()
-                : await CommittedAsync(undecided, cancellation).ConfigureAwait(false);
-            foreach (var partition in undecided)
-            {
-                if (committed.TryGetValue(partition, out var offset))
-                {
-                    states.Resolve(targets[partition], offset.Offset, offset.LeaderEpoch);
-                    states.MarkCommitted(partition, offset);
-                }
-                else if (options.AutoOffsetReset == AutoOffsetReset.None)
-                {
-                    throw new KafkaException(ErrorCode.OffsetOutOfRange, $"{partition} has no committed offset and AutoOffsetReset is None");
-                }
-                else
-                {
-                    specs[partition] = options.AutoOffsetReset == AutoOffsetReset.Earliest ? OffsetSpec.Earliest : OffsetSpec.Latest;
-                }
-            }
-        }
-
-        if (specs.Count > 0)
-        {
-            foreach (var found in await OffsetLookup.ListAsync(Cluster, specs, options.ReadCommitted, cancellation, Resolve).ConfigureAwait(false))
-            {
-                KafkaException.ThrowIf(found.Error, $"failed to look up the offset of {found.Partition}");
-            }
-        }
-
-        Wake();
-
-        void Resolve(OffsetListing found)
-        {
-            if (found.Error != ErrorCode.None)
-            {
-                return;
-            }
-
-            if (states.Resolve(targets[found.Partition], found.Offset, found.LeaderEpoch) is { } outOfRange)
-            {
-                ClientTrace.OffsetReset(options.Log, found.Partition, outOfRange, found.Offset);
-            }
-            else if (session is not null && undecided.Contains(found.Partition))
-            {
-                ClientTrace.NoCommittedOffset(options.Log, options.GroupId, found.Partition, found.Offset);
-            }
-        }
-    }
-
-    private Task<T> AtCoordinatorAsync<T>(Func<BrokerConnection, CancellationToken, Task<T>> operation, CancellationToken cancellation, Func<KafkaException, bool>? alsoRetriable = null)
-    {
-        var session = Session;
-        return Cluster.RetryAsync(
-            async token =>
-            {
-                try
-                {
-                    // Joins wait on the coordinator's own connection, so commits must not queue up behind them.
-                    var connection = await session.ConnectAsync(ConnectionPurpose.General, token).ConfigureAwait(false);
-                    return await operation(connection, token).ConfigureAwait(false);
-                }
-                catch (KafkaException problem) when (problem.Error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.NetworkException or ErrorCode.RequestTimedOut)
-                {
-                    session.ForgetCoordinator();
-                    throw;
-                }
-            },
-            cancellation,
-            alsoRetriable);
     }
 
     /// <summary>The consumer as its group membership sees it.</summary>
@@ -251,7 +171,7 @@ public sealed partial class KafkaConsumer
             {
                 if (consumer.options.EnableAutoCommit)
                 {
-                    await consumer.TryCommitAsync(removed, cancellation).ConfigureAwait(false);
+                    await consumer.Committer.TryCommitAsync(removed, cancellation).ConfigureAwait(false);
                 }
 
                 await consumer.NotifyAsync(listener => listener.OnRevokedAsync(removed, cancellation)).ConfigureAwait(false);

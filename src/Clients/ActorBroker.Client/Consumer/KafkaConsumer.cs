@@ -15,6 +15,7 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
     private readonly ConsumerOptions options;
     private readonly PartitionStates states;
     private readonly GroupSession? session;
+    private readonly OffsetCommitter? committer;
     private IRebalanceListener? listener;
     private GroupIdentity? reader;
     private long nextCommit;
@@ -32,6 +33,7 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
             FinishesOnConsume = options is { EnableAutoCommit: true, EnableAutoOffsetStore: true },
         };
         session = options.GroupId is null ? null : options.GroupProtocol == GroupProtocol.Consumer ? new ConsumerSession(Cluster, options) : new ClassicSession(Cluster, options);
+        committer = session is null ? null : new OffsetCommitter(Cluster, options, session, states, Fail, Stopping);
         nextCommit = Environment.TickCount64 + options.AutoCommitIntervalMs;
         var fetcher = new Fetcher(Cluster, options, states, Arrived, Stopping);
         Background = Task.Run(async () =>
@@ -70,6 +72,8 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
         IsMember && session is ClassicSession classic ? classic.SharedCounts.Keys : [];
 
     private GroupSession Session => session ?? throw new InvalidOperationException("This operation requires a GroupId.");
+
+    private OffsetCommitter Committer => committer ?? throw new InvalidOperationException("This operation requires a GroupId.");
 
     /// <summary>Subscribes to topics and joins the group. Replaces any previous subscription or assignment.</summary>
     /// <param name="topics">The topic names. As in librdkafka, one that starts with <c>^</c> is a regular expression.</param>
@@ -158,7 +162,7 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
         if (options.EnableAutoCommit && session is not null)
         {
             using var limit = new CancellationTokenSource(options.RequestTimeoutMs);
-            await TryCommitAsync(null, limit.Token).ConfigureAwait(false);
+            await Committer.TryCommitAsync(null, limit.Token).ConfigureAwait(false);
         }
 
         await UnsubscribeAsync().ConfigureAwait(false);
@@ -222,7 +226,7 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
 
         if (options.EnableAutoCommit && session is not null && committing.IsCompleted && Environment.TickCount64 >= nextCommit)
         {
-            committing = TryCommitAsync(null, cancellation);
+            committing = Committer.TryCommitAsync(null, cancellation);
             nextCommit = Environment.TickCount64 + options.AutoCommitIntervalMs;
         }
 

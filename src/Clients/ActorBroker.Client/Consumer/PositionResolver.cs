@@ -1,0 +1,63 @@
+using ActorBroker.Model;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Client;
+
+/// <summary>Finds the missing positions of a consumer: from a seek, from the committed offset, or from the reset policy.</summary>
+internal sealed class PositionResolver(
+    ClusterClient cluster, ConsumerOptions options, PartitionStates states,
+    Func<IReadOnlyCollection<TopicPartition>, CancellationToken, Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>>> committedOf)
+{
+    public async Task ResolveAsync(List<(FetchTarget Target, OffsetSpec? Reset)> unresolved, CancellationToken cancellation)
+    {
+        var targets = unresolved.ToDictionary(static one => one.Target.Partition, static one => one.Target);
+        var specs = unresolved.Where(static one => one.Reset is not null)
+            .ToDictionary(static one => one.Target.Partition, static one => one.Reset!);
+        var undecided = targets.Keys.Except(specs.Keys).ToHashSet();
+        var committed = options.GroupId is null || undecided.Count == 0
+            ? null
+            : await committedOf(undecided, cancellation).ConfigureAwait(false);
+        foreach (var partition in undecided)
+        {
+            if (committed is not null && committed.TryGetValue(partition, out var offset))
+            {
+                states.Resolve(targets[partition], offset.Offset, offset.LeaderEpoch);
+                states.MarkCommitted(partition, offset);
+                continue;
+            }
+
+            specs[partition] = options.AutoOffsetReset switch
+            {
+                AutoOffsetReset.Earliest => OffsetSpec.Earliest,
+                AutoOffsetReset.Latest => OffsetSpec.Latest,
+                _ => throw new KafkaException(
+                    ErrorCode.OffsetOutOfRange, $"{partition} has no committed offset and AutoOffsetReset is None"),
+            };
+        }
+
+        var listings = specs.Count == 0
+            ? []
+            : await OffsetLookup.ListAsync(cluster, specs, options.ReadCommitted, cancellation, Resolve).ConfigureAwait(false);
+        foreach (var found in listings)
+        {
+            KafkaException.ThrowIf(found.Error, $"failed to look up the offset of {found.Partition}");
+        }
+
+        void Resolve(OffsetListing found)
+        {
+            if (found.Error != ErrorCode.None)
+            {
+                return;
+            }
+
+            if (states.Resolve(targets[found.Partition], found.Offset, found.LeaderEpoch) is { } outOfRange)
+            {
+                ClientTrace.OffsetReset(options.Log, found.Partition, outOfRange, found.Offset);
+            }
+            else if (committed is not null && undecided.Contains(found.Partition))
+            {
+                ClientTrace.NoCommittedOffset(options.Log, options.GroupId, found.Partition, found.Offset);
+            }
+        }
+    }
+}
