@@ -56,6 +56,11 @@ public sealed class ConsumerOptions : ReadingOptions
         AutoCommitIntervalMs = values.Number("auto.commit.interval.ms", AutoCommitIntervalMs) is not 0 and var intervalMs
             ? intervalMs
             : int.MaxValue; // In librdkafka, 0 leaves only the commits at a rebalance and at the end.
+        if (EnableAutoCommit && !values.IsForLibrdkafka && values.Number("auto.commit.interval.ms", 1) == 0)
+        {
+            values.Warn("auto.commit.interval.ms", "turns off periodic commits, unlike in Java. Set it to 1 or more to keep them.");
+        }
+
         EnableAutoOffsetStore = values.Flag("enable.auto.offset.store", EnableAutoOffsetStore);
         SessionTimeoutMs = values.Number("session.timeout.ms", SessionTimeoutMs);
         HeartbeatIntervalMs = values.Number("heartbeat.interval.ms", HeartbeatIntervalMs);

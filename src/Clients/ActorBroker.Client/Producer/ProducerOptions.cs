@@ -49,7 +49,9 @@ public sealed class ProducerOptions : ClientOptions
     internal ProducerOptions(PropertyValues values)
         : base(values)
     {
-        Acks = values.OneOf("acks", Acks, ("all", Acks.All), ("-1", Acks.All), ("1", Acks.Leader), ("0", Acks.None));
+        Acks = values.OneOf(
+            "acks", Acks, ("all", Acks.All), ("-1", Acks.All), ("1", Acks.Leader), ("0", Acks.None), ("leader", Acks.Leader),
+            ("none", Acks.None));
         EnableIdempotence = values.Text("enable.idempotence") is null ? null : values.Flag("enable.idempotence", otherwise: true);
         TransactionalId = values.Text("transactional.id");
         TransactionTimeoutMs = values.Number("transaction.timeout.ms", TransactionTimeoutMs);

@@ -53,6 +53,7 @@ public static class ClientPropertyNames
         "ssl.ca.certificate.stores", "ssl.cipher.suites", "ssl.curves.list", "ssl.engine.id", "ssl.engine.location", "ssl.providers",
         "ssl.sigalgs.list", "sticky.partitioning.linger.ms", "topic.metadata.propagation.max.ms", "topic.metadata.refresh.fast.cnt",
         "topic.metadata.refresh.fast.interval.ms", "topic.metadata.refresh.sparse",
+        "log_level", "queue.buffering.max.messages", "socket.nagle.disable", "statistics.interval.ms",
     };
 
     /// <summary>
@@ -68,7 +69,6 @@ public static class ClientPropertyNames
         "sasl.kerberos.ticket.renew.window.factor", "sasl.login.refresh.buffer.seconds", "sasl.login.refresh.min.period.seconds",
         "sasl.login.refresh.window.factor", "sasl.login.refresh.window.jitter", "socket.connection.setup.timeout.max.ms", "ssl.keystore.type", "ssl.protocol", "ssl.provider",
         "ssl.keymanager.algorithm", "ssl.trustmanager.algorithm", "ssl.truststore.type", "value.deserializer", "value.serializer",
-        "log_level", "queue.buffering.max.messages", "socket.nagle.disable", "statistics.interval.ms",
     };
 
     /// <summary>Names of librdkafka's for what has another one in Java.</summary>

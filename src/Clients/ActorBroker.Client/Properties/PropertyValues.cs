@@ -14,6 +14,7 @@ internal sealed class PropertyValues
     /// <exception cref="ClientPropertyException">A name is unknown.</exception>
     public PropertyValues(IEnumerable<KeyValuePair<string, string>> properties)
     {
+        IsForLibrdkafka = IsConfluentConfig(properties.GetType());
         foreach (var (name, value) in properties)
         {
             var known = ClientPropertyNames.Synonyms.GetValueOrDefault(name, name);
@@ -36,7 +37,7 @@ internal sealed class PropertyValues
     /// <summary>Gets the application's source of OAUTHBEARER tokens, which replaces the token settings.</summary>
     public Func<CancellationToken, ValueTask<string>>? OAuthToken { get; init; }
 
-    /// <summary>Gets whether a name shows that the properties were written for librdkafka, whose defaults differ.</summary>
+    /// <summary>Gets whether their class or a name shows that the properties are for librdkafka, whose defaults differ.</summary>
     public bool IsForLibrdkafka { get; }
 
     /// <summary>Returns whether a text spells a word. Confluent.Kafka's enums omit the separators, as in <c>SaslSsl</c>.</summary>
@@ -73,7 +74,8 @@ internal sealed class PropertyValues
     }
 
     /// <summary>The first of these names that has a value.</summary>
-    public string? FirstOf(Func<string, bool> isWanted) => values.Keys.FirstOrDefault(isWanted);
+    public string? FirstOf(Func<string, bool> isWanted) =>
+        values.FirstOrDefault(entry => !string.IsNullOrEmpty(entry.Value.Value) && isWanted(entry.Key)).Key;
 
     /// <summary>The value; null when it is missing or empty.</summary>
     public string? Text(string name) => TextOrEmpty(name) is { Length: > 0 } text ? text : null;
@@ -140,6 +142,9 @@ internal sealed class PropertyValues
             throw Wrong(name, $"cannot be used: {problem.Message}", problem);
         }
     }
+
+    private static bool IsConfluentConfig(Type? type) =>
+        type is not null && (type.Namespace == "Confluent.Kafka" || IsConfluentConfig(type.BaseType));
 
     private static bool IsSecurity(string name) => name.Split('.') is ["ssl" or "sasl" or "https", ..] or ["enable", "ssl" or "sasl", ..];
 

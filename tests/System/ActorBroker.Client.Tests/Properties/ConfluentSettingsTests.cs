@@ -74,6 +74,52 @@ public sealed class ConfluentSettingsTests
     }
 
     [Fact]
+    public void The_classes_of_Confluent_show_that_its_defaults_are_expected()
+    {
+        ProducerOptions.FromProperties(new Confluent.Kafka.ProducerConfig { BootstrapServers = "a:1" }, log);
+        ConsumerOptions.FromProperties(new Confluent.Kafka.ConsumerConfig { BootstrapServers = "a:1", GroupId = "shop" }, log);
+
+        Assert.Equal(["partitioner", "isolation.level"], log.Settings);
+    }
+
+    [Theory]
+    [InlineData("statistics.interval.ms=5000")]
+    [InlineData("log_level=3")]
+    public void Common_settings_of_librdkafka_show_that_its_defaults_are_expected(string text)
+    {
+        ConsumerOptions.FromProperties(Parse(text), log);
+
+        Assert.Contains("isolation.level", log.Settings);
+    }
+
+    [Fact]
+    public void Empty_placeholders_for_credentials_need_no_security_protocol()
+    {
+        var options = ClientOptions.FromProperties(Parse("security.protocol=|sasl.mechanism=|sasl.username=|ssl.ca.location="), log);
+
+        Assert.Null(options.Security);
+        Assert.Empty(log.Settings);
+        Assert.Throws<ClientPropertyException>(() => ClientOptions.FromProperties(Parse("sasl.mechanism=|sasl.username=ann"), log));
+    }
+
+    [Theory]
+    [InlineData("All", Acks.All)]
+    [InlineData("Leader", Acks.Leader)]
+    [InlineData("None", Acks.None)]
+    public void Acks_may_be_an_enum_name(string name, Acks expected) =>
+        Assert.Equal(expected, ProducerOptions.FromProperties(Parse($"acks={name}"), log).Acks);
+
+    [Fact]
+    public void A_commit_interval_of_zero_is_reported_to_users_of_Java()
+    {
+        ConsumerOptions.FromProperties(Parse("auto.commit.interval.ms=0|enable.auto.commit=false"), log);
+        Assert.Empty(log.Settings);
+
+        ConsumerOptions.FromProperties(Parse("auto.commit.interval.ms=0"), log);
+        Assert.Equal(["auto.commit.interval.ms"], log.Settings);
+    }
+
+    [Fact]
     public void A_producer_accepts_the_values_of_librdkafka()
     {
         var options = ProducerOptions.FromProperties(

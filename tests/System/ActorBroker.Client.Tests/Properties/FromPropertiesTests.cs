@@ -69,7 +69,7 @@ public sealed class FromPropertiesTests
     [InlineData("queue.bufering.max.ms=5", "queue.bufering.max.ms", "queue.bufering.max.ms is unknown; did you mean queue.buffering.max.ms?")]
     [InlineData("queue.buffering.max.ms=soon", "queue.buffering.max.ms",
         "queue.buffering.max.ms must be a number of milliseconds, found \"soon\".")]
-    [InlineData("acks=some", "acks", "acks must be one of all, -1, 1, 0, found \"some\".")]
+    [InlineData("acks=some", "acks", "acks must be one of all, -1, 1, 0, leader, none, found \"some\".")]
     [InlineData("sasl.username=alice", "sasl.username", "sasl.username has no effect without security.protocol: SSL, SASL_SSL or SASL_PLAINTEXT.")]
     public void What_is_unknown_or_wrong_is_said_under_its_own_name(string text, string property, string expected)
     {
