@@ -3,17 +3,20 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Finds missing output topics at the start, without creating any. Dynamic sinks are not known until they are written.</summary>
+/// <summary>
+/// Warns of missing output topics at the start, without creating any. They are not an error yet, because a topic may be created
+/// before its first record, or never be written. Dynamic sinks are not known until they are written.
+/// </summary>
 internal static class SinkCheck
 {
     private const string AutoCreate = "auto.create.topics.enable";
+    private const int ConfigTimeoutMs = 3000;
 
     public static async Task RunAsync(StreamsInstance instance, CancellationToken cancellation)
     {
         var sinks = instance.Topology.Subtopologies.SelectMany(static part => part.SinkTopics)
             .Where(static topic => !topic.IsInternal).Select(static topic => topic.Name).Distinct().ToList();
         var missing = instance.Options.DeadLetterTopic is { } deadLetters ? [.. sinks.Union([deadLetters])] : sinks;
-        bool? isCreated = null;
         for (var attempt = 1; missing.Count > 0 && attempt <= StartupCheck.MaxLookups; attempt++)
         {
             if (attempt > 1)
@@ -23,17 +26,10 @@ internal static class SinkCheck
 
             var topics = await instance.Topics.Admin.DescribeTopicsAsync(missing, cancellation).ConfigureAwait(false);
             missing = [.. topics.Where(static topic => topic.Error == ErrorCode.UnknownTopicOrPartition).Select(static one => one.Name)];
-            if (attempt == 1 && missing.Count > 0)
+            if (attempt == 1 && missing.Count > 0 && await IsCreatedAsync(instance, cancellation).ConfigureAwait(false))
             {
-                isCreated = await IsCreatedAsync(instance, cancellation).ConfigureAwait(false);
-                missing = isCreated == true ? [] : missing;
+                return;
             }
-        }
-
-        if (isCreated == false && missing.FindAll(sinks.Contains) is [_, ..] required)
-        {
-            throw new StreamsException(
-                $"These sink topics do not exist, and automatic topic creation is off: {string.Join(", ", required)}. Create them first.");
         }
 
         if (missing.Count > 0)
@@ -42,24 +38,27 @@ internal static class SinkCheck
         }
     }
 
-    /// <summary>Returns whether the first write creates a topic; null if the cluster does not reveal that to this client.</summary>
-    private static async Task<bool?> IsCreatedAsync(StreamsInstance instance, CancellationToken cancellation)
+    /// <summary>Returns whether the first write is known to create a topic. A cluster may not reveal that to this client.</summary>
+    private static async Task<bool> IsCreatedAsync(StreamsInstance instance, CancellationToken cancellation)
     {
         if (!instance.Settings.Common.AllowAutoCreateTopics)
         {
             return false;
         }
 
+        // The chosen broker may be down, and a warning is not worth delaying the start.
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ConfigTimeoutMs);
         try
         {
             var broker = ConfigResource.Broker(instance.Topics.Cluster.Snapshot.Brokers.Keys.FirstOrDefault());
-            var found = await instance.Topics.Admin.DescribeConfigsAsync([broker], [AutoCreate], false, cancellation).ConfigureAwait(false);
+            var found = await instance.Topics.Admin.DescribeConfigsAsync([broker], [AutoCreate], false, limit.Token).ConfigureAwait(false);
             var entry = found.SelectMany(static resource => resource.Entries).FirstOrDefault(static entry => entry.Name == AutoCreate);
-            return bool.TryParse(entry?.Value, out var isEnabled) ? isEnabled : null;
+            return bool.TryParse(entry?.Value, out var isEnabled) && isEnabled;
         }
-        catch (KafkaException)
+        catch (Exception error) when (error is KafkaException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            return null;
+            return false;
         }
     }
 }

@@ -68,7 +68,7 @@ public sealed partial class StreamsApplication : IAsyncDisposable
     /// <summary>Checks the topics and the topology, and then joins the group and restores state in the background.</summary>
     /// <param name="cancellation">Stops the instance if it is cancelled during the checks.</param>
     /// <exception cref="StreamsException">
-    /// The brokers are unreachable, a source or sink topic is missing, partition counts differ, or state would be orphaned.
+    /// The brokers are unreachable, a source topic is missing, partition counts differ, or state would be orphaned.
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Protocol;
 using ActorBroker.Testing;
 
@@ -8,25 +9,45 @@ public sealed class SinkCheckTests(RuntimeCluster cluster) : RuntimeScenario(clu
     private string Missing => $"{Id}.missing";
 
     [Fact]
-    public async Task A_missing_sink_fails_the_start_if_the_cluster_does_not_create_topics()
+    public async Task A_missing_sink_is_a_warning_at_the_start_and_an_error_at_its_first_record()
     {
         await using var strict = await TestKafka.StartAsync(options => options.Topic(Input).Config("auto.create.topics.enable", "false"));
+        await using var producer = new KafkaProducer(new() { BootstrapServers = strict.BootstrapServers });
 
-        var error = await Assert.ThrowsAsync<StreamsException>(() =>
-            StartAsync(Build, options => options.BootstrapServers = strict.BootstrapServers));
+        await using var instance = await StartAsync(Build, options =>
+        {
+            (options.BootstrapServers, options.GroupProtocol) = (strict.BootstrapServers, StreamsGroupProtocol.Classic);
+            options.ClientProperties["max.block.ms"] = "200";
+        });
+        Assert.Contains(Log, line => line.Id == 8065 && line.Text.Contains(Missing));
+        await producer.ProduceAsync(new ProducerRecord(Input, "k", "a"));
 
-        Assert.Contains($"automatic topic creation is off: {Missing}.", error.Message);
+        Assert.Contains($"Topic {Missing} ", (await FailureOf(instance)).Message);
     }
 
     [Fact]
-    public async Task A_missing_sink_fails_the_start_if_the_client_does_not_create_topics()
+    public async Task A_sink_can_be_created_after_the_start()
     {
         await CreateAsync(Input);
+        await StartAsync(Build, static options => options.ClientProperties["allow.auto.create.topics"] = "false");
 
-        var error = await Assert.ThrowsAsync<StreamsException>(() =>
-            StartAsync(Build, static options => options.ClientProperties["allow.auto.create.topics"] = "false"));
+        await CreateAsync(Missing);
+        await SendAsync("k", "a");
 
-        Assert.Contains(Missing, error.Message);
+        await UntilAsync(async () => await CommittedAsync(Input) == 1);
+        Assert.Single(await Kafka.RecordsAsync(Missing));
+    }
+
+    [Fact]
+    public async Task A_broker_that_does_not_describe_its_settings_does_not_block_the_start()
+    {
+        await CreateAsync(Input);
+        Kafka.Faults.CloseConnection(ApiKey.DescribeConfigs, int.MaxValue, OwnRequests);
+
+        await StartAsync(Build, static options => options.ClientProperties["default.api.timeout.ms"] = "600000")
+            .WaitAsync(Eventually.Deadline);
+
+        Assert.Contains(Log, line => line.Id == 8065 && line.Text.Contains(Missing));
     }
 
     [Fact]
