@@ -39,8 +39,7 @@ internal sealed class ClassicLeader(StreamsInstance instance, StreamsTopology to
         await refresh.WaitAsync(TimeSpan.FromMilliseconds(instance.Settings.Common.SessionTimeoutMs / 4), cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         setup = Configure(assignedWith = instance.Topics.Cluster.Snapshot);
-        var members = joined.Members.ToDictionary(
-            static member => member.MemberId, static member => ClassicMetadata.ReadSubscription(member.Metadata));
+        var members = ReadSubscriptions(joined);
         var parts = instance.Topology.Subtopologies.ToDictionary(static part => part.Id);
         return
         [
@@ -85,6 +84,25 @@ internal sealed class ClassicLeader(StreamsInstance instance, StreamsTopology to
 
     private static int? CountIn(ClusterSnapshot snapshot, string topic) =>
         snapshot.Topics.GetValueOrDefault(topic)?.Partitions.Count is > 0 and var count ? count : null;
+
+    /// <summary>Omits members with unreadable metadata. The coordinator sends them an empty assignment.</summary>
+    private Dictionary<string, ClassicSubscription> ReadSubscriptions(JoinGroupResponse joined)
+    {
+        var members = new Dictionary<string, ClassicSubscription>();
+        foreach (var member in joined.Members)
+        {
+            try
+            {
+                members[member.MemberId] = ClassicMetadata.ReadSubscription(member.Metadata);
+            }
+            catch (KafkaException error)
+            {
+                StreamsTrace.OperationFailed(instance.Log, $"assign tasks to member {member.MemberId}", error.Message);
+            }
+        }
+
+        return members;
+    }
 
     private ConfiguredTopology Configure(ClusterSnapshot snapshot)
     {

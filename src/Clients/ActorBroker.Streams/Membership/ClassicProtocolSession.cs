@@ -74,10 +74,24 @@ internal sealed class ClassicProtocolSession(ConsumerOptions options, string app
         return ClassicMetadata.ReadAssignment(response.Assignment);
     }
 
+    /// <summary>Abandons a silent coordinator while the session can still be renewed on another connection.</summary>
     public async Task HeartbeatAsync(CancellationToken cancellation)
     {
         var request = new HeartbeatRequest { GroupId = GroupId, GenerationId = Generation, MemberId = MemberId };
-        Check((await SendAsync<HeartbeatResponse>(request, cancellation).ConfigureAwait(false)).ErrorCode, "send a heartbeat to");
+        var connection = await ConnectAsync(ConnectionPurpose.Coordinator, cancellation).ConfigureAwait(false);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(options.SessionTimeoutMs / 2);
+        try
+        {
+            var response = await connection.SendAsync<HeartbeatResponse>(request, limit.Token).ConfigureAwait(false);
+            Check(response.ErrorCode, "send a heartbeat to");
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            connection.Dispose();
+            Cluster.Selector.Avoid(connection.Address, isUnresponsive: true);
+            throw new KafkaException(ErrorCode.RequestTimedOut, $"the coordinator of group {GroupId} did not answer a heartbeat");
+        }
     }
 
     public override async Task LeaveAsync(CancellationToken cancellation)

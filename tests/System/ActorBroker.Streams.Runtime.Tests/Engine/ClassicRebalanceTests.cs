@@ -173,6 +173,42 @@ public sealed class ClassicRebalanceTests(RuntimeCluster cluster) : ClassicScena
     }
 
     [Fact]
+    public async Task An_unanswered_heartbeat_is_repeated_before_the_request_times_out()
+    {
+        await CreateAsync(Input);
+        var instance = await StartClassicAsync(Appending(), static options =>
+        {
+            options.ClientProperties["session.timeout.ms"] = "6000";
+            options.ClientProperties["request.timeout.ms"] = "600000";
+        });
+        await UntilAsync(() => CountOf(instance, StreamTaskPhase.Running) == 1);
+
+        await Kafka.Faults.Delay(ApiKey.Heartbeat, TimeSpan.FromMinutes(9), 1, OwnRequests).WhenFiredAsync(Eventually.Deadline);
+        var repeated = Kafka.Faults.Delay(ApiKey.Heartbeat, TimeSpan.FromMilliseconds(1), 1, OwnRequests);
+
+        await UntilAsync(() => repeated.HasFired);
+        await SendAsync("k", "a");
+        await ExpectAsync("k=a");
+    }
+
+    [Fact]
+    public async Task A_member_with_unreadable_metadata_does_not_stop_the_others()
+    {
+        await CreateAsync(Input);
+        var instance = await StartClassicAsync(Appending());
+        await UntilAsync(() => CountOf(instance, StreamTaskPhase.Running) == 1);
+        var options = new ConsumerOptions { BootstrapServers = Kafka.BootstrapServers, SessionTimeoutMs = 600_000 };
+        using var stranger = new ClassicProtocolSession(options, Id, (await DescribeAsync()).Assignor);
+
+        var joined = await stranger.JoinAsync(Convert.FromHexString("000100000000000000020105"), CancellationToken.None);
+        await LoggedAsync($"assign tasks to member {joined.MemberId}");
+        await SendAsync("k", "a");
+
+        await ExpectAsync("k=a");
+        await UntilAsync(async () => await DescribeAsync() is { State: "Stable", Members.Count: 2 });
+    }
+
+    [Fact]
     public async Task Threads_share_the_tasks_of_partitions_that_are_added()
     {
         await CreateAsync(Input);
