@@ -478,7 +478,8 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
     private void Decide(BrokerAddress leader, ProducerBatch batch, ErrorCode error, string? message)
     {
         var queue = QueueOf(batch.Partition);
-        var isolates = options.IsolatesInvalidRecords && error is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp;
+        var isolates = options.IsolatesInvalidRecords
+            && error is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.RecordListTooLarge;
         if ((error == ErrorCode.MessageTooLarge || isolates) && queue.TrySplit(batch, isolates ? options.FailTogether : null))
         {
             ClientTrace.BatchSplit(options.Log, batch.Count, batch.Partition);

@@ -27,6 +27,25 @@ public sealed class RejectedOutputTests(RuntimeCluster cluster) : RuntimeScenari
         static long TimeOf(StreamRecord<string, string> record) => record.TimestampMs + (record.Value == "future" ? 86_400_000 : 0);
     }
 
+    [Theory]
+    [InlineData(ProcessingGuarantee.AtLeastOnce)]
+    [InlineData(ProcessingGuarantee.ExactlyOnce)]
+    public async Task A_batch_that_exceeds_a_segment_loses_only_its_large_record(ProcessingGuarantee guarantee)
+    {
+        await CreateAsync(Input);
+        var limits = new Dictionary<string, string?> { ["segment.bytes"] = "2000" };
+        (await Kafka.Admin.CreateTopicsAsync([new NewTopic(Strict, 1) { Configs = limits }]))[0].ThrowIfFailed();
+        await Task.WhenAll(SendAsync("0", "a"), SendAsync("1", "large"), SendAsync("2", "b"));
+
+        await StartAsync(
+            builder => builder.Stream<string, string>(Input)
+                .SelectValues(static value => value == "large" ? new string('x', 5000) : value).To(Strict),
+            options => (options.Guarantee, options.DeadLetterTopic) = (guarantee, Output));
+
+        await ExpectAsync("1=large");
+        await ExpectStrictAsync("a", "b");
+    }
+
     [Fact]
     public async Task A_transaction_skips_a_cached_result_that_differs_in_each_attempt()
     {
