@@ -25,7 +25,7 @@ internal static class HiddenState
         typeof(List<>), typeof(LinkedList<>), typeof(Queue<>), typeof(Stack<>), typeof(HashSet<>), typeof(SortedSet<>), typeof(IList<>),
         typeof(ISet<>), typeof(IReadOnlyList<>), typeof(ConcurrentQueue<>), typeof(ConcurrentStack<>), typeof(ImmutableList<>),
         typeof(ImmutableQueue<>), typeof(ImmutableStack<>), typeof(ImmutableHashSet<>), typeof(ImmutableSortedSet<>),
-        typeof(KeyValuePair<,>),
+        typeof(ImmutableArray<>), typeof(KeyValuePair<,>),
     ];
 
     private static readonly HashSet<Type> Dictionaries =
@@ -56,50 +56,22 @@ internal static class HiddenState
             }
         }
 
-        foreach (var member in type.Properties)
-        {
-            if (member is { Get: { } get, Set: { } set, AssociatedParameter: null } && IsField(member.AttributeProvider)
-                && TypeFields.IsCollection(member.PropertyType))
-            {
-                member.Set = (owner, loaded) => set(owner, WithComparerOf(get(owner), loaded));
-            }
-        }
+        MemberComparers.Restore(type);
     }
 
     /// <summary>Omits unused caches, constants and shared objects, which the constructor sets again.</summary>
     private static Func<object, object?, bool> DiffersFromInitial(FieldInfo field, Lazy<object?> fresh)
     {
         var zero = field.FieldType.IsValueType ? Activator.CreateInstance(field.FieldType) : null;
+        if (field.FieldType.IsGenericType && field.FieldType.GetGenericTypeDefinition() == typeof(ImmutableArray<>))
+        {
+            // JSON cannot write an array that is not initialized.
+            return (_, value) => !Equals(value, zero);
+        }
+
         return (_, value) => fresh.Value is not { } prototype || (field.GetValue(prototype) is var initial
             && !ReferenceEquals(value, initial)
             && !(value is ValueType && value.Equals(initial) && (field.IsInitOnly || value.Equals(zero))));
-    }
-
-    /// <summary>Returns whether a member can be read while its owner is incomplete: a field, or an automatic property.</summary>
-    private static bool IsField(ICustomAttributeProvider? member) =>
-        member is FieldInfo || (member as PropertyInfo)?.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true;
-
-    /// <summary>Returns a loaded set or dictionary with the comparer that the member's initializer chose.</summary>
-    private static object? WithComparerOf(object? initial, object? loaded)
-    {
-        if (initial is null || loaded is null || initial.GetType() != loaded.GetType()
-            || TypeFields.ComparerOf(loaded.GetType()) is not { } property
-            || property.GetValue(initial) is not { } comparer || comparer.Equals(property.GetValue(loaded)))
-        {
-            return loaded;
-        }
-
-        var type = loaded.GetType();
-        try
-        {
-            return (type.GetMethod("WithComparer", [property.PropertyType]) ?? type.GetMethod("WithComparers", [property.PropertyType]))
-                ?.Invoke(loaded, [comparer]) ?? Activator.CreateInstance(type, loaded, comparer);
-        }
-        catch (TargetInvocationException error) when (error.InnerException is ArgumentException)
-        {
-            // Version 0.4.0 lost the comparer, so a dictionary can have keys that collide. Dropping one would lose its value.
-            return loaded;
-        }
     }
 
     /// <summary>Returns whether JSON can restore a type. A field that leads back to its owner's type may be part of a cycle.</summary>

@@ -3,6 +3,8 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace ActorBroker.Streams;
@@ -120,17 +122,29 @@ internal sealed class JsonLayouts(JsonSerializerOptions options, bool isState, b
     private static object? Summarize(object? value, int depth) => value switch
     {
         null or Delegate => null,
+        JsonNode node => node.ToJsonString(),
+        MemoryStream stream => stream.CanRead ? stream.Length : null,
+        ValueType and not Enum when depth > 0 && value.GetType().IsGenericType => SummarizeFields(value, depth - 1),
+        ValueType and not Enum when value.GetType().IsGenericType => true,
+
+        // The number of items does not show a change in a collection of fixed size, such as a matrix or a bit array.
+        IEnumerable items when depth > 0 && TypeFields.IsCollection(value.GetType()) =>
+            items.Cast<object?>().Aggregate(0L, (sum, item) => sum + (1L << 32) + (uint)(Summarize(item, depth - 1)?.GetHashCode() ?? 0)),
         _ when TypeFields.IsCollection(value.GetType()) => TypeFields.CountOf(value),
         _ when TypeFields.IsFramework(value.GetType()) || value is Enum => value is ValueType or string ? value : null,
         _ when depth == 0 => true,
-        _ => string.Join('|', TypeFields.Of(value.GetType()).Select(field => Summarize(field.GetValue(value), depth - 1))),
+        _ => SummarizeFields(value, depth - 1),
     };
 
+    private static string SummarizeFields(object value, int depth) =>
+        string.Join('|', TypeFields.Of(value.GetType()).Select(field => Summarize(field.GetValue(value), depth)));
+
     private static bool CanHoldData(Type type) => !type.IsAssignableTo(typeof(Delegate)) && !type.IsPointer && type != typeof(nint)
-        && (!TypeFields.IsFramework(type) || type.IsValueType || type == typeof(string) || TypeFields.IsCollection(type));
+        && (!TypeFields.IsFramework(type) || type.IsValueType || type == typeof(string) || TypeFields.IsCollection(type)
+            || type == typeof(object) || type == typeof(MemoryStream) || type.IsAssignableTo(typeof(JsonNode)));
 
     private static JsonTrait TraitOf(FieldInfo field) => new(
-        value => Summarize(field.GetValue(value), depth: 2),
+        value => Summarize(field.GetValue(value), depth: 3),
         _ => TypeFields.IsFramework(field.DeclaringType!)
             ? $"JSON cannot restore a {TypeFields.NameOf(field.DeclaringType!)}. Use another type."
             : $"JSON does not restore {TypeFields.NameOf(field.DeclaringType!)}.{TypeFields.NameOf(field)}. Make it a public property "
@@ -177,6 +191,11 @@ internal sealed class JsonLayouts(JsonSerializerOptions options, bool isState, b
             {
                 yield return TraitOf(field);
             }
+        }
+
+        foreach (var trait in options.ReferenceHandler == ReferenceHandler.Preserve ? [] : SharedObjects.TraitsOf(info))
+        {
+            yield return trait;
         }
 
         // Native AOT may have no metadata for the fields behind these properties.

@@ -117,6 +117,7 @@ public sealed class SerdeRegistry
             ? new DefaultJsonTypeInfoResolver { Modifiers = { RestoreReadOnlyMembers } }
             : JsonTypeInfoResolver.Combine();
         var options = new JsonSerializerOptions(JsonSerializerDefaults.Web) { IncludeFields = true, TypeInfoResolver = resolver };
+        StateConverters.AddTextConverters(options);
         if (JsonSerializer.IsReflectionEnabledByDefault && RuntimeFeature.IsDynamicCodeSupported)
         {
             options.Converters.Add(new StackConverterFactory());

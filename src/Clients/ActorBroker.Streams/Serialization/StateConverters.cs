@@ -13,11 +13,17 @@ internal static class StateConverters
     /// <summary>Appends the converters, so that those of the application take precedence.</summary>
     public static void AddTo(JsonSerializerOptions options)
     {
+        AddTextConverters(options);
+        options.Converters.Add(new BoxedScalarConverter());
+    }
+
+    /// <summary>Appends the converters for types whose JSON would otherwise have none of their content.</summary>
+    public static void AddTextConverters(JsonSerializerOptions options)
+    {
         options.Converters.Add(new TextConverter<StringBuilder>(static text => new(text), static builder => builder.ToString()));
         options.Converters.Add(new TextConverter<BigInteger>(
             static text => BigInteger.Parse(text ?? "0", CultureInfo.InvariantCulture),
             static number => number.ToString(CultureInfo.InvariantCulture)));
-        options.Converters.Add(new BoxedScalarConverter());
     }
 
     private sealed class TextConverter<T>(Func<string?, T> parse, Func<T, string> format) : JsonConverter<T>

@@ -1,7 +1,9 @@
+using System.Collections;
 using System.Collections.Immutable;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 
 namespace ActorBroker.Streams.Tests;
@@ -34,6 +36,71 @@ public sealed partial class StateFidelityTests
     [Fact]
     public void Members_keep_the_comparers_of_their_initializers() =>
         Folds(() => new Tags(), (tags, n) => tags.Add(n % 2 == 0 ? "JAM" : "jam"), tags => $"{tags.Names.Count} {tags.Counts["Jam"]}");
+
+    [Fact]
+    public void A_set_behind_an_interface_stays_a_set() =>
+        Folds(() => new Article("a"), (one, n) => Do(one, () => one.Readers.Add(n % 2)), one => string.Join(' ', one.Readers));
+
+    [Fact]
+    public void A_collection_that_replaced_its_initializer_comes_back_as_it_was()
+    {
+        Folds(
+            () => new Tags { Counts = [] },
+            (tags, n) => tags.Add(n % 2 == 0 ? "JAM" : "jam"),
+            tags => $"{tags.Names.Count} {tags.Counts.Count}");
+        Folds(() => new Article("a") { Readers = [] }, (one, _) => Do(one, () => one.Readers.Add(1)), one => $"{one.Readers.Count}");
+
+        var tags = new StreamBuilder().Serdes.Get<Tags>().ForState().Deserialize("""{"#counts#replaced":true,"counts":{"a":1}}"""u8);
+        Assert.False(tags.Counts.ContainsKey("A"));
+    }
+
+    [Fact]
+    public void A_table_stores_rows_whose_initializers_have_comparers()
+    {
+        var builder = new StreamBuilder();
+        builder.Table<string, Article>("articles", "articles").ToStream().To("out");
+        using var driver = new TopologyTestDriver(builder.Build());
+        const string Row = """{"title":"a","readers":[1,1],"labels":{"x":1,"X":2}}""";
+
+        driver.Write("articles", "full", Row);
+        driver.Write("articles", "some", """{"title":"b","labels":{"x":1}}""");
+        driver.Restart();
+
+        Assert.Equal(Row, driver.ReadRaw("out")[0].ValueText);
+        Assert.Equal([2, 1], driver.GetKeyValueStore<string, Article>("articles").All().Select(row => row.Value.Labels.Count));
+    }
+
+    [Fact]
+    public void Private_fields_are_not_lost_silently()
+    {
+        Folds(
+            () => new Hidden<ImmutableArray<int>>(),
+            (one, n) => one.Change(all => all.IsDefault ? [n] : all.Add(n)),
+            one => string.Join(' ', one.Read()));
+        Rejects("Hidden<Object>.content", () => new Hidden<object>(), (one, n) => one.Change(_ => n));
+        Rejects("Hidden<JsonNode>.content", () => new Hidden<JsonNode>(), (one, n) => one.Change(_ => n));
+        Rejects("Sketch.bits", () => new Sketch(), (sketch, n) => sketch.Set(n));
+        Rejects("Sketch.grid", () => new Sketch(), (sketch, n) => sketch.Count(n));
+    }
+
+    [Fact]
+    public void A_private_index_of_mutable_objects_is_rejected()
+    {
+        Rejects("Basket.index shares", () => new Basket(), (basket, n) => basket.Add(n % 2, isListed: true));
+        Folds(() => new Basket { Lines = [new()] }, (basket, n) => basket.Add(n % 2, isListed: false), basket => basket.Report());
+    }
+
+    [Fact]
+    public void A_sink_gets_the_content_of_string_builders_and_big_integers()
+    {
+        var builder = new StreamBuilder();
+        builder.Stream<string, int>("in").SelectValues(n => (new StringBuilder().Append(n), new BigInteger(n))).To("out");
+        using var driver = new TopologyTestDriver(builder.Build());
+
+        driver.Write("in", "k", 7);
+
+        Assert.Equal("""{"item1":"7","item2":"7"}""", driver.ReadRaw("out")[0].ValueText);
+    }
 
     [Fact]
     public void Scalars_keep_their_types_as_objects() => Folds(
@@ -234,6 +301,51 @@ public sealed partial class StateFidelityTests
         public int Length => 1 + (next?.Length ?? 0);
 
         public Chain Prepend() => new() { next = this };
+    }
+
+    private sealed record Article(string Title)
+    {
+        public ICollection<int> Readers { get; init; } = new HashSet<int>();
+
+        public Dictionary<string, int> Labels { get; init; } = new(IgnoreCase);
+    }
+
+    private sealed class Hidden<T>
+    {
+        private T? content;
+
+        public T? Read() => content;
+
+        public Hidden<T> Change(Func<T?, T> change) => Do(this, () => content = change(content));
+    }
+
+    private sealed class Sketch
+    {
+        private readonly BitArray bits = new(8);
+        private readonly int[,] grid = new int[2, 8];
+
+        public Sketch Set(int index) => Do(this, () => bits[index] = true);
+
+        public Sketch Count(int index) => Do(this, () => grid[0, index]++);
+    }
+
+    private sealed class Basket
+    {
+        private readonly Dictionary<int, Meter> index = [];
+
+        public List<Meter> Lines { get; set; } = [];
+
+        public Basket Add(int id, bool isListed)
+        {
+            if (index.TryAdd(id, new()) && isListed)
+            {
+                Lines.Add(index[id]);
+            }
+
+            return Do(this, () => index[id].Add(1));
+        }
+
+        public string Report() => string.Join(' ', Lines.Concat(index.Values).Select(line => line.Sum));
     }
 
     private sealed record Holder<T>(T Item);
