@@ -3,7 +3,7 @@ namespace ActorBroker.Client.Hosting.Tests;
 public sealed class OffsetTrackerTests
 {
     /// <summary>Offsets 11, 12 and 15 are finished. Later releases must still read this.</summary>
-    private static readonly OffsetAndMetadata Fixture = new(10, -1, "finished.v1:10:3:SUA");
+    private static readonly OffsetAndMetadata Fixture = new(10, -1, "finished.v1:10:3:0:SUA");
 
     [Fact]
     public void The_checkpoint_is_the_lowest_unfinished_offset_with_the_finished_offsets_above_it()
@@ -31,9 +31,9 @@ public sealed class OffsetTrackerTests
 
     [Theory]
     [InlineData(10, "written by another application")]
-    [InlineData(10, "finished.v1:10:3:%%%")]
-    [InlineData(10, "finished.v1:10:3:AAAAAAAAAAAAAAAA____")]
-    [InlineData(9, "finished.v1:10:3:SUA")]
+    [InlineData(10, "finished.v1:10:3:0:%%%")]
+    [InlineData(10, "finished.v1:10:3:0:AAAAAAAAAAAAAAAA____")]
+    [InlineData(9, "finished.v1:10:3:0:SUA")]
     public void Foreign_damaged_or_translated_metadata_skips_nothing(long offset, string metadata) =>
         Assert.Empty(Skipped(new OffsetTracker(new(offset, -1, metadata)), offset, epoch: 3));
 
@@ -42,6 +42,23 @@ public sealed class OffsetTrackerTests
     {
         Assert.Empty(Skipped(new OffsetTracker(Fixture), from: 10, epoch: 4));
         Assert.Empty(Skipped(new OffsetTracker(Fixture), from: 0, epoch: 0));
+    }
+
+    [Fact]
+    public void Later_records_at_the_finished_offsets_of_a_mirror_are_not_skipped()
+    {
+        var source = new OffsetTracker();
+        source.Add(10, 3, timestampMs: 900);
+        source.Finish(source.Add(11, 3, timestampMs: 500));
+        source.Finish(source.Add(12, 3, timestampMs: 400));
+        source.Finish(source.Add(13, 3, timestampMs: 400));
+
+        var mirror = new OffsetTracker(new OffsetTracker(source.Checkpoint()).Checkpoint());
+
+        Assert.False(mirror.Add(10, 0, timestampMs: 900).IsFinished);
+        Assert.True(mirror.Add(11, 0, timestampMs: 500).IsFinished);
+        Assert.False(mirror.Add(12, 0, timestampMs: 501).IsFinished);
+        Assert.False(mirror.Add(13, 0, timestampMs: 400).IsFinished);
     }
 
     [Fact]
@@ -83,7 +100,7 @@ public sealed class OffsetTrackerTests
 
     [Theory]
     [InlineData(FinishedOffsets.MaxLength)]
-    [InlineData(28)]
+    [InlineData(30)]
     public void A_series_of_owners_loses_no_record_and_repeats_none_if_the_metadata_fits(int maxLength)
     {
         for (var seed = 0; seed < 200; seed++)

@@ -9,8 +9,9 @@ namespace ActorBroker.Client.Hosting;
 /// The format is in docs/formats/hosted-consumer-offsets.md.
 /// </summary>
 /// <param name="LeaderEpoch">The highest leader epoch of the finished records.</param>
+/// <param name="TimestampMs">The highest timestamp of the finished records.</param>
 /// <param name="Ranges">Ascending ranges that do not touch. Each excludes its end.</param>
-internal sealed record FinishedOffsets(int LeaderEpoch, List<(long Start, long End)> Ranges)
+internal sealed record FinishedOffsets(int LeaderEpoch, long TimestampMs, List<(long Start, long End)> Ranges)
 {
     /// <summary>The default of the broker's <c>offset.metadata.max.bytes</c>.</summary>
     public const int MaxLength = 4096;
@@ -24,9 +25,10 @@ internal sealed record FinishedOffsets(int LeaderEpoch, List<(long Start, long E
     /// <summary>Returns null for metadata of another application, or metadata that was copied to another offset.</summary>
     public static FinishedOffsets? Decode(OffsetAndMetadata commit)
     {
-        if (commit.Metadata?.Split(':') is not [Prefix, var offset, var epoch, var runs]
+        if (commit.Metadata?.Split(':') is not [Prefix, var offset, var epoch, var timestamp, var runs]
             || offset != commit.Offset.ToString(CultureInfo.InvariantCulture)
             || !int.TryParse(epoch, CultureInfo.InvariantCulture, out var leaderEpoch)
+            || !long.TryParse(timestamp, CultureInfo.InvariantCulture, out var timestampMs)
             || !Base64Url.IsValid(runs))
         {
             return null;
@@ -46,13 +48,13 @@ internal sealed record FinishedOffsets(int LeaderEpoch, List<(long Start, long E
             end += gap + length;
         }
 
-        return new FinishedOffsets(leaderEpoch, ranges);
+        return new FinishedOffsets(leaderEpoch, timestampMs, ranges);
     }
 
     /// <summary>Encodes the lowest ranges that fit, or returns null if there are none. The others will be repeated.</summary>
     public string? Encode(long committedOffset, int maxLength)
     {
-        var header = string.Create(CultureInfo.InvariantCulture, $"{Prefix}:{committedOffset}:{LeaderEpoch}:");
+        var header = string.Create(CultureInfo.InvariantCulture, $"{Prefix}:{committedOffset}:{LeaderEpoch}:{TimestampMs}:");
         var bytes = new byte[Math.Max(0, maxLength - header.Length) / 4 * 3];
         var (bit, previousEnd) = (0, committedOffset - 1);
         foreach (var (start, end) in Ranges)

@@ -1,11 +1,13 @@
 namespace ActorBroker.Client.Hosting;
 
 /// <summary>A consumed offset that cannot be committed yet.</summary>
-internal sealed class TrackedOffset(long offset, int leaderEpoch, int maxBits)
+internal sealed class TrackedOffset(long offset, int leaderEpoch, long timestampMs, int maxBits)
 {
     public long Offset => offset;
 
     public int LeaderEpoch => leaderEpoch;
+
+    public long TimestampMs => timestampMs;
 
     /// <inheritdoc cref="FinishedOffsets.MaxBitsOf"/>
     public int MaxBits => maxBits;
@@ -28,6 +30,7 @@ internal sealed class OffsetTracker
     private readonly Queue<(long Start, long End)> inherited = [];
 
     private readonly int inheritedEpoch = NoEpoch;
+    private readonly long inheritedTimestampMs;
 
     /// <summary>The offsets from the lowest unfinished one to the last consumed one.</summary>
     private Queue<TrackedOffset> window = [];
@@ -45,6 +48,7 @@ internal sealed class OffsetTracker
             if (FinishedOffsets.Decode(commit) is { } finished)
             {
                 (inherited, inheritedEpoch) = (new(finished.Ranges), finished.LeaderEpoch);
+                inheritedTimestampMs = finished.TimestampMs;
             }
         }
     }
@@ -56,18 +60,20 @@ internal sealed class OffsetTracker
     public bool IsFull => windowBits >= MaxWindowBits;
 
     /// <summary>Tracks a consumed record. It is already finished if an earlier owner handled it.</summary>
-    public TrackedOffset Add(long offset, int leaderEpoch)
+    public TrackedOffset Add(long offset, int leaderEpoch, long timestampMs = 0)
     {
         MoveTo(offset);
-        if (leaderEpoch > inheritedEpoch)
+        var isInherited = inherited.TryPeek(out var range) && range.Start <= offset;
+        if (leaderEpoch > inheritedEpoch || (isInherited && timestampMs > inheritedTimestampMs))
         {
-            // The earlier owner never saw this epoch, so any records that it finished from here on were truncated.
+            // The earlier owner never saw this record, so the records that it finished from here on were replaced.
+            // Epochs alone do not show that, because they start again in a mirror or a recreated topic.
             inherited.Clear();
+            isInherited = false;
         }
 
-        var isInherited = inherited.TryPeek(out var range) && range.Start <= offset;
         var distance = window.Count == 0 ? 2 : offset - lastOffset;
-        var tracked = new TrackedOffset(offset, leaderEpoch, FinishedOffsets.MaxBitsOf(distance));
+        var tracked = new TrackedOffset(offset, leaderEpoch, timestampMs, FinishedOffsets.MaxBitsOf(distance));
         window.Enqueue(tracked);
         (windowBits, lastOffset) = (windowBits + tracked.MaxBits, offset);
         MoveTo(offset + 1);
@@ -122,13 +128,14 @@ internal sealed class OffsetTracker
 
         var offset = window.TryPeek(out var lowest) ? lowest.Offset : position;
         var (ranges, previous, epoch) = (new List<(long Start, long End)>(), offset, inherited.Count > 0 ? inheritedEpoch : NoEpoch);
+        var timestampMs = inherited.Count > 0 ? inheritedTimestampMs : long.MinValue;
         foreach (var tracked in window)
         {
             if (tracked.IsFinished)
             {
                 // The offsets between two records have no record, so they may join the range.
                 Append(previous + 1, tracked.Offset + 1);
-                epoch = Math.Max(epoch, tracked.LeaderEpoch);
+                (epoch, timestampMs) = (Math.Max(epoch, tracked.LeaderEpoch), Math.Max(timestampMs, tracked.TimestampMs));
             }
 
             previous = tracked.Offset;
@@ -140,7 +147,7 @@ internal sealed class OffsetTracker
         }
 
         // After a gap, the offset may be beyond the end of the last record's epoch, which would look like a truncation.
-        var metadata = ranges.Count == 0 ? null : new FinishedOffsets(epoch, ranges).Encode(offset, maxMetadataLength);
+        var metadata = ranges.Count == 0 ? null : new FinishedOffsets(epoch, timestampMs, ranges).Encode(offset, maxMetadataLength);
         return new OffsetAndMetadata(offset, afterFinished.Offset == offset ? afterFinished.LeaderEpoch : NoEpoch, metadata);
 
         void Append(long start, long end)
