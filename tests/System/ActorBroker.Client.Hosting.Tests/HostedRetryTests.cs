@@ -137,6 +137,25 @@ public sealed class HostedRetryTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(1, await test.CommittedAsync());
     }
 
+    [Theory]
+    [InlineData(1_500_000, 2_000_000, false)]
+    [InlineData(10_000, 11_000, true)]
+    public async Task A_record_is_dead_lettered_if_it_fits_in_the_topic_with_a_brief_error(int size, int limit, bool isBrief)
+    {
+        await using var test = new HostedScenario(node);
+        var configs = new Dictionary<string, string?> { ["max.message.bytes"] = $"{limit}" };
+        await test.CreateAsync(new NewTopic(test.Topic, 1) { Configs = configs }, new NewTopic(test.DeadLetters, 1) { Configs = configs });
+        var value = new string('!', size);
+        await using var producer = new KafkaClients(test.Properties).CreateProducer(KeyValuePair.Create("max.request.size", $"{limit}"));
+        await producer.ProduceAsync(new ProducerRecord(test.Topic, "a", value));
+
+        await test.StartAsync(options => (options.DeadLetterTopic, options.Retry.MaxAttempts) = (test.DeadLetters, 1), test.NoteAsync);
+        await test.WaitForCommitAsync(1);
+
+        var letter = Assert.Single(await test.ReadAsync(test.DeadLetters));
+        Assert.Equal((value, "0", isBrief), (letter.ValueText, HeaderOf(letter, "offset"), HeaderOf(letter, "stacktrace") == ""));
+    }
+
     [Fact]
     public async Task A_dead_letter_waits_for_its_topic_without_a_commit_or_another_attempt()
     {

@@ -13,14 +13,18 @@ internal static class FailureHeaders
     /// <summary>Keeps an error from making the record too large.</summary>
     private const int MaxTextLength = 4096;
 
+    private const int BriefTextLength = 100;
+
     /// <summary>Returns a copy of a record for another topic. It gets a new timestamp, from which delay and retention count.</summary>
-    public static ProducerRecord Forward(ConsumeResult original, string topic, string group, int attempts, Exception error) =>
+    /// <param name="isBrief">Whether to shorten the error, because the full copy is too large.</param>
+    public static ProducerRecord Forward(
+        ConsumeResult original, string topic, string group, int attempts, Exception error, bool isBrief) =>
         new(topic, original.Key, original.Value, Headers:
         [
             .. original.Headers.Where(static header => !header.Key.StartsWith(Prefix, StringComparison.Ordinal)),
             Header("exception", error.GetType().FullName ?? error.GetType().Name),
-            Header("message", error.Message),
-            Header("stacktrace", error.ToString()),
+            Header("message", error.Message, isBrief ? BriefTextLength : MaxTextLength),
+            Header("stacktrace", isBrief ? "" : error.ToString()),
             Header("topic", original.Partition.Topic),
             Header("partition", original.Partition.Partition),
             Header("offset", original.Offset),
@@ -44,8 +48,8 @@ internal static class FailureHeaders
 
     private static RecordHeader Header(string name, long number) => Header(name, number.ToString(CultureInfo.InvariantCulture));
 
-    private static RecordHeader Header(string name, string text) =>
-        new(Prefix + name, Encoding.UTF8.GetBytes(text, 0, Math.Min(text.Length, MaxTextLength)));
+    private static RecordHeader Header(string name, string text, int maxLength = MaxTextLength) =>
+        new(Prefix + name, Encoding.UTF8.GetBytes(text, 0, Math.Min(text.Length, maxLength)));
 
     private static string? Text(ConsumeResult record, string name) =>
         record.Headers.LastOrDefault(header => header.Key == Prefix + name).Value is { } value ? Encoding.UTF8.GetString(value.Span) : null;

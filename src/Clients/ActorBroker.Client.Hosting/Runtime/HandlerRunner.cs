@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorBroker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -29,7 +30,7 @@ internal sealed class HandlerRunner(
 
         if (first.Forwarding is not null)
         {
-            return await ForwardAsync(first, cancellation).ConfigureAwait(false);
+            return await ForwardAsync(first, isBrief: false, cancellation).ConfigureAwait(false);
         }
 
         // The batch ends before a record that needs separate treatment, which keeps the order.
@@ -125,7 +126,7 @@ internal sealed class HandlerRunner(
         if (policy.NextTopic(partition.Topic, isPermanent) is { } topic)
         {
             (record.Forwarding, record.Backoffs) = ((topic, error), 0);
-            return await ForwardAsync(record, cancellation).ConfigureAwait(false);
+            return await ForwardAsync(record, isBrief: false, cancellation).ConfigureAwait(false);
         }
 
         // Each restart would use up one of a share group's deliveries, after which the broker discards the record.
@@ -134,7 +135,7 @@ internal sealed class HandlerRunner(
             + $"{error.Message.TrimEnd('.')}. Set DeadLetterTopic to continue after such records.", error);
     }
 
-    private async Task<int> ForwardAsync(PendingRecord record, CancellationToken cancellation)
+    private async Task<int> ForwardAsync(PendingRecord record, bool isBrief, CancellationToken cancellation)
     {
         var (partition, offset) = (record.Record.Partition, record.Record.Offset);
         var (topic, cause) = record.Forwarding!.Value;
@@ -142,12 +143,16 @@ internal sealed class HandlerRunner(
         record.HasFailed = true;
         try
         {
-            var copy = FailureHeaders.Forward(original, topic, group, earlierAttempts + record.Attempts, cause);
+            var copy = FailureHeaders.Forward(original, topic, group, earlierAttempts + record.Attempts, cause, isBrief);
             await producer!.ProduceAsync(copy, cancellation).ConfigureAwait(false);
         }
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
             return 0;
+        }
+        catch (KafkaException error) when (!isBrief && error.Error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
+        {
+            return await ForwardAsync(record, isBrief: true, cancellation).ConfigureAwait(false);
         }
         catch (KafkaException error) when (error.IsRetriable)
         {

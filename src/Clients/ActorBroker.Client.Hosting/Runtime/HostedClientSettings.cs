@@ -7,6 +7,9 @@ internal sealed class HostedClientSettings(KafkaClients clients, HostedConsumerO
 {
     private const int MaxAcquiredRecords = 500;
 
+    /// <summary>Below the default of <c>socket.request.max.bytes</c>, above which a broker closes the connection.</summary>
+    private const int MaxCopyBytes = 64 << 20;
+
     public ConsumerOptions Consumer() =>
         ConsumerOptions.FromProperties(With(("group.id", options.GroupId), ("enable.auto.commit", "false")), clients.Loggers);
 
@@ -28,7 +31,15 @@ internal sealed class HostedClientSettings(KafkaClients clients, HostedConsumerO
     }
 
     /// <summary>A forwarded record is committed, so its copy must be replicated and outside any transaction.</summary>
-    public ProducerOptions Producer() => ProducerOptions.FromProperties(With(("acks", "all"), ("transactional.id", "")), clients.Loggers);
+    /// <remarks>
+    /// By default only the topic limits the size of a copy, and a missing topic does not hold a worker for long.
+    /// </remarks>
+    public ProducerOptions Producer()
+    {
+        var defaults = ToProperties(
+            [("max.request.size", $"{MaxCopyBytes}"), ("queue.buffering.max.kbytes", $"{MaxCopyBytes / 1024}"), ("max.block.ms", "5000")]);
+        return ProducerOptions.FromProperties(defaults.Concat(With(("acks", "all"), ("transactional.id", ""))), clients.Loggers);
+    }
 
     private static PropertyList ToProperties((string Name, string Value)[] settings) =>
         settings.Select(static setting => KeyValuePair.Create(setting.Name, setting.Value));
