@@ -38,6 +38,64 @@ public sealed class HostedLifetimeTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(HealthStatus.Unhealthy, (await HealthOfAsync(host)).Status);
     }
 
+    [Theory]
+    [InlineData("classic", AclResourceType.Group, ErrorCode.GroupAuthorizationFailed)]
+    [InlineData("consumer", AclResourceType.Group, ErrorCode.GroupAuthorizationFailed)]
+    [InlineData("share", AclResourceType.Group, ErrorCode.GroupAuthorizationFailed)]
+    [InlineData("classic", AclResourceType.Topic, ErrorCode.TopicAuthorizationFailed)]
+    [InlineData("consumer", AclResourceType.Topic, ErrorCode.TopicAuthorizationFailed)]
+    [InlineData("share", AclResourceType.Topic, ErrorCode.TopicAuthorizationFailed)]
+    public async Task A_missing_permission_stops_the_host_with_an_exception(string protocol, AclResourceType denied, ErrorCode expected)
+    {
+        await using var test = new HostedScenario(node);
+        test.Properties["group.protocol"] = protocol == "share" ? "classic" : protocol;
+        await test.ProduceAsync("a1");
+        await DenyAsync(test, denied);
+
+        var host = await test.StartAsync(services =>
+            (protocol == "share" ? services.AddActorBrokerShareConsumer(test.Subscribe) : test.Consumer(services)).Handle<Noting>());
+
+        Assert.Equal(expected, (await Assert.ThrowsAsync<KafkaException>(() => WaitForExitAsync(host))).Error);
+        Assert.Empty(test.Seen);
+    }
+
+    [Fact]
+    public async Task A_last_commit_without_permission_fails_the_stop()
+    {
+        await using var test = new HostedScenario(node);
+        (test.Properties["heartbeat.interval.ms"], test.Properties["auto.commit.interval.ms"]) = ("14000", "3600000");
+        await test.ProduceAsync("a1");
+        var host = await test.StartAsync(static _ => { }, test.NoteAsync);
+        await test.WaitForSeenAsync(1);
+
+        await DenyAsync(test, AclResourceType.Group);
+
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await Assert.ThrowsAsync<KafkaException>(() => host.StopAsync())).Error);
+    }
+
+    [Fact]
+    public async Task A_host_that_is_only_disposed_keeps_its_partition_until_the_handler_returns_and_then_commits()
+    {
+        await using var test = new HostedScenario(node);
+        await test.ProduceAsync("a1");
+        var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var host = await test.StartAsync(static _ => { }, async (record, cancellation) =>
+        {
+            await using var registration = cancellation.Register(cancelled.SetResult);
+            await test.NoteAsync(record, cancellation);
+            await cancelled.Task;
+
+            // A member that does not wait for its handler leaves during these round trips.
+            await test.ReadAsync(test.Topic);
+        });
+        await test.WaitForSeenAsync(1);
+
+        await ((IAsyncDisposable)host).DisposeAsync();
+
+        await test.WaitForCommitAsync(1);
+        Assert.DoesNotContain(9506, test.LogEvents);
+    }
+
     [Fact]
     public async Task A_misspelt_property_fails_the_start()
     {
@@ -91,6 +149,14 @@ public sealed class HostedLifetimeTests(OneNode node) : IClassFixture<OneNode>
 
         Assert.Equal(HealthStatus.Degraded, (await HealthOfAsync(host)).Status);
         await Eventually.Holds(async () => (await HealthOfAsync(host)).Status == HealthStatus.Unhealthy);
+    }
+
+    /// <summary>An ACL for another user ends everybody's access to the scenario's topic or group.</summary>
+    private static async Task DenyAsync(HostedScenario test, AclResourceType type)
+    {
+        var acl = new AclBinding(new AclResource(type, test.Topic), "User:other", AclOperation.All);
+        Assert.Equal(ErrorCode.None, Assert.Single(await test.Admin.Acls.CreateAsync([acl])).Error);
+        await Eventually.Holds(async () => (await test.Admin.Acls.DescribeAsync(new AclFilter())).Contains(acl));
     }
 
     private sealed class Noting(ConcurrentQueue<string> seen) : IRecordHandler

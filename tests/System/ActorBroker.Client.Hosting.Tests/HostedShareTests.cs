@@ -76,6 +76,28 @@ public sealed class HostedShareTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(["a1! again"], test.Seen);
     }
 
+    [Fact]
+    public async Task A_lost_lock_cancels_the_handler_and_the_record_is_delivered_again_without_a_dead_letter()
+    {
+        await using var test = await CreateAsync(lockMs: 4000);
+        await test.ProduceAsync("a1");
+        var calls = 0;
+        await StartAsync(test, options => (options.DeadLetterTopic, options.Retry.MaxAttempts) = (test.DeadLetters, 1), (record, token) =>
+        {
+            test.Seen.Enqueue(record.Value!);
+            return Interlocked.Increment(ref calls) == 1 ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask;
+        });
+        await test.WaitForSeenAsync(1);
+
+        await node.RestartAsync();
+        await test.WaitForSeenAsync(2);
+        await WaitForNoLagAsync(test);
+
+        Assert.Contains(9510, test.LogEvents);
+        Assert.Contains(9505, test.LogEvents);
+        Assert.DoesNotContain(9503, test.LogEvents);
+    }
+
     private static Task<IHost> StartAsync(
         HostedScenario test, Action<HostedConsumerOptions> configure, Func<ConsumedRecord<string>, CancellationToken, Task> handle) =>
         test.StartAsync(services => services.AddActorBrokerShareConsumer(test.Subscribe).Configure(configure)

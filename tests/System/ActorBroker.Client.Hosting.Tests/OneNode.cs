@@ -19,6 +19,7 @@ public sealed class OneNode : IAsyncLifetime
         {
             Listeners = [new ListenerOptions { Port = port }],
             Storage = new StorageOptions { DataDirs = [directory.FullName] },
+            Authorizer = new AuthorizerOptions { Enabled = true, AllowEveryoneIfNoAclFound = true },
             Groups = new GroupOptions
             {
                 InitialRebalanceDelayMs = 0,
@@ -31,6 +32,12 @@ public sealed class OneNode : IAsyncLifetime
             },
         });
         await node.Ready;
+    }
+
+    public async Task RestartAsync()
+    {
+        await node!.StopAsync();
+        await InitializeAsync();
     }
 
     public async Task DisposeAsync()

@@ -6,15 +6,19 @@ namespace ActorBroker.Client.Hosting;
 /// <summary>Ties a hosted consumer's lifetime to the host's. A fatal error stops the host, which then throws it.</summary>
 internal sealed class ConsumerService(
     ConsumerRegistration registration, KafkaClients clients, IServiceProvider services, ILogger<ConsumerService> log)
-    : BackgroundService, IHostedLifecycleService
+    : BackgroundService, IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>The time for the last commit after the host's shutdown timeout has expired.</summary>
     private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long cancelled handlers keep their partitions if the host is disposed without being stopped.</summary>
+    private static readonly TimeSpan DisposalTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource abandon = new();
     private RunningConsumer? consumer;
     private Task running = Task.CompletedTask;
+    private bool isDisposed;
 
     public ConsumerRegistration Registration => registration;
 
@@ -63,11 +67,23 @@ internal sealed class ConsumerService(
 
     Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>A host can be disposed without being stopped. The consumer then closes in the background.</summary>
+    /// <summary>A host can be disposed without being stopped. This waits briefly for the last commit.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        var hasWaited = isDisposed || abandon.IsCancellationRequested;
+        Dispose();
+        if (!hasWaited)
+        {
+            await running.WaitAsync(ShutdownGrace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Cancels the handlers. The consumer leaves its group in the background when they have returned.</summary>
     public override void Dispose()
     {
+        isDisposed = true;
         RequestStop();
-        abandon.Cancel();
+        abandon.CancelAfter(DisposalTimeout);
         consumer?.Dispose();
         base.Dispose();
     }

@@ -21,6 +21,7 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
     private readonly KafkaConsumer consumer;
     private readonly OffsetCommitter committer;
     private readonly Dictionary<TopicPartition, OwnedPartition> owned = [];
+    private readonly TaskCompletionSource revocationFailure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource nextTick = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public GroupSource(
@@ -38,7 +39,7 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(closing);
         Task[] loops = [Task.Run(() => ConsumeAsync(stop.Token), CancellationToken.None), CommitPeriodicallyAsync(stop.Token)];
-        var first = await Task.WhenAny(loops).ConfigureAwait(false);
+        var first = await Task.WhenAny([.. loops, revocationFailure.Task]).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first.ConfigureAwait(false);
@@ -50,7 +51,7 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
         {
             await committer.CommitAsync(cancellation).ConfigureAwait(false);
         }
-        catch (Exception error) when (error is KafkaException or OperationCanceledException)
+        catch (OperationCanceledException error)
         {
             HostingTrace.NotCommitted(log, error, Group);
         }
@@ -146,7 +147,16 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
         }
 
         await NextTickAsync().ConfigureAwait(false);
-        await FlushAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            await FlushAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (KafkaException error)
+        {
+            // The consumer would hide the error's code, or ignore the error.
+            revocationFailure.TrySetException(error);
+        }
+
         Remove(partitions);
     }
 
@@ -213,7 +223,7 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
 
     private void Add(OwnedPartition partition, ConsumeResult record, long nowMs)
     {
-        var offset = partition.Offsets.Add(record.Offset, record.LeaderEpoch);
+        var offset = partition.Offsets.Add(record.Offset, record.LeaderEpoch, record.TimestampMs);
         if (!offset.IsFinished)
         {
             var pending = new GroupRecord(this, partition, offset, record);

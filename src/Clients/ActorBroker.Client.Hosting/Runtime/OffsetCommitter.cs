@@ -20,7 +20,7 @@ internal sealed class OffsetCommitter(KafkaConsumer consumer, string group, IEnu
     public string? LastError => lastError;
 
     /// <summary>Commits what has changed. A failure that a later commit can repair is only logged.</summary>
-    /// <exception cref="KafkaException">The client is not authenticated or has no permission.</exception>
+    /// <exception cref="KafkaException">Later commits would fail too, for example without a permission.</exception>
     public async Task CommitAsync(CancellationToken cancellation)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -49,7 +49,8 @@ internal sealed class OffsetCommitter(KafkaConsumer consumer, string group, IEnu
     }
 
     private static bool IsFatal(KafkaException error) => error is KafkaAuthenticationException
-        || error.Error is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed;
+        || error.Error is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidGroupId
+            or ErrorCode.FencedInstanceId or ErrorCode.InvalidCommitOffsetSize or ErrorCode.OffsetMetadataTooLarge;
 
     private static bool IsRebalancing(ErrorCode error) =>
         error is ErrorCode.RebalanceInProgress or ErrorCode.IllegalGeneration or ErrorCode.StaleMemberEpoch;

@@ -90,7 +90,16 @@ internal sealed class RunningConsumer : IDisposable
         }
     }
 
-    public void Dispose() => Dispatcher.Dispose();
+    /// <summary>Cancels the running handlers, whose services are being disposed.</summary>
+    public void Dispose()
+    {
+        lock (Dispatcher.Gate)
+        {
+            Dispatcher.Cancel(static _ => true);
+        }
+
+        Dispatcher.Dispose();
+    }
 
     private async Task GuardAsync(Func<Task> action, CancellationToken expected = default)
     {
