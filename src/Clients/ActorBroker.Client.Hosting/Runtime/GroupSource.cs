@@ -19,7 +19,7 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
     private readonly HandlerDispatcher dispatcher;
     private readonly ILogger log;
     private readonly KafkaConsumer consumer;
-    private readonly OffsetCommitter committer;
+    private readonly CheckpointWriter committer;
     private readonly Dictionary<TopicPartition, OwnedPartition> owned = [];
     private readonly TaskCompletionSource revocationFailure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource nextTick = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,7 +30,7 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
         (this.client, this.topics, this.options, this.dispatcher, this.log) = (client, [.. topics], options, dispatcher, log);
         policy = new HandlerRetryPolicy(options);
         consumer = new KafkaConsumer(client);
-        committer = new OffsetCommitter(consumer, Group, owned.Values, dispatcher.Gate, log);
+        committer = new CheckpointWriter(consumer, Group, owned.Values, dispatcher.Gate, log);
     }
 
     private string Group => client.GroupId ?? "";

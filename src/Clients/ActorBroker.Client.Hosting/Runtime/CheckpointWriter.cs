@@ -5,7 +5,7 @@ namespace ActorBroker.Client.Hosting;
 
 /// <summary>Commits the checkpoints of partitions, one request at a time so that no commit overtakes a later one.</summary>
 /// <param name="owned">The current partitions, guarded by <paramref name="gate"/>.</param>
-internal sealed class OffsetCommitter(KafkaConsumer consumer, string group, IEnumerable<OwnedPartition> owned, Lock gate, ILogger log)
+internal sealed class CheckpointWriter(KafkaConsumer consumer, string group, IEnumerable<OwnedPartition> owned, Lock gate, ILogger log)
 {
     /// <summary>With <see cref="RetryDelayMs"/>, this outlasts the change to a new generation or member epoch.</summary>
     private const int MaxAttempts = 30;
