@@ -50,9 +50,10 @@ internal sealed class ClassicRebalance(
     private bool AreTargetsCurrent()
     {
         var generation = members.Values.First().Target.Generation;
+        var active = members.Values.SelectMany(static member => member.Target.Tasks.Active).ToList();
         return members.Values.All(member => member.Target.Generation == generation && member.Target.MemberCount == members.Count
                 && member.Target.Tasks.Warmup.All(task => NeedsWarmup(member, task)))
-            && tasks.SetEquals(ToCore(members.Values.SelectMany(static member => member.Target.Tasks.Active)));
+            && active.Count == tasks.Count && tasks.SetEquals(ToCore(active));
     }
 
     private bool NeedsWarmup(ClassicSubscription member, StreamTaskId task)

@@ -78,6 +78,19 @@ public sealed class ClassicGroupTests
         }
     }
 
+    [Fact]
+    public void A_task_in_the_targets_of_two_members_is_granted_once()
+    {
+        var topology = TopologyMessages.ForSetup(TopologyMessages.ForJoin(Topology(), Options));
+        var target = new ClassicTarget(1, 2, new([new(0, 0), new(1, 0)], [], []));
+        var member = new ClassicSubscription("p", null, null, ThreadAssignment.None, target, new Dictionary<StreamTaskId, TaskProgress>());
+        var members = new Dictionary<string, ClassicSubscription> { ["a"] = member, ["b"] = member with { ProcessId = "q" } };
+
+        var assignments = new ClassicRebalance(members, topology, TopologySetup.Of(topology, static _ => 1), Options).Assign(2);
+
+        Assert.Equal([0, 1], assignments.Values.SelectMany(static one => one.Granted.Active, static (_, task) => task.Subtopology).Order());
+    }
+
     private static StreamTopology Topology()
     {
         var builder = new StreamBuilder();
