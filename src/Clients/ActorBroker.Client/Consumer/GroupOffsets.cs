@@ -5,7 +5,11 @@ using ActorBroker.Protocol.Messages;
 namespace ActorBroker.Client;
 
 /// <summary>A position to commit: the offset of the next record to read.</summary>
-public readonly record struct OffsetAndMetadata(long Offset, int LeaderEpoch = -1, string? Metadata = null);
+public readonly record struct OffsetAndMetadata(long Offset, int LeaderEpoch = -1, string? Metadata = null)
+{
+    /// <summary>Gets the topic that the offset belongs to, so that a broker can reject it for a recreated one; empty if unknown.</summary>
+    internal Guid TopicId { get; init; }
+}
 
 /// <summary>A snapshot of a consumer's group membership.</summary>
 /// <param name="GenerationId">
@@ -23,6 +27,8 @@ internal readonly record struct GroupIdentity(int Generation, string MemberId, s
 /// <summary>Reads and writes the committed offsets of a group at its coordinator.</summary>
 internal static class GroupOffsets
 {
+    private const short FirstCommitVersionWithTopicIds = 10;
+
     /// <param name="identity">The member that asks, when its coordinator assigns: it is refused while it is in another epoch. By default nobody in particular.</param>
     public static async Task<IReadOnlyList<CommittedOffset>> FetchAsync(
         BrokerConnection connection, string groupId, IReadOnlyCollection<TopicPartition>? partitions, bool requireStable, CancellationToken cancellation, GroupIdentity? identity = null)
@@ -64,6 +70,10 @@ internal static class GroupOffsets
     public static async Task<IReadOnlyList<OperationResult<TopicPartition>>> CommitAsync(
         BrokerConnection connection, string groupId, GroupIdentity identity, IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
     {
+        var ids = offsets.ToLookup(static offset => offset.Key.Topic, static offset => offset.Value.TopicId)
+            .ToDictionary(static topic => topic.Key, static topic => topic.FirstOrDefault(static id => id != Guid.Empty));
+        var usesIds = ids.Count > 0 && !ids.ContainsValue(Guid.Empty) && connection.Versions.All.Any(
+            static api => api.ApiKey == (short)ApiKey.OffsetCommit && api.MaxVersion >= FirstCommitVersionWithTopicIds);
         var request = new OffsetCommitRequest
         {
             GroupId = groupId,
@@ -73,6 +83,7 @@ internal static class GroupOffsets
             Topics = [.. offsets.GroupBy(offset => offset.Key.Topic).Select(topic => new OffsetCommitRequest.OffsetCommitRequestTopic
             {
                 Name = topic.Key,
+                TopicId = ids[topic.Key],
                 Partitions = [.. topic.Select(offset => new OffsetCommitRequest.OffsetCommitRequestPartition
                 {
                     PartitionIndex = offset.Key.Partition,
@@ -82,10 +93,15 @@ internal static class GroupOffsets
                 })],
             })],
         };
-        var response = await connection.SendAsync<OffsetCommitResponse>(request, cancellation).ConfigureAwait(false);
-        var results = response.Topics.SelectMany(topic => topic.Partitions.Select(partition =>
-            new OperationResult<TopicPartition>(new TopicPartition(topic.Name, partition.PartitionIndex), partition.ErrorCode, null))).ToList();
-        foreach (var result in results.Where(result => result.Error.IsRetriable() && result.Error != ErrorCode.UnknownTopicOrPartition))
+        var version = usesIds ? FirstCommitVersionWithTopicIds : connection.Versions.Choose(ApiKey.OffsetCommit);
+        var response = await connection.SendAsync<OffsetCommitResponse>(request, version, cancellation).ConfigureAwait(false);
+        var results = (
+            from topic in response.Topics
+            let name = usesIds ? ids.First(known => known.Value == topic.TopicId).Key : topic.Name
+            from partition in topic.Partitions
+            select new OperationResult<TopicPartition>(new(name, partition.PartitionIndex), partition.ErrorCode, null)).ToList();
+        foreach (var result in results.Where(static result =>
+            result.Error.IsRetriable() && result.Error is not (ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId)))
         {
             throw new KafkaException(result.Error, $"failed to commit {result.Item}");
         }

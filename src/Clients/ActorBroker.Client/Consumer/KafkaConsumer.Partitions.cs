@@ -15,6 +15,10 @@ public sealed partial class KafkaConsumer
         Wake();
     }
 
+    /// <inheritdoc cref="PartitionState.TopicId"/>
+    internal Guid TopicIdOf(TopicPartition partition, long position) =>
+        states.With(partition, state => state.Position == position ? state.TopicId : Guid.Empty);
+
     internal void RemovePartitions(IEnumerable<TopicPartition> partitions) => states.Remove(partitions);
 
     /// <summary>Moves one partition's fetched records to a list, without waiting. Do not mix it with other consume calls.</summary>

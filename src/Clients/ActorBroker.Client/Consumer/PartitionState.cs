@@ -20,6 +20,9 @@ internal sealed class PartitionState(TopicPartition partition)
 
     public TopicPartition Partition { get; } = partition;
 
+    /// <summary>Gets the id of the topic to which the position belongs; empty before the first fetch.</summary>
+    public Guid TopicId => topicId;
+
     /// <summary>The offset of the next record for the user; <see cref="UnknownPosition"/> until it is found out.</summary>
     public long Position { get; private set; } = UnknownPosition;
 

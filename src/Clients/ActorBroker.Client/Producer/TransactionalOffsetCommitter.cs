@@ -31,7 +31,7 @@ internal sealed class TransactionalOffsetCommitter(string transactionalId)
             Topics = [.. offsets.GroupBy(offset => offset.Key.Topic).Select(topic => new TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic
             {
                 Name = topic.Key,
-                TopicId = ids?[topic.Key] ?? Guid.Empty,
+                TopicId = ids is null ? Guid.Empty : KnownIdOf(topic) ?? ids[topic.Key],
                 Partitions = [.. topic.Select(offset => new TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition
                 {
                     PartitionIndex = offset.Key.Partition,
@@ -57,12 +57,23 @@ internal sealed class TransactionalOffsetCommitter(string transactionalId)
             var name = ids is null ? topic.Name : request.Topics.Find(sent => sent.TopicId == topic.TopicId)?.Name;
             var message = $"failed to commit the offset of {name}-{failed.PartitionIndex} for group {group.GroupId}";
 
+            if (failed.ErrorCode is ErrorCode.UnknownTopicId or ErrorCode.UnknownTopicOrPartition
+                && KnownIdOf(offsets.Where(offset => offset.Key.Topic == name)) is not null)
+            {
+                // A retry could commit the offset to a new topic of the same name.
+                throw new KafkaException(
+                    ErrorCode.TransactionAbortable, $"{message}: the topic was deleted", new KafkaException(failed.ErrorCode));
+            }
+
             // Applications see the same error with every broker version.
             throw failed.ErrorCode is ErrorCode.GroupIdNotFound or ErrorCode.StaleMemberEpoch
                 ? new KafkaException(ErrorCode.IllegalGeneration, message, new KafkaException(failed.ErrorCode))
                 : new KafkaException(failed.ErrorCode, message);
         }
     }
+
+    private static Guid? KnownIdOf(IEnumerable<KeyValuePair<TopicPartition, OffsetAndMetadata>> offsets) =>
+        offsets.Select(static offset => (Guid?)offset.Value.TopicId).FirstOrDefault(static id => id != Guid.Empty);
 
     /// <summary>Returns the ids by topic name, or null if the broker does not report all of them.</summary>
     private async Task<Dictionary<string, Guid>?> FindIdsAsync(

@@ -32,20 +32,32 @@ internal abstract class StreamGroupSession(ClusterClient cluster, string applica
         }
     }
 
-    public Task CommitAsync(Dictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation) => RetryAsync(
-        async token =>
+    /// <summary>Does not retry for a deleted topic, because the offset could reach a new topic of the same name.</summary>
+    public async Task CommitAsync(Dictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
+    {
+        if (await RetryAsync(TryCommitAsync, cancellation).ConfigureAwait(false) is { } deleted)
+        {
+            throw deleted;
+        }
+
+        async Task<KafkaException?> TryCommitAsync(CancellationToken token)
         {
             var connection = await ConnectAsync(ConnectionPurpose.General, token).ConfigureAwait(false);
             var member = Metadata;
             var identity = new GroupIdentity(member.GenerationId, member.MemberId, null);
             foreach (var result in await GroupOffsets.CommitAsync(connection, GroupId, identity, offsets, token).ConfigureAwait(false))
             {
+                if (result.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId)
+                {
+                    return new(result.Error, $"failed to commit {result.Item}: the topic was deleted");
+                }
+
                 KafkaException.ThrowIf(result.Error, $"failed to commit {result.Item}");
             }
 
-            return true;
-        },
-        cancellation);
+            return null;
+        }
+    }
 
     /// <summary>Adds offsets to the producer's transaction, as this member.</summary>
     public virtual Task SendOffsetsAsync(

@@ -163,6 +163,11 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
             if (input.IsEmpty)
             {
                 var (position, end) = Drain(input);
+                if (position >= 0 && (position != input.Position || !input.IsEmpty))
+                {
+                    input.TopicId = consumer.TopicIdOf(input.Partition, position);
+                }
+
                 (input.Position, input.IsCaughtUp) = (position < 0 ? input.Position : position, position >= end);
                 hasRecords |= !input.IsEmpty;
             }

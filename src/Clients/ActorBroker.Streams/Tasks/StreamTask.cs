@@ -146,7 +146,10 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         foreach (var input in Inputs)
         {
             input.CommittedOffset = input.NextOffset;
-            offsets[input.Partition] = new(input.NextOffset, Metadata: CommitMetadataCodec.Encode(input.TimeMs, Clocks, out var isExact));
+            offsets[input.Partition] = new(input.NextOffset, Metadata: CommitMetadataCodec.Encode(input.TimeMs, Clocks, out var isExact))
+            {
+                TopicId = input.TopicId,
+            };
             if (!isExact)
             {
                 Warn(input.Node.Name, "Too many operators have different stream times, so a restart may reopen some closed windows.");

@@ -23,6 +23,9 @@ internal sealed class TaskInput(TopicPartition partition, NodeDefinition node, I
     /// <summary>Gets or sets the offset after the buffered records and any transaction markers that follow them.</summary>
     public long Position { get; set; }
 
+    /// <summary>Gets or sets the id of the topic to which <see cref="Position"/> belongs; empty if it is unknown.</summary>
+    public Guid TopicId { get; set; }
+
     /// <summary>Gets or sets whether the partition is known to have no records at <see cref="Position"/>.</summary>
     public bool IsCaughtUp { get; set; }
 

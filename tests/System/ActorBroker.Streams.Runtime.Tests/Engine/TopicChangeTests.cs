@@ -108,6 +108,26 @@ public sealed class TopicChangeTests(RuntimeCluster cluster) : RuntimeScenario(c
     }
 
     [Fact]
+    public async Task A_position_in_a_deleted_source_is_not_committed_to_its_successor()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+        var instance = await StartAsync(
+            builder => builder.Stream<string, string>(Input).To(Output), static options => options.CommitInterval = TimeSpan.FromHours(1));
+        await ExpectAsync("k=a");
+
+        // The group revokes the task, which then tries to commit.
+        (await Kafka.Admin.DeleteTopicsAsync([Input]))[0].ThrowIfFailed();
+        await UntilAsync(() => instance.State != StreamsState.Running);
+        await CreateAsync(Input);
+        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = Kafka.BootstrapServers });
+        await producer.ProduceAsync(new ProducerRecord(Input, "k", "b"));
+        await producer.ProduceAsync(new ProducerRecord(Input, "k", "c"));
+
+        await ExpectAsync("k=a", "k=b", "k=c");
+    }
+
+    [Fact]
     public async Task Skipping_deleted_records_is_logged()
     {
         await CreateAsync(Input);

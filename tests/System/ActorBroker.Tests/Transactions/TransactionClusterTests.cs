@@ -73,7 +73,11 @@ public sealed class TransactionClusterTests : IAsyncLifetime
 
         await producer.Reconnect();
         await producer.HasState("CompleteAbort");
-        Assert.False(Assert.Single(await TransactionalClient.Markers(cluster.AddressOf(coordinator), "moved", leaders.IndexOf(coordinator))).Marker.IsCommit);
+
+        // As in Kafka, a coordinator that retries a marker can write it twice.
+        var written = await TransactionalClient.Markers(cluster.AddressOf(coordinator), "moved", leaders.IndexOf(coordinator));
+        Assert.NotEmpty(written);
+        Assert.All(written, static batch => Assert.False(batch.Marker.IsCommit));
     }
 
     private int CoordinatorOf(string id) => cluster.PartsOf(1).Transactions.Coordinators.LeaderOf(id).Value;

@@ -25,7 +25,12 @@ public sealed class TransformingConsumerTests(RunningNode node) : IClassFixture<
 
         await using var other = Consumer();
         await other.SubscribeAsync(Topic);
-        await Eventually.Holds(() => rebalances.Count >= 2, "the group has another generation", () => $"there were {rebalances.Count}");
+
+        // The application collects more records for its transaction, which lets the rebalance complete.
+        consumer.Pause([read.Partition]);
+        await Eventually.Holds(
+            async () => rebalances.Revocations > 0 ? rebalances.Count >= 2 : await consumer.ConsumeAsync(TimeSpan.Zero) is not null,
+            "the group has another generation", () => $"there were {rebalances.Count}");
 
         producer.BeginTransaction();
         var refused = await Assert.ThrowsAsync<KafkaException>(() => producer.SendOffsetsToTransactionAsync(
@@ -41,6 +46,9 @@ public sealed class TransformingConsumerTests(RunningNode node) : IClassFixture<
     private sealed class Rebalances : IRebalanceListener
     {
         private int count;
+        private int revocations;
+
+        public int Revocations => Volatile.Read(ref revocations);
 
         public int Count => Volatile.Read(ref count);
 
@@ -50,7 +58,11 @@ public sealed class TransformingConsumerTests(RunningNode node) : IClassFixture<
             return Task.CompletedTask;
         }
 
-        public Task OnRevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation) => Task.CompletedTask;
+        public Task OnRevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
+        {
+            Interlocked.Increment(ref revocations);
+            return Task.CompletedTask;
+        }
 
         public Task OnLostAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation) => Task.CompletedTask;
     }
