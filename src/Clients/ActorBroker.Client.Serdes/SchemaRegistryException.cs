@@ -3,7 +3,7 @@ using System.Net;
 namespace ActorBroker.Client.Serdes;
 
 /// <summary>The schema registry rejected a request, or could not be reached.</summary>
-public sealed class SchemaRegistryException(string message, Exception? inner = null) : Exception(message, inner)
+public sealed class SchemaRegistryException(string message, Exception? inner = null) : Exception(message, inner), IServiceFailure
 {
     /// <summary>Gets the HTTP status; null if there was no response.</summary>
     public HttpStatusCode? StatusCode { get; init; }
@@ -16,4 +16,6 @@ public sealed class SchemaRegistryException(string message, Exception? inner = n
         && InnerException is not HttpRequestException { InnerException: UnauthorizedAccessException };
 
     internal bool IsNotFound => StatusCode == HttpStatusCode.NotFound;
+
+    bool IServiceFailure.AffectsAllRecords => ErrorCode is null || (int?)StatusCode is not (400 or 404 or 409 or 422);
 }

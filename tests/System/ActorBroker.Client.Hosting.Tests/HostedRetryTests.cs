@@ -65,13 +65,19 @@ public sealed class HostedRetryTests(OneNode node) : IClassFixture<OneNode>
             new SchemaRegistryClientOptions { Url = $"http://127.0.0.1:{FreePorts.One()}", MaxRetries = 0 });
         await test.ProduceAsync("a without a schema id");
         await test.ProduceAsync(new ProducerRecord(test.Topic, "a"u8.ToArray(), new byte[] { 0, 0, 0, 0, 1, 0 }));
+        var attempts = 0;
 
         await test.StartAsync(services => test.Consumer(services.AddSingleton(new AvroSerde<string>(registry)))
             .Configure(options => (options.DeadLetterTopic, options.Retry.MaxAttempts) = (test.DeadLetters, 2))
-            .Handle<Unresolvable, string>(static provider => provider.GetRequiredService<AvroSerde<string>>().DeserializeAsync));
-        await test.WaitForCommitAsync(2);
+            .Handle<Unresolvable, string>(provider => (record, cancellation) =>
+            {
+                Interlocked.Increment(ref attempts);
+                return provider.GetRequiredService<AvroSerde<string>>().DeserializeAsync(record, cancellation);
+            }));
+        await Eventually.Holds(() => Volatile.Read(ref attempts) > 5);
+        await test.WaitForCommitAsync(1);
 
-        Assert.Equal(["1", "2"], (await test.ReadAsync(test.DeadLetters)).Select(static letter => HeaderOf(letter, "attempts")));
+        Assert.Equal(["1"], (await test.ReadAsync(test.DeadLetters)).Select(static letter => HeaderOf(letter, "attempts")));
     }
 
     [Fact]

@@ -11,9 +11,6 @@ internal sealed class HandlerRunner(
     HostedConsumerOptions options, ConsumerRegistration registration, HandlerBinding handler, IServiceProvider services,
     KafkaProducer? producer, ILogger log)
 {
-    /// <summary>This package does not depend on the serdes and their format libraries.</summary>
-    private const string RegistryException = "ActorBroker.Client.Serdes.SchemaRegistryException";
-
     private readonly string group = options.GroupId;
     private readonly HandlerRetryPolicy policy = new(options);
     private readonly IServiceScopeFactory scopes = services.GetRequiredService<IServiceScopeFactory>();
@@ -47,6 +44,10 @@ internal sealed class HandlerRunner(
             {
                 return 0;
             }
+            catch (Exception error) when (record == first && AffectsAllRecords(error))
+            {
+                return RetryLater(first, error);
+            }
             catch (Exception error) when (record == first)
             {
                 return await FailAsync(first, error, isPermanent: !IsTransient(error), cancellation).ConfigureAwait(false);
@@ -62,9 +63,12 @@ internal sealed class HandlerRunner(
 
     /// <summary>Returns whether a deserializer's error may have a cause other than the record.</summary>
     private static bool IsTransient(Exception? error) => error is not null
-        && (error is HttpRequestException or SocketException or TimeoutException or OperationCanceledException or ObjectDisposedException
-            || error.GetType().FullName == RegistryException
-            || IsTransient(error.InnerException));
+        && (error is TimeoutException or OperationCanceledException or IServiceFailure || IsTransient(error.InnerException));
+
+    /// <summary>Limiting the retries of such an error would move the whole topic to the dead-letter topic.</summary>
+    private static bool AffectsAllRecords(Exception? error) => error is not null
+        && (error is HttpRequestException or SocketException or ObjectDisposedException or IServiceFailure { AffectsAllRecords: true }
+            || AffectsAllRecords(error.InnerException));
 
     private async Task<int> HandleAsync(List<PendingRecord> records, List<object> values, CancellationToken cancellation)
     {

@@ -281,14 +281,19 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         var response = await connection.SendAsync<FindCoordinatorResponse>(request, version, cancellation).ConfigureAwait(false);
         if (version < 4)
         {
-            KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
+            KafkaException.ThrowIf(response.ErrorCode, Describe(response.ErrorCode, response.ErrorMessage));
             return new BrokerAddress(response.NodeId, response.Host, response.Port);
         }
 
         var coordinator = response.Coordinators.Find(found => found.Key == key)
             ?? throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"no coordinator was found for {key}");
-        KafkaException.ThrowIf(coordinator.ErrorCode, coordinator.ErrorMessage);
+        KafkaException.ThrowIf(coordinator.ErrorCode, Describe(coordinator.ErrorCode, coordinator.ErrorMessage));
         return new BrokerAddress(coordinator.NodeId, coordinator.Host, coordinator.Port);
+
+        string? Describe(ErrorCode error, string? message) =>
+            error is ErrorCode.GroupAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed
+                ? $"{(string.IsNullOrEmpty(message) ? error.Message() : message)} ({key})"
+                : message;
     }
 
     /// <summary>Loads a topic even if it is cached.</summary>
