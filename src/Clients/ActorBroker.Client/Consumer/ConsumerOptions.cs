@@ -70,7 +70,8 @@ public sealed class ConsumerOptions : ReadingOptions
         ReadCommitted = values.OneOf("isolation.level", ReadCommitted, ("read_uncommitted", false), ("read_committed", true));
         if (values.IsForLibrdkafka && values.Text("isolation.level") is null)
         {
-            values.Warn("isolation.level", "defaults to read_uncommitted, unlike in librdkafka. Set read_committed to skip aborted records.");
+            values.Warn(
+                "isolation.level", "defaults to read_uncommitted, unlike in librdkafka. Set read_committed to skip aborted records.");
         }
 
         if (values.Text("topic.blacklist") is not null)

@@ -185,7 +185,8 @@ public sealed partial class KafkaConsumer : RecordConsumer, IKafkaConsumer
             {
                 await (session is ConsumerSession assigned
                     ? new ConsumerMembership(Cluster, options, assigned, member, subscription).RunAsync(leaving)
-                    : new ClassicMembership(Cluster, options, (ClassicSession)session, member, finder!).RunAsync(leaving)).ConfigureAwait(false);
+                    : new ClassicMembership(Cluster, options, (ClassicSession)session, member, finder!).RunAsync(leaving))
+                    .ConfigureAwait(false);
             }
             catch (Exception problem)
             {
