@@ -113,7 +113,8 @@ public sealed class TopicChangeTests(RuntimeCluster cluster) : RuntimeScenario(c
         await CreateAsync(Input);
         await SendAsync("k", "a");
         var instance = await StartAsync(
-            builder => builder.Stream<string, string>(Input).To(Output), static options => options.CommitInterval = TimeSpan.FromHours(1));
+            builder => builder.Stream<string, string>(Input).To(Output),
+            static options => (options.Guarantee, options.CommitInterval) = (ProcessingGuarantee.AtLeastOnce, TimeSpan.FromHours(1)));
         await ExpectAsync("k=a");
 
         // The group revokes the task, which then tries to commit.
