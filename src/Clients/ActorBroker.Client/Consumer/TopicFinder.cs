@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Coordination.Subscriptions;
 using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Client;
@@ -7,12 +8,6 @@ namespace ActorBroker.Client;
 internal sealed class TopicFinder(ClusterClient cluster, TopicSubscription subscription)
 {
     private const int MaxAgeMs = 30_000;
-
-    private static readonly Dictionary<string, string> AsciiClasses = new()
-    {
-        ["alnum"] = "0-9A-Za-z", ["alpha"] = "A-Za-z", ["digit"] = "0-9", ["lower"] = "a-z", ["upper"] = "A-Z", ["word"] = "0-9A-Za-z_",
-        ["xdigit"] = "0-9A-Fa-f", ["punct"] = @"._\-",
-    };
 
     private readonly Regex? pattern = subscription.Pattern is { } text ? Compile(text) : null;
     private long dueAt = long.MinValue;
@@ -41,20 +36,13 @@ internal sealed class TopicFinder(ClusterClient cluster, TopicSubscription subsc
         return !Topics.SequenceEqual(earlier);
     }
 
-    /// <summary>Translates the parts of RE2's syntax that .NET lacks: quoted text, named groups and ASCII classes.</summary>
     private static Regex Compile(string re2)
     {
-        var translated = Regex.Replace(re2, @"\\Q(?<quoted>.*?)(?:\\E|\z)|\\.|\(\?P<|\[:(?<class>[a-z]+):\]", static match =>
-            match.Groups["quoted"] is { Success: true } quoted ? Regex.Escape(quoted.Value)
-            : match.Groups["class"] is { Success: true } name
-                ? AsciiClasses.GetValueOrDefault(name.Value) ?? throw new ArgumentException($"Topic names have no {match.Value}.")
-            : match.Value == "(?P<" ? "(?<"
-            : match.Value);
         try
         {
-            return new Regex($@"\A(?:{translated})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            return new Regex(PatternTranslator.Translate(re2), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
         }
-        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        catch (Exception error) when (error is PatternException or NotSupportedException)
         {
             throw new ArgumentException($"The topic pattern '{re2}' is not valid RE2 syntax: {error.Message}", error);
         }
