@@ -12,7 +12,7 @@ internal sealed class ShareWorkload(SimulatedCluster cluster) : Workload
     private readonly Dice dice = cluster.DiceOf("share");
     private readonly Queue<ConsumerApp> members = [];
     private readonly HashSet<string> processed = [];
-    private readonly HashSet<string> confirmed = [];
+    private readonly Dictionary<string, int> confirmed = [];
 
     /// <summary>The records that reached the delivery limit, which lost responses count against.</summary>
     private readonly HashSet<(int Partition, long Offset)> exhausted = [];
@@ -52,16 +52,22 @@ internal sealed class ShareWorkload(SimulatedCluster cluster) : Workload
     private async Task AddMemberAsync()
     {
         var host = cluster.NewHost("queue-member");
-        host.OnResponse = TrackDeliveries;
+        var acquiredAfter = new Dictionary<(int, long), int>();
+        host.OnResponse = response => TrackDeliveries(response, acquiredAfter);
         var consumer = host.ShareConsumer(GroupId);
         await consumer.SubscribeAsync(topic.Name);
-        members.Enqueue(new ConsumerApp(cluster, host, consumer, record => HandleAsync(consumer, record)));
+        members.Enqueue(new ConsumerApp(cluster, host, consumer, record => HandleAsync(consumer, record, acquiredAfter)));
     }
 
-    private async Task HandleAsync(KafkaShareConsumer consumer, ConsumeResult record)
+    /// <param name="acquiredAfter">The number of confirmed records at the time when the member acquired each offset.</param>
+    private async Task HandleAsync(KafkaShareConsumer consumer, ConsumeResult record, Dictionary<(int, long), int> acquiredAfter)
     {
+        // A new leader does not know the locks of its predecessor, whose members may still have the records in their buffers.
         var id = record.KeyText!;
-        cluster.Report.Check(!confirmed.Contains(id), "redelivery", $"{id} is delivered after its acknowledgement was confirmed");
+        cluster.Report.Check(
+            !confirmed.TryGetValue(id, out var rank)
+                || (cluster.IsReplicated && acquiredAfter[(record.Partition.Partition, record.Offset)] <= rank),
+            "redelivery", $"{id} is delivered after its acknowledgement was confirmed");
         var type = dice.Chance(0.7)
             ? (AcknowledgeType?)null
             : dice.Pick(AcknowledgeType.Accept, AcknowledgeType.Release, AcknowledgeType.Reject);
@@ -81,7 +87,7 @@ internal sealed class ShareWorkload(SimulatedCluster cluster) : Workload
             cluster.Report.Trace(GroupId, $"{type} of {id} is confirmed");
             if (type != AcknowledgeType.Release)
             {
-                confirmed.Add(id);
+                confirmed.TryAdd(id, confirmed.Count);
             }
         }
         catch (KafkaException error)
@@ -90,15 +96,19 @@ internal sealed class ShareWorkload(SimulatedCluster cluster) : Workload
         }
     }
 
-    private void TrackDeliveries(IApiResponse response)
+    private void TrackDeliveries(IApiResponse response, Dictionary<(int, long), int> acquiredAfter)
     {
         foreach (var partition in (response as ShareFetchResponse)?.Responses.SelectMany(fetched => fetched.Partitions) ?? [])
         {
-            foreach (var range in partition.AcquiredRecords.Where(range => range.DeliveryCount >= MaxDeliveries))
+            foreach (var range in partition.AcquiredRecords)
             {
                 for (var offset = range.FirstOffset; offset <= range.LastOffset; offset++)
                 {
-                    exhausted.Add((partition.PartitionIndex, offset));
+                    acquiredAfter[(partition.PartitionIndex, offset)] = confirmed.Count;
+                    if (range.DeliveryCount >= MaxDeliveries)
+                    {
+                        exhausted.Add((partition.PartitionIndex, offset));
+                    }
                 }
             }
         }
