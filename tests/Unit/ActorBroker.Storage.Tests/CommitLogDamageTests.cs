@@ -1,4 +1,8 @@
+using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Storage.Commits;
+using ActorBroker.Storage.Compaction;
+using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Tests.Fixtures;
 
@@ -106,6 +110,36 @@ public sealed class CommitLogDamageTests : IDisposable
 
         Assert.Equal(acknowledged, node.Content(0));
         Assert.False(ReportsLoss);
+    }
+
+    [Fact]
+    public void Entries_whose_cancellation_was_lost_are_not_appended_to_a_compacted_segment()
+    {
+        var config = new LogConfig { CleanupPolicy = CleanupPolicy.Compact, RetentionMs = -1, MinCleanableDirtyRatio = 0 };
+        using var compacted = new CommitFixture(config: config);
+        for (var i = 0; i < 6; i++)
+        {
+            // The first commit syncs its three batches in the segment, so the entries start after them.
+            compacted[0].Append(Batches.Keyed(0, ("key", $"{i}")), new LeaderEpoch(1), 0);
+            compacted.Commit(i < 2 ? [] : [0]);
+        }
+
+        compacted[0].Roll();
+        compacted[0].SetHighWatermark(new Offset(6));
+        var job = compacted[0].TryBeginCompaction(new CompactionLimits(), 0)!;
+        job.Run(default);
+        Assert.Equal(5, compacted[0].CompleteCompaction(job)?.RecordsDropped);
+        compacted[0].Append(Batches.Keyed(0, ("next", "segment")), new LeaderEpoch(1), 0);
+        compacted.Commit(0);
+        var expected = compacted.Content(0);
+
+        compacted.Restart(() =>
+        {
+            compacted.Disk.KillProcess();
+            compacted.Disk.Overwrite(CommitFile, compacted.Disk.Content(CommitFile)[..(2 * CommitBlock.Alignment)]);
+        });
+
+        Assert.Equal(expected, compacted.Content(0));
     }
 
     [Theory]

@@ -34,7 +34,9 @@ internal static class CommitReplay
         else
         {
             // A lost block may have cancelled the entries before it.
-            var valid = isDamaged ? segments.FindAll(segment => !IsContradicted(state, segment)) : segments;
+            var valid = isDamaged
+                ? segments.FindAll(segment => !IsContradicted(state, segment) && !WasCompacted(segment, lostPower))
+                : segments;
             restored = Restore(state, valid);
             FindEnds(valid, committedEnds ?? []);
         }
@@ -111,6 +113,9 @@ internal static class CommitReplay
 
     private static bool IsContradicted(DirectoryState state, ReplayedSegment segment) =>
         segment.Missing is [var first, ..] && UnguardedCommits.IsContradicted(state, segment.Directory, segment.File, first);
+
+    private static bool WasCompacted(ReplayedSegment segment, bool lostPower) =>
+        segment.Missing is [var first, ..] && UnguardedCommits.IsPastCompactedEnd(segment.File, first, lostPower);
 
     private static void FindEnds(List<ReplayedSegment> segments, Dictionary<TopicPartition, Offset> ends)
     {

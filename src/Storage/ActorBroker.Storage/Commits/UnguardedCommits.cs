@@ -45,6 +45,28 @@ internal static class UnguardedCommits
         return HasOtherBatch(segment, entry);
     }
 
+    /// <summary>Returns whether an entry is at or beyond the end of a segment that compaction has made shorter since.</summary>
+    /// <param name="lostPower">Whether the bytes before the entry can have been lost.</param>
+    public static bool IsPastCompactedEnd(LogFile segment, CommitEntry entry, bool lostPower)
+    {
+        var length = LengthOf(segment);
+        if (entry.Position < length || !BatchHeader.TryRead(entry.Bytes.Span, out var missing))
+        {
+            return false;
+        }
+
+        var scanner = new HeaderScanner(segment, 0, length, stackalloc byte[HeaderScanner.WindowSize]);
+        while (scanner.MoveNext())
+        {
+            if (scanner.Header.NextOffset > missing.BaseOffset)
+            {
+                return true;
+            }
+        }
+
+        return entry.Position > length && !lostPower;
+    }
+
     private static bool HasOtherBatch(LogFile segment, CommitEntry entry)
     {
         var scanner = new HeaderScanner(segment, 0, LengthOf(segment), stackalloc byte[HeaderScanner.WindowSize]);
