@@ -124,7 +124,10 @@ class Sweep:
         node_files = [file for file in files if not file.partition]
         for _ in range((len({file.kind for file in node_files}) + 1) // 2):
             kind = self._damage_one(node_files, "node")
-            node_files = [file for file in node_files if file.kind != kind and file.path.exists()]
+
+            # Without its copy, a changed cluster id cannot be told from another cluster's directory, and the node rightly stays out.
+            spared = {"meta.properties", "meta.properties.tmp"} if kind.startswith("meta.properties") else {kind}
+            node_files = [file for file in node_files if file.kind not in spared and file.path.exists()]
 
     def _damage_one(self, files: Sequence[StoredFile], role: str) -> str:
         """Applies the least tried combination that is possible, and returns the kind of the file."""
