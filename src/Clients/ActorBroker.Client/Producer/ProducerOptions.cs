@@ -62,10 +62,11 @@ public sealed class ProducerOptions : ClientOptions
         MaxBlockMs = values.Number("max.block.ms", MaxBlockMs);
         DeliveryTimeoutMs = values.Number("delivery.timeout.ms", DeliveryTimeoutMs) is not 0 and var timeoutMs
             ? timeoutMs
-            : int.MaxValue; // In librdkafka, 0 is no limit.
+            : int.MaxValue; // In librdkafka, 0 means unlimited.
         MaxInFlightRequestsPerConnection = values.Number("max.in.flight.requests.per.connection", MaxInFlightRequestsPerConnection);
         Compression = values.OneOf(
-            "compression.type", Compression, ("none", CompressionCodec.None), ("gzip", CompressionCodec.Gzip), ("snappy", CompressionCodec.Snappy), ("lz4", CompressionCodec.Lz4), ("zstd", CompressionCodec.Zstd),
+            "compression.type", Compression, ("none", CompressionCodec.None), ("gzip", CompressionCodec.Gzip),
+            ("snappy", CompressionCodec.Snappy), ("lz4", CompressionCodec.Lz4), ("zstd", CompressionCodec.Zstd),
             ("inherit", Compression));
         CompressionLevel = LevelOf(values, values.Text($"compression.{Compression}.level".ToLowerInvariant()) is null ? "compression.level" : $"compression.{Compression}.level".ToLowerInvariant());
         (Partitioner, HashMissingKeys) = values.Flag("partitioner.ignore.keys", otherwise: false) ? (Partitioner.None, false) : values.OneOf(

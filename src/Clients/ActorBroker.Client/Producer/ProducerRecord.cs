@@ -33,7 +33,7 @@ public readonly record struct ProducerRecord(
     // C# converts a null array to empty memory, so each combination needs an overload. The parameters have the primary
     // constructor's names, so that calls with named arguments bind to these overloads too.
 
-    /// <summary>Creates a record from arrays. A null key is no key, and a null value is a tombstone.</summary>
+    /// <summary>Creates a record from arrays. Null stays null, so a null value is a tombstone.</summary>
     public ProducerRecord(
         string Topic, byte[]? Key, byte[]? Value,
         int? Partition = null, long? TimestampMs = null, RecordHeader[]? Headers = null)
@@ -41,7 +41,7 @@ public readonly record struct ProducerRecord(
     {
     }
 
-    /// <summary>Creates a record whose key is an array. A null key is no key.</summary>
+    /// <summary>Creates a record whose key is an array. With null, the record has no key.</summary>
     public ProducerRecord(
         string Topic, byte[]? Key, ReadOnlyMemory<byte>? Value,
         int? Partition = null, long? TimestampMs = null, RecordHeader[]? Headers = null)

@@ -62,7 +62,8 @@ internal sealed class TopologySetup
 
     private ConfiguredTopology? CheckSources()
     {
-        string[] missing = [.. topology.Subtopologies.SelectMany(static part => part.SourceTopics).Where(name => partitionCountOf(name) is null).Distinct().Order(StringComparer.Ordinal)];
+        string[] missing = [.. topology.Subtopologies.SelectMany(static part => part.SourceTopics)
+            .Where(name => partitionCountOf(name) is null).Distinct().Order(StringComparer.Ordinal)];
         return missing.Length == 0 ? null : new() { Problem = new StreamsStatus(StreamsStatusCode.MissingSourceTopics, $"Source topics {Summary(missing)} are missing.") };
     }
 
