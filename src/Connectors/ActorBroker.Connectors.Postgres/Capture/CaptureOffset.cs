@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorBroker.Connectors.Debezium;
 
 namespace ActorBroker.Connectors.Postgres.Capture;
 
@@ -60,7 +61,7 @@ internal sealed class CaptureOffset
             offset.Snapshot = new(
                 Get("snapshot_plan") as string,
                 int.CreateSaturating(Number("snapshot_tables_done") ?? 0),
-                ParseJson<string[]>(stored, "snapshot_last_key"),
+                StoredOffset.ParseJson<string[]>(stored, "snapshot_last_key"),
                 Get("snapshot_exact") is true);
         }
 
@@ -81,18 +82,6 @@ internal sealed class CaptureOffset
             long number and >= 0 => number,
             _ => throw new ArgumentException($"The offset's {name} must be a non-negative integer."),
         };
-    }
-
-    public static T? ParseJson<T>(IReadOnlyDictionary<string, object?> stored, string name)
-    {
-        try
-        {
-            return stored.GetValueOrDefault(name) is string json ? JsonSerializer.Deserialize<T>(json) : default;
-        }
-        catch (JsonException error)
-        {
-            throw new ArgumentException($"The offset's {name} is invalid: {error.Message}", error);
-        }
     }
 
     public Dictionary<string, object?> ToStored()

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Events;
 using ActorBroker.Connectors.Postgres.Settings;
@@ -127,7 +128,7 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
             case "execute-snapshot":
                 var requests = (await PgCatalog.ListAsync(session))
                     .Where(name => patterns.Matches(name.Id) && settings.Includes(name.Schema, name.Name))
-                    .OrderBy(name => patterns.IndexOf(name.Id)).Select(signal.RequestFor).ToList();
+                    .OrderBy(name => patterns.IndexOf(name.Id)).Select(name => signal.RequestFor(name.Id)).ToList();
                 if (requests.Count == 0)
                 {
                     throw new ConnectDataException("No captured table matches data-collections.");

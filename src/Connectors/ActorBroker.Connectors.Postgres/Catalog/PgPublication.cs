@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 using ActorBroker.Connectors.Postgres.Settings;
 using Npgsql;
 

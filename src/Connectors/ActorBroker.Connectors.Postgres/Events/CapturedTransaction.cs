@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
+using ActorBroker.Connectors.Debezium;
 
 namespace ActorBroker.Connectors.Postgres.Events;
 
@@ -33,7 +34,7 @@ internal sealed class CapturedTransaction(long? id, long timeMicros, long? previ
 
     /// <summary>Counts a record and returns its <c>transaction</c> field.</summary>
     public ConnectStruct CountEvent(string table, long lsn) => new(
-        EnvelopeSchemas.TransactionBlock,
+        DebeziumSchemas.TransactionBlock,
         [$"{Id}:{lsn}", ++EventCount, ++CollectionsMarshal.GetValueRefOrAddDefault(counts ??= [], table, out _)]);
 
     public object?[] TableCounts()
@@ -41,7 +42,7 @@ internal sealed class CapturedTransaction(long? id, long timeMicros, long? previ
         var map = new ConnectMap();
         foreach (var (table, count) in counts ?? [])
         {
-            map[table] = new ConnectStruct(EnvelopeSchemas.TableCount, [table, count]);
+            map[table] = new ConnectStruct(DebeziumSchemas.TableCount, [table, count]);
         }
 
         return [.. JavaHashOrder.Apply(map).Select(static entry => entry.Value)];

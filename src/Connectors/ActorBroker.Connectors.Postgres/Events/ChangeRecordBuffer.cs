@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 using ActorBroker.Connectors.Postgres.Settings;
 
 namespace ActorBroker.Connectors.Postgres.Events;
@@ -133,14 +134,14 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
             object?[] value = isEnd
                 ? ["END", id, transaction.EventCount, transaction.TableCounts(), transaction.Time.Millis]
                 : ["BEGIN", id, null, null, transaction.Time.Millis];
-            Add(transactionTopic, new(EnvelopeSchemas.TransactionKey, [id]), new(EnvelopeSchemas.TransactionValue, value), []);
+            Add(transactionTopic, new(DebeziumSchemas.TransactionKey, [id]), new(DebeziumSchemas.TransactionValue, value), []);
         }
     }
 
     public void AddHeartbeat() => Add(
         settings.Topic(options.HeartbeatPrefix, options.TopicPrefix),
-        new(EnvelopeSchemas.HeartbeatKey, [options.TopicPrefix]),
-        new(EnvelopeSchemas.HeartbeatValue, [NowMicros / 1000]),
+        new(DebeziumSchemas.HeartbeatKey, [options.TopicPrefix]),
+        new(DebeziumSchemas.HeartbeatValue, [NowMicros / 1000]),
         [],
         isFromWal: false);
 

@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 
 namespace ActorBroker.Connectors.Postgres.Settings;
 
@@ -17,30 +18,6 @@ internal enum OffsetMismatchStrategy
     TrustSlot,
     TrustGreaterLsn,
     NoValidation,
-}
-
-internal enum DecimalHandling
-{
-    Precise,
-    Double,
-    String,
-}
-
-internal enum TemporalPrecision
-{
-    Adaptive,
-    AdaptiveTimeMicroseconds,
-    Connect,
-    Isostring,
-    Microseconds,
-    Nanoseconds,
-}
-
-internal enum NameAdjustment
-{
-    None,
-    Avro,
-    AvroUnicode,
 }
 
 /// <summary>The settings of Debezium's PostgreSQL connector.</summary>

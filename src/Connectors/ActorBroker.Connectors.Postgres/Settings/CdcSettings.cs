@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connectors.Postgres.Settings;
@@ -24,7 +25,7 @@ internal sealed partial class CdcSettings
         SnapshotTables = new("snapshot.include.collection.list", options.SnapshotTables);
         DescribedColumns = new("column.propagate.source.type", options.DescribedColumns);
         DescribedTypes = new("datatype.propagate.source.type", options.DescribedTypes);
-        Masks = ColumnMask.From(options);
+        Masks = ColumnMask.From(options.Masks, options.Hashes, options.Truncations);
         CustomKeys = [.. (options.KeyColumns ?? "").Split(';').Where(static entry => entry.Trim().Length > 0).Select(ParseKey)];
         ReplicaIdentities = [.. NamePatterns.Split(options.ReplicaIdentities).Select(ParseIdentity)];
         Placeholder = ParsePlaceholder(options.Placeholder);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 using ActorBroker.Connectors.Postgres.Settings;
 
 namespace ActorBroker.Connectors.Postgres.Types;

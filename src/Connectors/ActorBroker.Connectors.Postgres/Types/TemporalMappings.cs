@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 using ActorBroker.Connectors.Postgres.Settings;
 
 namespace ActorBroker.Connectors.Postgres.Types;

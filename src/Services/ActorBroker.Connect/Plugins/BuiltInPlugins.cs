@@ -11,6 +11,8 @@ internal static class BuiltInPlugins
     [
         "ActorBroker.Connect.Data", "ActorBroker.Connect.Serdes", "ActorBroker.Connectors.Files", "ActorBroker.Connectors.Http",
         "ActorBroker.Connectors.Jdbc", "ActorBroker.Connectors.Postgres", "ActorBroker.Connectors.Queues", "ActorBroker.Connectors.Storage",
+        "ActorBroker.Connectors.Datagen", "ActorBroker.Connectors.Debezium", "ActorBroker.Connectors.Iceberg",
+        "ActorBroker.Connectors.MongoDb", "ActorBroker.Connectors.MySql",
     ];
 
     public static IReadOnlyList<PluginEntry> All { get; } = [.. Assemblies.SelectMany(Scan)];

@@ -1,7 +1,7 @@
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connect.Testing;
-using ActorBroker.Connectors.Postgres.Unwrap;
+using ActorBroker.Connectors.Debezium.Transforms;
 
 namespace ActorBroker.Connectors.Tests.Postgres;
 

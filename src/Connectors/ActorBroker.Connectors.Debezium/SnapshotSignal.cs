@@ -1,8 +1,6 @@
 using System.Text.Json;
-using ActorBroker.Connectors.Postgres.Catalog;
-using ActorBroker.Connectors.Postgres.Settings;
 
-namespace ActorBroker.Connectors.Postgres.Capture;
+namespace ActorBroker.Connectors.Debezium;
 
 internal sealed record SignalCondition(string? DataCollection, string? Filter);
 
@@ -21,9 +19,9 @@ internal sealed record SnapshotSignal(
 
     public NamePatterns Tables() => Patterns(DataCollections ?? []);
 
-    public IncrementalRequest RequestFor(PgTableName table) => new(
-        table.Id,
-        AdditionalConditions?.FirstOrDefault(condition => Patterns([condition?.DataCollection]).Matches(table.Id))?.Filter
+    public IncrementalRequest RequestFor(string table) => new(
+        table,
+        AdditionalConditions?.FirstOrDefault(condition => Patterns([condition?.DataCollection]).Matches(table))?.Filter
             ?? AdditionalCondition,
         SurrogateKey?.Trim('"'));
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace ActorBroker.Connectors.Postgres.Capture;
+namespace ActorBroker.Connectors.Debezium;
 
 /// <summary>A table that waits for an incremental snapshot.</summary>
 /// <param name="Filter">An SQL condition on the rows.</param>
@@ -46,8 +46,8 @@ internal sealed class IncrementalQueue
 
     public void Load(IReadOnlyDictionary<string, object?> stored)
     {
-        requests = CaptureOffset.ParseJson<List<IncrementalRequest>>(stored, RequestsName) ?? [];
-        LastKey = CaptureOffset.ParseJson<string[]>(stored, LastKeyName);
+        requests = StoredOffset.ParseJson<List<IncrementalRequest>>(stored, RequestsName) ?? [];
+        LastKey = StoredOffset.ParseJson<string[]>(stored, LastKeyName);
         IsPaused = stored.GetValueOrDefault(PausedName) is true;
     }
 

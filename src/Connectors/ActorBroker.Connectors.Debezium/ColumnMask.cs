@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Connect;
 
-namespace ActorBroker.Connectors.Postgres.Settings;
+namespace ActorBroker.Connectors.Debezium;
 
 /// <summary>Truncates, hides or hashes the values of columns.</summary>
 /// <param name="Parameter">The schema parameter that marks such a column.</param>
@@ -16,11 +16,14 @@ internal sealed record ColumnMask(NamePatterns Columns, (string Name, string Val
     public bool Truncates => Parameter != Masked;
 
     /// <summary>Returns the configured masks, those that reveal least first.</summary>
-    public static ColumnMask[] From(CdcOptions options) =>
+    public static ColumnMask[] From(
+        IReadOnlyDictionary<string, string> masks,
+        IReadOnlyDictionary<string, string> hashes,
+        IReadOnlyDictionary<string, string> truncations) =>
     [
-        .. options.Masks.Select(static entry => Hide("column.mask.with." + entry.Key, entry.Value)),
-        .. options.Hashes.Select(static entry => Hash(entry.Key, entry.Value)),
-        .. options.Truncations.Select(static entry => Truncate("column.truncate.to." + entry.Key, entry.Value)),
+        .. masks.Select(static entry => Hide("column.mask.with." + entry.Key, entry.Value)),
+        .. hashes.Select(static entry => Hash(entry.Key, entry.Value)),
+        .. truncations.Select(static entry => Truncate("column.truncate.to." + entry.Key, entry.Value)),
     ];
 
     private static ColumnMask Hide(string setting, string columns)

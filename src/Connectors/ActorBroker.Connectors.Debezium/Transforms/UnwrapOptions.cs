@@ -1,6 +1,6 @@
 using ActorBroker.Connect;
 
-namespace ActorBroker.Connectors.Postgres.Unwrap;
+namespace ActorBroker.Connectors.Debezium.Transforms;
 
 [FixedSetting("drop.fields.from.key", "false")]
 [FixedSetting("drop.fields.keep.schema.compatible", "true")]

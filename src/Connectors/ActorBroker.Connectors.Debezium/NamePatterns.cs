@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 
-namespace ActorBroker.Connectors.Postgres.Settings;
+namespace ActorBroker.Connectors.Debezium;
 
 /// <summary>A comma-separated list of Java patterns that match whole names in any case.</summary>
 internal sealed partial class NamePatterns(string setting, string? list)

@@ -1,6 +1,6 @@
 using ActorBroker.Connect;
 
-namespace ActorBroker.Connectors.Postgres.Unwrap;
+namespace ActorBroker.Connectors.Debezium.Transforms;
 
 /// <summary>An entry of <c>add.fields</c> or <c>add.headers</c>.</summary>
 /// <param name="Parent">The struct that contains the field, or null for the envelope itself.</param>

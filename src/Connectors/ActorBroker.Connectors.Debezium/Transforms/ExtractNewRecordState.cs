@@ -1,7 +1,7 @@
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 
-namespace ActorBroker.Connectors.Postgres.Unwrap;
+namespace ActorBroker.Connectors.Debezium.Transforms;
 
 /// <summary>Replaces Debezium's envelope with the row. Records without an envelope pass unchanged.</summary>
 [Plugin("io.debezium.transforms.ExtractNewRecordState")]
