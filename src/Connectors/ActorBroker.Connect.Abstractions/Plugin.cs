@@ -34,10 +34,10 @@ public abstract class Plugin : IAsyncDisposable
     }
 
     /// <summary>Binds the options and configures the plug-in. The settings exclude the worker's own, and have no prefix.</summary>
-    /// <exception cref="PluginSettingsException">A setting is missing, invalid or unknown.</exception>
-    internal void Initialize(IReadOnlyDictionary<string, string?> settings, PluginContext context)
+    /// <exception cref="PluginSettingsException">A setting is missing, invalid or rejected.</exception>
+    internal void Initialize(IReadOnlyDictionary<string, string?> settings, PluginContext context, bool toleratesUnknown = false)
     {
-        options = OptionsDefinition.OfPlugin(GetType()).Bind(settings);
+        options = OptionsDefinition.OfPlugin(GetType()).Bind(settings, context.OnSettingWarning, toleratesUnknown);
         boundContext = context;
         Configure();
     }

@@ -56,6 +56,15 @@ public sealed record PluginContext
     /// <summary>Returns the real path, or throws <see cref="UnauthorizedAccessException"/>.</summary>
     internal Func<string, string> PathResolver { get; init; } = Path.GetFullPath;
 
+    /// <summary>Receives the warnings about the plug-in's settings. A test can set it to collect them.</summary>
+    public Action<PluginSettingError>? OnSettingWarning { get; init; }
+
+    /// <summary>
+    /// Reports a setting that is accepted, but has no effect or a surprising one. Call it from <c>Configure</c>: the worker shows the
+    /// warning in validation, the log and the console. The message must not contain a secret.
+    /// </summary>
+    public void WarnAboutSetting(string setting, string message) => OnSettingWarning?.Invoke(new(setting, message));
+
     /// <summary>Returns the real path of a file that a setting names. Call it each time before opening the file.</summary>
     /// <exception cref="PluginSettingsException">The path is outside the directories that the operator allows.</exception>
     public string ResolvePath(string setting, string path)

@@ -10,13 +10,12 @@ internal sealed class OptionsDefinition
 
     private readonly Type optionsType;
     private readonly Dictionary<string, OptionDefinition> byName = [];
-    private readonly Dictionary<string, FixedSettingAttribute> fixedSettings;
+    private readonly UndeclaredSettings undeclared;
 
     private OptionsDefinition(Type type)
     {
         optionsType = type;
-        fixedSettings = type.GetCustomAttributes<FixedSettingAttribute>().DistinctBy(static setting => setting.Name)
-            .ToDictionary(static setting => setting.Name);
+        undeclared = new UndeclaredSettings(type);
         var defaults = Activator.CreateInstance(type)!;
         Settings =
         [
@@ -54,11 +53,15 @@ internal sealed class OptionsDefinition
 
     /// <summary>Finds a setting by its name, an alias or its prefix.</summary>
     public OptionDefinition? Find(string name) => byName.GetValueOrDefault(name)
-        ?? Settings.FirstOrDefault(setting => setting.IsPrefix && name.StartsWith(setting.Name, StringComparison.Ordinal));
+        ?? Settings.FirstOrDefault(setting => setting.IsPrefix && name.StartsWith(setting.Name, StringComparison.Ordinal)
+            && (undeclared.FindRule(name)?.TrimEnd('*').Length ?? 0) <= setting.Name.Length);
 
     /// <summary>Creates the options. A null value counts as not set.</summary>
-    /// <exception cref="PluginSettingsException">Lists every missing, invalid or unknown setting.</exception>
-    public object Bind(IReadOnlyDictionary<string, string?> settings)
+    /// <param name="warn">Receives a warning for each ignored setting.</param>
+    /// <param name="toleratesUnknown">Whether an unknown setting is a warning, rather than an error.</param>
+    /// <exception cref="PluginSettingsException">Lists every missing, invalid or rejected setting.</exception>
+    public object Bind(
+        IReadOnlyDictionary<string, string?> settings, Action<PluginSettingError>? warn = null, bool toleratesUnknown = false)
     {
         var options = Activator.CreateInstance(optionsType)!;
         var errors = new List<PluginSettingError>();
@@ -73,9 +76,17 @@ internal sealed class OptionsDefinition
 
         foreach (var (name, value) in given[null])
         {
-            if (CheckUndeclared(name, value!) is { } message)
+            var rule = undeclared.FindRule(name);
+            var (message, isError) = rule is null
+                ? undeclared.CheckUnknown(name, byName, settings, toleratesUnknown)
+                : undeclared.Check(rule, name, value!);
+            if (isError)
             {
-                errors.Add(new(name, message));
+                errors.Add(new(name, message!));
+            }
+            else if (message is not null)
+            {
+                warn?.Invoke(new(name, message));
             }
         }
 
@@ -113,34 +124,5 @@ internal sealed class OptionsDefinition
         {
             return rejected.Errors[0];
         }
-    }
-
-    private string? CheckUndeclared(string name, string value)
-    {
-        if (!fixedSettings.TryGetValue(name, out var setting))
-        {
-            return $"The setting {name} is not supported. "
-                + (FindSimilar(name) is { } similar ? $"Did you mean {similar}?" : "Remove it, or check its spelling.");
-        }
-
-        if (setting.Values.Contains(value.Trim(), StringComparer.OrdinalIgnoreCase))
-        {
-            return null;
-        }
-
-        var support = setting.Values.Length == 0 ? "is not supported" : $"supports only \"{string.Join("\" or \"", setting.Values)}\"";
-        return $"The setting {name} {support}. {setting.Advice ?? "Remove it."}";
-    }
-
-    /// <summary>Finds a name that differs only in case, in separators, and in up to two adjacent characters.</summary>
-    private string? FindSimilar(string name)
-    {
-        name = name.ToLowerInvariant().Replace('_', '.').Replace('-', '.');
-        return byName.Keys.FirstOrDefault(known =>
-        {
-            var head = known.AsSpan().CommonPrefixLength(name);
-            var tail = known[head..].Reverse().Zip(name[head..].Reverse()).TakeWhile(static pair => pair.First == pair.Second).Count();
-            return Math.Max(known.Length, name.Length) - head - tail <= 2;
-        });
     }
 }

@@ -1,6 +1,6 @@
 namespace ActorBroker.Connect.Testing;
 
-/// <summary>Configures plug-ins for tests, with the worker's validation.</summary>
+/// <summary>Configures plug-ins for tests, with the worker's validation, except that an unknown setting is an error.</summary>
 public static class PluginHarness
 {
     /// <summary>Creates a connector, transform, predicate or converter.</summary>

@@ -24,8 +24,14 @@ internal static class PluginRoutes
     [
         new("GET", "/connector-plugins", "Lists the installed plug-ins.", List) { Query = ["connectorsOnly"] },
         new("GET", Config, "Describes a plug-in's settings.", DescribeAsync) { Query = ["version"] },
-        new("PUT", $"{Config}/validate", "Validates a connector's settings without storing them.", ValidateAsync) { HasBody = true },
+        new("PUT", $"{Config}/validate", "Validates a connector's settings without storing them.", ValidateAsync)
+        {
+            HasBody = true, Query = ["warnings"],
+        },
     ];
+
+    public static JsonArray Describe(IEnumerable<PluginSettingError> warnings) =>
+        warnings.Select(static warning => new JsonObject { ["name"] = warning.Setting, ["message"] = warning.Message }).ToJsonArray();
 
     private static JsonArray List(ConnectCall call) => (
         from kind in Kinds
@@ -66,7 +72,7 @@ internal static class PluginRoutes
 
         var secrets = new SecretSettings(call.Worker.Catalog, given);
         var counts = new Dictionary<string, int>();
-        return settings.Select(setting => Define(setting.Name, setting, secrets, counts)).ToJsonArray();
+        return settings.Select(setting => Define(setting.Name, setting, secrets, counts, [])).ToJsonArray();
     }
 
     private static async Task<JsonNode?> ValidateAsync(ConnectCall call)
@@ -82,33 +88,42 @@ internal static class PluginRoutes
         var existing = (await call.ReadAsync().ConfigureAwait(false)).Find(settings.GetValueOrDefault("name", ""));
         var report = await call.Editor.ValidateAsync(new(settings), existing).ConfigureAwait(false);
         var errors = report.Errors.ToLookup(static error => error.Setting, static error => error.Message);
+        var warnings = report.Warnings.ToLookup(static warning => warning.Setting, static warning => warning.Message);
         var known = report.Settings.ToLookup(static setting => setting.Name);
         var secrets = new SecretSettings(call.Worker.Catalog, settings);
         var counts = new Dictionary<string, int>();
         var configs =
-            from name in known.Select(static same => same.Key).Union(errors.Select(static same => same.Key))
+            from name in known.Select(static same => same.Key).Union(errors.Concat(warnings).Select(static same => same.Key))
             let setting = known[name].FirstOrDefault()
             let value = settings.GetValueOrDefault(name) ?? setting?.Default
             select new JsonObject
             {
-                ["definition"] = Define(name, setting, secrets, counts),
+                ["definition"] = Define(name, setting, secrets, counts, warnings[name]),
                 ["value"] = new JsonObject
                 {
                     ["name"] = name,
                     ["value"] = value is null ? null : secrets.Hide(name, value),
                     ["recommended_values"] = Recommend(call, name, setting).ToJsonArray(),
                     ["errors"] = errors[name].ToJsonArray(),
-                    ["visible"] = errors.Contains(name)
+                    ["visible"] = errors.Contains(name) || warnings.Contains(name)
                         || setting?.Definition is not ({ IsPrefix: true } or { AllowedValues: [_], IsRequired: false }),
                 },
             };
-        return new JsonObject
+        var response = new JsonObject
         {
             ["name"] = settings[ClassSetting],
             ["error_count"] = report.Errors.Count,
             ["groups"] = report.Settings.Select(static setting => setting.Group).OfType<string>().Distinct().ToJsonArray(),
             ["configs"] = configs.ToJsonArray(),
         };
+
+        // Kafka's own classes reject unknown members, so by default the warnings are only in each setting's documentation.
+        if (call.Flag("warnings", otherwise: false))
+        {
+            response["warnings"] = Describe(report.Warnings);
+        }
+
+        return response;
     }
 
     private static IEnumerable<string> Recommend(ConnectCall call, string name, DescribedSetting? setting)
@@ -128,7 +143,7 @@ internal static class PluginRoutes
     /// <param name="setting">Null for a setting that no plug-in declares.</param>
     /// <param name="counts">The number of settings so far in each group.</param>
     private static JsonObject Define(
-        string name, DescribedSetting? setting, SecretSettings secrets, Dictionary<string, int> counts) => new()
+        string name, DescribedSetting? setting, SecretSettings secrets, Dictionary<string, int> counts, IEnumerable<string> warnings) => new()
     {
         ["name"] = name,
         ["type"] = setting?.TypeName ?? "STRING",
@@ -137,7 +152,8 @@ internal static class PluginRoutes
         ["importance"] = setting?.Definition is { IsRequired: false } option
             ? option.Attribute.Importance.ToString().ToUpperInvariant()
             : "HIGH",
-        ["documentation"] = setting?.Definition.Attribute.Description ?? "",
+        ["documentation"] = string.Join(
+            ' ', warnings.Select(static warning => $"Warning: {warning}").Append(setting?.Definition.Attribute.Description)).TrimEnd(),
         ["group"] = setting?.Group,
         ["order_in_group"] = setting?.Group is { } group ? counts[group] = counts.GetValueOrDefault(group) + 1 : -1,
         ["width"] = "NONE",

@@ -132,9 +132,10 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
 
         errors.AddRange(FindObsolete(report, settings));
         var found = errors.Count + report.Errors.Count > 0 ? report.Errors : await ProbeAsync(prepared.Setup.Context).ConfigureAwait(true);
-        var further = found.Where(error => !errors.Exists(known => known.Setting == error.Setting))
-            .Select(error => error with { Message = prepared.Setup.Redact(error.Message) });
-        return report with { Errors = [.. errors, .. further] };
+        var further = found.Where(error => !errors.Exists(known => known.Setting == error.Setting)).Select(Redact);
+        return report with { Errors = [.. errors, .. further], Warnings = [.. report.Warnings.Select(Redact)] };
+
+        PluginSettingError Redact(PluginSettingError error) => error with { Message = prepared.Setup.Redact(error.Message) };
     }
 
     /// <summary>Lets the connector check its settings against the external system.</summary>

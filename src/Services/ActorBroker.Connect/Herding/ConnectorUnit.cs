@@ -1,5 +1,6 @@
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.State;
+using ActorBroker.Connect.Store;
 
 namespace ActorBroker.Connect.Herding;
 
@@ -28,6 +29,11 @@ internal sealed class ConnectorUnit(ConnectWorker worker, UnitId id) : Supervise
         if (report.Errors.Count > 0)
         {
             throw new PluginSettingsException(report.Errors);
+        }
+
+        foreach (var warning in report.Warnings)
+        {
+            HerderTrace.SettingWarning(prepared.Setup.Context.Logger, connector.Name, warning.Message);
         }
 
         await using var plugin = Worker.Runtime.CreateConnector(prepared.Setup.Context);

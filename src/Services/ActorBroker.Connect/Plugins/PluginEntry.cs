@@ -54,13 +54,13 @@ internal sealed class PluginEntry(IReadOnlyList<string> names, PluginKind kind, 
         ?? assembly.GetName().Version!.ToString(3);
 
     /// <summary>Creates and configures an instance.</summary>
-    /// <exception cref="PluginSettingsException">A setting is missing, invalid or unknown.</exception>
+    /// <exception cref="PluginSettingsException">A setting is missing, invalid or rejected.</exception>
     public T Create<T>(IReadOnlyDictionary<string, string?> settings, PluginContext context)
         where T : Plugin
     {
         const BindingFlags Flags = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DoNotWrapExceptions;
         var plugin = (T)Activator.CreateInstance(type.Value, Flags, null, null, null)!;
-        plugin.Initialize(settings, context);
+        plugin.Initialize(settings, context, toleratesUnknown: true);
         return plugin;
     }
 

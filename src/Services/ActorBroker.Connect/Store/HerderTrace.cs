@@ -23,6 +23,9 @@ internal static partial class HerderTrace
     [LoggerMessage(7405, LogLevel.Information, "{Principal} called {Method} {Path}")]
     public static partial void Changed(ILogger logger, string principal, string method, string path);
 
+    [LoggerMessage(7420, LogLevel.Warning, "Connector {Connector}: {Warning}")]
+    public static partial void SettingWarning(ILogger logger, string connector, string warning);
+
     [LoggerMessage(7406, LogLevel.Information, "Connecting to {Servers}")]
     public static partial void Connecting(ILogger logger, string servers);
 

@@ -12,9 +12,13 @@ internal sealed record DescribedSetting(string Name, string? Group, OptionDefini
 
 /// <summary>The result of a validation. An error may name a setting that has no description.</summary>
 internal sealed record ConnectorCheck(
-    PluginEntry Plugin, IReadOnlyList<DescribedSetting> Settings, IReadOnlyList<PluginSettingError> Errors);
+    PluginEntry Plugin, IReadOnlyList<DescribedSetting> Settings, IReadOnlyList<PluginSettingError> Errors)
+{
+    /// <summary>Gets the settings that are accepted, but have no effect or a surprising one.</summary>
+    public IReadOnlyList<PluginSettingError> Warnings { get; init; } = [];
+}
 
-/// <summary>Distributes a connector's settings to their owners, and collects all descriptions and errors.</summary>
+/// <summary>Distributes a connector's settings to their owners, and collects all descriptions, errors and warnings.</summary>
 internal sealed class ConnectorSettingsReader(IReadOnlyDictionary<string, string?> settings)
 {
     private readonly Dictionary<string, string?> remaining = settings.Where(static entry => entry.Value is not null).ToDictionary();
@@ -22,6 +26,8 @@ internal sealed class ConnectorSettingsReader(IReadOnlyDictionary<string, string
     public List<DescribedSetting> Described { get; } = [];
 
     public List<PluginSettingError> Errors { get; } = [];
+
+    public List<PluginSettingError> Warnings { get; } = [];
 
     /// <summary>Returns the settings that have a prefix, without the prefix.</summary>
     public static Dictionary<string, T> Under<T>(IReadOnlyDictionary<string, T> settings, string prefix) => settings
@@ -31,6 +37,8 @@ internal sealed class ConnectorSettingsReader(IReadOnlyDictionary<string, string
     public bool Has(string prefix) => Under(remaining, prefix).Count > 0;
 
     public void Reject(string setting, string message) => Errors.Add(new(setting, message));
+
+    public void Ignore(string setting, string reason) => Warnings.Add(new(setting, $"The setting {setting} is ignored. {reason}"));
 
     /// <summary>Removes and returns the settings under a prefix.</summary>
     public Dictionary<string, string?> Take(string prefix, Func<string, bool>? isWanted = null)

@@ -89,19 +89,20 @@ internal sealed class ConnectorSpec
         }
     }
 
-    /// <summary>Configures every plug-in once, to add its errors.</summary>
+    /// <summary>Configures every plug-in once, to add its errors and warnings.</summary>
     public async Task<ConnectorCheck> ValidateAsync()
     {
+        var observed = context with { OnSettingWarning = reader.Warnings.Add };
         foreach (var spec in Pipeline.All.Append(Plugin))
         {
-            await using var plugin = reader.Try("", () => spec.Create<Plugin>(context));
+            await using var plugin = reader.Try("", () => spec.Create<Plugin>(observed));
             if (plugin is SourceConnector source)
             {
                 CheckGuarantees(source);
             }
         }
 
-        return new ConnectorCheck(Plugin.Entry, reader.Described, reader.Errors);
+        return new ConnectorCheck(Plugin.Entry, reader.Described, reader.Errors) { Warnings = [.. reader.Warnings.Distinct()] };
     }
 
     /// <summary>Adds an error for each guarantee that the settings require and the worker or connector cannot give.</summary>
