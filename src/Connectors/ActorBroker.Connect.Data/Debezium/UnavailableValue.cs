@@ -1,0 +1,112 @@
+using System.Globalization;
+using System.Numerics;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace ActorBroker.Connect.Data.Debezium;
+
+/// <summary>
+/// The placeholder that CDC sends for a large value that an update did not change. It has a different form in each type, and
+/// again after JSON without a schema. Sources take the forms from here, and sinks recognize them here.
+/// </summary>
+internal sealed class UnavailableValue
+{
+    public const string Setting = "unavailable.value.placeholder";
+    public const string DefaultText = "__debezium_unavailable_value";
+
+    private const string HexPrefix = "hex:";
+
+    // The digits that survive in a double, which is what JSON without a schema makes of a large decimal.
+    private const string DoubleDigits = "E13";
+    private const int MantissaLength = 15;
+
+    private readonly HashSet<string> texts;
+    private readonly int maxTextLength;
+    private readonly string? mantissa;
+
+    /// <param name="setting">Text, or <c>hex:</c> and bytes. If it is empty, nothing matches.</param>
+    /// <exception cref="PluginSettingsException">The bytes are malformed.</exception>
+    public UnavailableValue(string setting = DefaultText)
+    {
+        Bytes = Parse(setting);
+        Text = Encoding.UTF8.GetString(Bytes);
+        Unscaled = new(Bytes, isBigEndian: true);
+
+        var hash = MD5.HashData(Bytes);
+        (hash[6], hash[8]) = ((byte)((hash[6] & 0x0F) | 0x30), (byte)((hash[8] & 0x3F) | 0x80));
+        Uuid = new Guid(hash, bigEndian: true).ToString();
+
+        var base64 = Convert.ToBase64String(Bytes);
+        var hstore = Encoding.UTF8.GetString(new ConnectJsonWriter().Payload(new(null, new ConnectMap { [Text] = Text })));
+        texts =
+        [
+            Text, Uuid, hstore, base64, base64.Replace('+', '-').Replace('/', '_'), Convert.ToHexStringLower(Bytes),
+            Convert.ToBase64String(Unscaled.ToByteArray(isBigEndian: true)),
+        ];
+        maxTextLength = texts.Max(static text => text.Length);
+        mantissa = Bytes.Length > sizeof(long) ? Mantissa((double)Unscaled) : null;
+    }
+
+    /// <summary>Gets the form in bytes, bit strings, the wkb of a geometry and the value of a variable-scale decimal.</summary>
+    public byte[] Bytes { get; }
+
+    /// <summary>Gets the form in text. A map has it as its only key and value.</summary>
+    public string Text { get; }
+
+    /// <summary>Gets the form in a UUID, which is name-based (RFC 9562, version 3).</summary>
+    public string Uuid { get; }
+
+    /// <summary>Gets the form in a Decimal of any scale.</summary>
+    public BigInteger Unscaled { get; }
+
+    /// <summary>Returns the form in an array whose elements cannot hold the placeholder: one element for each byte.</summary>
+    public object?[] Spell(Converter<byte, object?> convert) => Array.ConvertAll(Bytes, convert);
+
+    /// <summary>Returns the form in an array of booleans: one element for each bit, starting with the highest.</summary>
+    public object?[] SpellBits() => [.. Enumerable.Range(0, Bytes.Length * 8).Select(index => ConnectValues.Box(Bit(index)))];
+
+    /// <summary>Returns whether the value of one column is the placeholder, with or without a schema.</summary>
+    public bool Matches(object? value) => Bytes.Length > 0 && value switch
+    {
+        string text => text.Length <= maxTextLength && texts.Contains(text),
+        byte[] bytes => bytes.AsSpan().SequenceEqual(Bytes),
+        ConnectDecimal number => number.Unscaled == Unscaled,
+        double number => mantissa is not null && Math.Abs(number) > long.MaxValue && double.IsFinite(number) && Mantissa(number) == mantissa,
+        ConnectStruct { Values: [int, byte[] unscaled] } => Matches(unscaled),
+        ConnectStruct { Values: [byte[], null] or [byte[], null, null or ConnectMap { Count: 0 }] } shape => Matches(shape.Values[0]),
+        ConnectMap { Entries: [var only] } => only.Key as string == Text,
+        ConnectMap { Count: 2 } map when map["scale"] is 0L => Matches(map["value"] as string),
+        ConnectMap { Count: 2 or 3 } map => map["srid"] is null && Matches(map["wkb"] as string),
+        IReadOnlyList<object?> items => (items is [var only] && Matches(only)) || IsSpelled(items),
+        _ => false,
+    };
+
+    private static byte[] Parse(string setting)
+    {
+        if (!setting.StartsWith(HexPrefix, StringComparison.Ordinal))
+        {
+            return Encoding.UTF8.GetBytes(setting);
+        }
+
+        var digits = setting[HexPrefix.Length..];
+        return digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit)
+            ? Convert.FromHexString(digits)
+            : throw new PluginSettingsException(Setting, "Expected pairs of hexadecimal digits after hex:.");
+    }
+
+    private static string Mantissa(double number) =>
+        double.IsFinite(number) ? Math.Abs(number).ToString(DoubleDigits, CultureInfo.InvariantCulture)[..MantissaLength] : "";
+
+    private bool Bit(int index) => (Bytes[index / 8] & (0x80 >> (index % 8))) != 0;
+
+    private bool IsSpelled(IReadOnlyList<object?> items) => items is [bool, ..]
+        ? items.Count == Bytes.Length * 8 && items.Index().All(bit => bit.Item is bool flag && flag == Bit(bit.Index))
+        : items.Count == Bytes.Length && items.Zip(Bytes).All(static pair => IsOctet(pair.First, pair.Second));
+
+    private static bool IsOctet(object? item, byte octet) => item switch
+    {
+        ConnectInstant instant => instant.Milliseconds == octet || instant == ConnectInstant.FromDays(octet),
+        sbyte or short or int or long or float or double => Convert.ToDouble(item, CultureInfo.InvariantCulture) == octet,
+        _ => false,
+    };
+}
