@@ -43,4 +43,14 @@ public abstract class ConnectorTaskContext
 
     /// <summary>Contains the task's entries from the <see cref="TaskPlan"/>.</summary>
     public IReadOnlyDictionary<string, string> Assignment { get; internal init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>
+    /// Shows in the task's status and in health checks that one part of its work, such as a table, has failed while the task
+    /// continues with the others. This method is thread-safe.
+    /// </summary>
+    /// <param name="subject">What has failed, such as <c>table orders</c>.</param>
+    /// <param name="problem">The reason and what to do; null once the subject works again.</param>
+    public virtual void SetProblem(string subject, string? problem)
+    {
+    }
 }

@@ -31,3 +31,11 @@ public sealed class RetriableConnectException(string message, Exception? innerEx
     /// <summary>How long to wait before the retry, or null for the worker's backoff.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }
+
+/// <summary>
+/// A failure that a restart would only repeat. The task commits what it has written, and stays failed until an operator restarts
+/// it or changes its settings.
+/// </summary>
+/// <param name="message">What failed, where, and what the operator can do.</param>
+/// <param name="innerException">The cause.</param>
+public sealed class PermanentConnectException(string message, Exception? innerException = null) : Exception(message, innerException);

@@ -46,6 +46,15 @@ public abstract class SinkTaskContext : ConnectorTaskContext
     /// </summary>
     public abstract ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Reports that a record and all earlier ones of its partition are durable or were skipped. If the task fails, the worker commits
+    /// up to here without a flush, and a retry of the batch leaves these records out. A sink that does not override
+    /// <see cref="SinkConnector.FlushAsync"/> needs this only for a batch that it writes in several steps.
+    /// </summary>
+    public virtual void MarkWritten(SinkRecord record)
+    {
+    }
+
     /// <summary>Returns a partition's committed offset, or null.</summary>
     public abstract ValueTask<SinkCheckpoint?> GetCheckpointAsync(SinkPartition partition, CancellationToken cancellationToken);
 

@@ -37,6 +37,15 @@ public sealed class SourceBatch(IReadOnlyList<ConnectRecord> records, params IRe
     public SourceTransactionAction Transaction { get; init; }
 
     /// <summary>
+    /// Whether a task that resumes at the positions reads these records again, as inside a snapshot without a cursor. The worker
+    /// stops restarting a task that keeps failing after such batches.
+    /// </summary>
+    public bool IsPartial { get; init; }
+
+    /// <summary>Gets a function that names the record at an index for an error message. By default, its topic and key do.</summary>
+    internal Func<int, string>? DescribeRecord { get; init; }
+
+    /// <summary>
     /// Runs in batch order once every record is acknowledged (or committed, in a transaction), filtered out or skipped.
     /// Acknowledge queue messages here. It can run concurrently with the source's <c>ReadAsync</c>.
     /// </summary>

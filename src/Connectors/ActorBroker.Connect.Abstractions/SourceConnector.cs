@@ -14,6 +14,14 @@ public abstract class SourceConnector : Connector
     public virtual bool DefinesTransactions => false;
 
     /// <summary>
+    /// Whether the worker disposes the stream of <see cref="ReadAsync"/> while the task is paused or Kafka accepts no records, so
+    /// that the other system is not left with a reader that does not read. It then calls <see cref="ReadAsync"/> again on the same
+    /// instance, and the context returns the offsets of the last batch. The stream stays open after a
+    /// <see cref="SourceBatch.IsPartial"/> batch.
+    /// </summary>
+    public virtual bool DisconnectsWhilePaused => false;
+
+    /// <summary>
     /// Gets the test for whether a task that resumes at an earlier offset skips what its topics already have; null if it never does.
     /// See <see cref="SourceBatch.IsReplay"/>.
     /// </summary>
@@ -21,7 +29,8 @@ public abstract class SourceConnector : Connector
 
     /// <summary>
     /// Reads until cancelled. The worker stops asking for batches while the task is paused or Kafka is slow. If the stream
-    /// ends, the offsets are committed and the task stays idle. An exception fails the task, which restarts with backoff.
+    /// ends, the offsets are committed and the task stays idle. An exception fails the task, which restarts with backoff
+    /// unless it is a <see cref="PermanentConnectException"/> or a <see cref="ConnectDataException"/>.
     /// </summary>
     public abstract IAsyncEnumerable<SourceBatch> ReadAsync(SourceTaskContext task, CancellationToken cancellationToken);
 
@@ -63,4 +72,14 @@ public abstract class SourceTaskContext : ConnectorTaskContext
     /// <summary>Returns a partition's stored offset, or null. Integers are <see cref="long"/>, fractions <see cref="double"/>.</summary>
     public abstract ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(
         IReadOnlyDictionary<string, object?> partition, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Reports a row or message that can never become a record. With <c>errors.tolerance=all</c>, this method returns, and the task
+    /// skips it. Otherwise it throws a <see cref="PermanentConnectException"/>. Yield the earlier records first, so that
+    /// they are committed.
+    /// </summary>
+    /// <param name="place">Names it for the operator, such as <c>the row of table orders with id=7</c>.</param>
+    /// <param name="cause">Why it cannot be read.</param>
+    public virtual void Report(string place, Exception cause) =>
+        throw new PermanentConnectException($"Failed to read {place}: {cause.Message}", cause);
 }
