@@ -1,0 +1,125 @@
+"""What a pipeline of tests/Suites/Connectors/faults implements, and the cluster that all pipelines share."""
+import json
+import time
+from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from fault_servers import S3, Node, Process, new_port, request, wait_for
+
+STARTED = time.monotonic()
+
+# Records the result of a check, which has passed if the list of problems is empty.
+Report = Callable[[str, list[Any]], None]
+
+
+def progress(text: str) -> None:
+    print(f"{time.monotonic() - STARTED:7.1f} s  {text}\n", end="", flush=True)
+
+
+def restart(*servers: Process | Node) -> None:
+    """Starts the servers that are not running, and waits until all are ready."""
+    for server in servers:
+        server.start()
+    for server in servers:
+        wait_for(f"{server.name} to start", server.is_ready)
+
+
+class Cluster:
+    """Three brokers, the workers and the object store. Sources are exactly-once, and new topics have two partitions."""
+
+    def __init__(self, directory: Path, rate: int, is_short: bool) -> None:
+        self.directory, self.rate, self.is_short = directory, rate, is_short
+        voters = {node: new_port() for node in (1, 2, 3)}
+        self.brokers = [Node(directory, node, voters) for node in voters]
+        self.workers = [Node(directory, node, voters) for node in ((4, 5) if is_short else (4, 5, 6))]
+        self.s3: S3 | None = None
+
+    @property
+    def servers(self) -> list[Process | Node]:
+        return [*self.brokers, *self.workers, *([self.s3] if self.s3 else [])]
+
+    @property
+    def bootstrap(self) -> str:
+        return ",".join(f"127.0.0.1:{broker.port}" for broker in self.brokers)
+
+    def use_s3(self) -> S3:
+        """Returns the object store, which has the bucket S3.BUCKET once it runs. Call this in a pipeline's constructor."""
+        self.s3 = self.s3 or S3(self.directory)
+        return self.s3
+
+    def start(self) -> None:
+        if self.s3:
+            self.s3.start()
+        # The first worker joins before the others, so that the order of the starts shows which one hosts the shard coordinator.
+        restart(*self.brokers, self.workers[0])
+        for server in self.servers:
+            restart(server)
+        if self.s3:
+            self.s3.call("PUT", f"/{S3.BUCKET}")
+
+    def connect(self, method: str, path: str, body: Any = None) -> Any:
+        """Calls Connect's REST API, and returns the parsed response."""
+        broker = next((broker for broker in self.brokers if broker.is_running), self.brokers[0])
+        return json.loads(request(broker.http, method, f"/connect{path}", None if body is None else json.dumps(body)) or "null")
+
+    def configure(self, name: str, config: dict[str, str]) -> None:
+        wait_for(f"connector {name}", partial(self.connect, "PUT", f"/connectors/{name}/config", config))
+
+    def statuses(self) -> Any:
+        return self.connect("GET", "/connectors?expand=status")
+
+    def tasks_of(self, name: str) -> Any:
+        return self.connect("GET", f"/connectors/{name}/status")["tasks"]
+
+    def wait_for_failure(self, name: str, text: str) -> Any:
+        """Returns the status of a connector's task, once it has failed with a trace that contains a text."""
+        return wait_for(f"{name} to fail with '{text}'", lambda: next(
+            (task for task in self.tasks_of(name) if task["state"] == "FAILED" and text in task["trace"]), None))
+
+    def running_tasks(self, without: Node | None = None) -> list[int]:
+        """Returns the number of running tasks on each live worker."""
+        tasks = [task for connector in self.statuses().values() for task in connector["status"]["tasks"]]
+        counts = Counter(task["worker_id"] for task in tasks if task["state"] == "RUNNING")
+        return [counts[worker.worker_id] for worker in self.workers if worker.is_running and worker is not without]
+
+
+class Pipeline(ABC):
+    """Servers, a load and connectors. Each file in tests/Suites/Connectors/pipelines defines one subclass.
+
+    The run calls the same method of all pipelines concurrently, so names of connectors, topics and processes must be unique."""
+
+    #: The number of tasks of all its connectors.
+    tasks: int
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        #: The run starts these before prepare(), checks that none has exited by itself, and closes them in reverse order.
+        self.servers: list[Process] = []
+
+    @abstractmethod
+    def prepare(self) -> None:
+        """Creates the tables, and starts the load. The nodes may not run yet."""
+
+    @abstractmethod
+    def connectors(self) -> dict[str, dict[str, str]]:
+        """Returns each connector's settings by its name. The run also pauses and resumes these connectors."""
+
+    @abstractmethod
+    def wait_for_flow(self) -> None:
+        """Waits until a new change has passed through the whole pipeline."""
+
+    def faults(self) -> dict[str, Callable[[], None]]:
+        """Returns its own faults by name. Each one also removes its cause. A short run injects the first three."""
+        return {}
+
+    @abstractmethod
+    def stop_load(self) -> None:
+        """Stops the load. It is also called after a failure, perhaps before prepare() or for a second time."""
+
+    @abstractmethod
+    def check(self, report: Report) -> None:
+        """Compares the ends of the pipeline, after stop_load() and wait_for_flow()."""
