@@ -45,7 +45,7 @@ public sealed class RoomReferencesTests
         ["Http"] = ["Services.Runtime", "Client", "Model", "Protocol"],
         ["Rest"] = ["Services.Runtime", "Http", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol"],
         ["SchemaRegistry"] = ["Services.Runtime", "Http", "Schemas", "Client", "Model", "Records", "Protocol"],
-        ["Connect.Abstractions"] = ["Network"],
+        ["Connect.Abstractions"] = ["Model", "Network"],
         ["Connect.Data"] = ["Connect.Abstractions", "Model"],
         ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Network", "Records"],
         ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data"],

@@ -43,6 +43,9 @@ internal sealed class OptionDefinition
 
     public PropertyInfo Property { get; }
 
+    /// <summary>Gets the properties that lead from the options to the nested settings that have <see cref="Property"/>.</summary>
+    public PropertyInfo[] Path { get; init; } = [];
+
     public SettingAttribute Attribute { get; }
 
     public string Name => Attribute.Name;

@@ -16,14 +16,7 @@ internal sealed class OptionsDefinition
     {
         optionsType = type;
         undeclared = new UndeclaredSettings(type);
-        var defaults = Activator.CreateInstance(type)!;
-        Settings =
-        [
-            .. from property in type.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-               let attribute = property.GetCustomAttribute<SettingAttribute>()
-               where attribute is not null
-               select new OptionDefinition(property, attribute, defaults),
-        ];
+        Settings = [.. Declare(Activator.CreateInstance(type)!, Activator.CreateInstance(type)!, "", [])];
         foreach (var setting in Settings)
         {
             foreach (var name in setting.Attribute.Aliases.Prepend(setting.Name))
@@ -68,7 +61,7 @@ internal sealed class OptionsDefinition
         var given = settings.Where(static entry => entry.Value is not null).ToLookup(entry => Find(entry.Key));
         foreach (var setting in Settings)
         {
-            if (Assign(options, setting, [.. given[setting]]) is { } error)
+            if (Assign(OwnerOf(setting, options), setting, [.. given[setting]]) is { } error)
             {
                 errors.Add(error);
             }
@@ -91,6 +84,31 @@ internal sealed class OptionsDefinition
         }
 
         return errors.Count == 0 ? options : throw new PluginSettingsException(errors);
+    }
+
+    /// <param name="other">A second instance, which shows whether instances share their nested settings.</param>
+    private static IEnumerable<OptionDefinition> Declare(object defaults, object other, string prefix, PropertyInfo[] path) =>
+        defaults.GetType().GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).SelectMany(property =>
+            (property.GetCustomAttribute<SettingAttribute>(), property.GetCustomAttribute<NestedSettingsAttribute>()) switch
+            {
+                ({ } setting, _) => [new OptionDefinition(property, setting.WithPrefix(prefix), defaults) { Path = path }],
+                (_, null) => [],
+                (_, var nested) when property.GetValue(defaults) is { } inner && ReferenceEquals(inner, property.GetValue(defaults))
+                    && !ReferenceEquals(inner, property.GetValue(other)) =>
+                    Declare(inner, property.GetValue(other)!, prefix + nested.Prefix, [.. path, property]),
+                _ => throw new NotSupportedException($"{property.DeclaringType}.{property.Name} must be initialized with a new instance."),
+            });
+
+    private static object OwnerOf(OptionDefinition setting, object options)
+    {
+        var prefix = "";
+        foreach (var property in setting.Path)
+        {
+            (options, prefix) = (property.GetValue(options)!, prefix + property.GetCustomAttribute<NestedSettingsAttribute>()!.Prefix);
+            (options as TlsSettings)?.Prefix = prefix;
+        }
+
+        return options;
     }
 
     private static PluginSettingError? Assign(object options, OptionDefinition setting, KeyValuePair<string, string?>[] given)

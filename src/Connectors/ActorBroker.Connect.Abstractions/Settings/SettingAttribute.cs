@@ -52,6 +52,17 @@ public sealed class SettingAttribute(string name, string description) : Attribut
 
     /// <summary>How prominent the setting is. The default is medium.</summary>
     public SettingImportance Importance { get; init; } = SettingImportance.Medium;
+
+    internal SettingAttribute WithPrefix(string prefix) => new(prefix + Name, Description)
+    {
+        Secret = Secret,
+        Min = Min,
+        Max = Max,
+        OneOf = OneOf,
+        Aliases = Array.ConvertAll(Aliases, alias => prefix + alias),
+        Group = Group,
+        Importance = Importance,
+    };
 }
 
 /// <summary>On an options class, accepts a setting of the Java plug-in only with the values that describe what this one does.</summary>

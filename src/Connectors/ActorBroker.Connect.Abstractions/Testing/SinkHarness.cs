@@ -10,6 +10,7 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
     private readonly Dictionary<SinkPartition, long> seeks = [];
     private readonly Dictionary<SinkPartition, SinkCheckpoint> committed = [];
     private readonly List<(SinkRecord, Exception)> deadLetters = [];
+    private readonly HashSet<SinkPartition> revoked = [];
     private SinkConnector? running;
     private bool commitRequested;
 
@@ -24,6 +25,10 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
 
     /// <summary>The committed offsets.</summary>
     public IReadOnlyDictionary<SinkPartition, SinkCheckpoint> Committed => committed;
+
+    /// <summary>Gets the partitions that have records after their committed offset.</summary>
+    internal IEnumerable<SinkPartition> Uncommitted =>
+        ends.Where(end => committed.GetValueOrDefault(end.Key).Offset < end.Value).Select(static end => end.Key);
 
     /// <summary>
     /// Appends records, and delivers all that the task has not accepted yet as one batch. The task's exceptions propagate, so
@@ -42,7 +47,7 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
         using var deadline = new CancellationTokenSource(Timeout);
         var connector = await AssignAsync(deadline.Token);
         ApplySeeks();
-        var batch = log.FindAll(record => record.Offset >= positions[record.Origin]);
+        var batch = log.FindAll(record => !revoked.Contains(record.Origin) && record.Offset >= positions[record.Origin]);
         await connector.WriteAsync(batch, deadline.Token);
         batch.ForEach(record => positions[record.Origin] = record.Offset + 1);
         ApplySeeks();
@@ -55,12 +60,8 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
     /// <summary>Flushes the task, and commits the offsets that it allows.</summary>
     public async Task CommitAsync()
     {
-        using var deadline = new CancellationTokenSource(Timeout);
         commitRequested = false;
-        var offsets = new Dictionary<SinkPartition, long>(positions);
-        await (running?.FlushAsync(offsets, deadline.Token) ?? default);
-        ApplySeeks();
-        foreach (var (partition, allowed) in offsets)
+        foreach (var (partition, allowed) in await FlushAsync())
         {
             var offset = Math.Min(allowed, positions.GetValueOrDefault(partition, -1));
             if (offset >= 0 && (!committed.TryGetValue(partition, out var checkpoint) || checkpoint.Offset != offset))
@@ -85,6 +86,29 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
     /// <summary>Stops the task.</summary>
     public async ValueTask DisposeAsync() => await StopAsync();
 
+    /// <summary>Flushes the task, and returns the offsets that it allows, without committing them.</summary>
+    internal async Task<Dictionary<SinkPartition, long>> FlushAsync()
+    {
+        using var deadline = new CancellationTokenSource(Timeout);
+        var offsets = new Dictionary<SinkPartition, long>(positions);
+        await (running?.FlushAsync(offsets, deadline.Token) ?? default);
+        ApplySeeks();
+        return offsets;
+    }
+
+    /// <summary>Takes a partition from the running task without a flush.</summary>
+    internal async Task RevokeAsync(SinkPartition partition)
+    {
+        revoked.Add(partition);
+        positions.Remove(partition);
+        seeks.Remove(partition);
+        using var deadline = new CancellationTokenSource(Timeout);
+        await running!.CloseAsync([partition], deadline.Token);
+    }
+
+    /// <summary>Gives a partition back with the next write.</summary>
+    internal void Reassign(SinkPartition partition) => revoked.Remove(partition);
+
     private async Task<SinkConnector> AssignAsync(CancellationToken cancellationToken)
     {
         if (running is null)
@@ -94,7 +118,7 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
             await running.StartAsync(task, cancellationToken);
         }
 
-        var added = ends.Keys.Except(positions.Keys).ToList();
+        var added = ends.Keys.Except(positions.Keys).Except(revoked).ToList();
         if (added.Count > 0)
         {
             await running.OpenAsync(added, cancellationToken);

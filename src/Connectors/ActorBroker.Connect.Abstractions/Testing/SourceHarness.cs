@@ -107,6 +107,14 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
     /// <summary>Stops the task.</summary>
     public async ValueTask DisposeAsync() => await StopAsync();
 
+    /// <summary>Returns whether the next read would return without waiting. Unlike a read, it never throws a timeout of its own.</summary>
+    internal async Task<bool> WaitForBatchAsync(TimeSpan timeout)
+    {
+        Task pending = next ??= Task.Run(MoveNextAsync);
+        await pending.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return pending.IsCompleted;
+    }
+
     private static string KeyOf(IReadOnlyDictionary<string, object?> partition) =>
         JsonSerializer.Serialize(partition.OrderBy(static member => member.Key, StringComparer.Ordinal));
 

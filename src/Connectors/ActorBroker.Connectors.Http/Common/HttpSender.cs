@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using ActorBroker.Connect;
-using ActorBroker.Model;
 using ActorBroker.Network.Outbound;
 
 namespace ActorBroker.Connectors.Http.Common;
@@ -52,11 +51,6 @@ internal sealed class HttpSender(OutboundHttp outbound, TimeSpan timeout) : IDis
             ? throw new PluginSettingsException(setting, "Expected a host name or an IP address, with the port in its separate setting.")
             : new(new UriBuilder("http", host, port).Uri) { Credentials = user.Length > 0 ? new NetworkCredential(user, password) : null };
     }
-
-    /// <summary>Doubles a delay with each retry, up to a minute, and adds jitter.</summary>
-    public static TimeSpan Backoff(TimeSpan first, int retry) => TimeSpan.FromMilliseconds(Math.Max(
-        first.TotalMilliseconds,
-        new Backoff((long)first.TotalMilliseconds, 60_000).DelayMs(retry + 1) * (1 - (Random.Shared.NextDouble() / 4))));
 
     /// <param name="maxChars">Where the response body is truncated.</param>
     /// <exception cref="UnauthorizedAccessException">The address is forbidden.</exception>

@@ -11,7 +11,7 @@ namespace ActorBroker.Connectors.Http.Elasticsearch;
 [FixedSetting("topic.index.map", "", Advice = "Use topic.to.external.resource.mapping or a RegexRouter.")]
 [FixedSetting("elastic.https.ssl.truststore.type", "PEM", "PKCS12", "JKS")]
 [FixedSetting("elastic.https.ssl.keystore.type", "PEM", "PKCS12", "JKS")]
-internal sealed class ElasticsearchOptions : IHttpsOptions
+internal sealed class ElasticsearchOptions
 {
     [Setting("connection.url", "The URLs of the cluster's nodes, such as http://search:9200.", Group = "Connection")]
     public required IReadOnlyList<string> Urls { get; init; }
@@ -121,39 +121,11 @@ internal sealed class ElasticsearchOptions : IHttpsOptions
     [Setting("drop.invalid.message", "Skips records without a valid id, index name, version or timestamp.", Group = "Failures")]
     public bool DropInvalid { get; init; }
 
-    [Setting("max.retries", "The maximum number of retries of a request.", Group = "Failures", Min = 0)]
-    public int MaxRetries { get; init; } = 5;
+    [NestedSettings]
+    public RetrySettings Retry { get; init; } = new();
 
-    [Setting("retry.backoff.ms", "The delay before the first retry. It doubles with each retry.", Group = "Failures", Min = 0)]
-    public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(100);
-
-    [Setting("elastic.https.ssl.truststore.location", "A PEM or PKCS#12 file of trusted certificates. The default is the OS trust store.",
-        Group = "TLS")]
-    public string TrustStore { get; init; } = "";
-
-    [Setting("elastic.https.ssl.truststore.password", "The password of a PKCS#12 trust store.", Group = "TLS", Secret = true)]
-    public string TrustStorePassword { get; init; } = "";
-
-    [Setting("elastic.https.ssl.keystore.location", "A PEM or PKCS#12 file with the client's certificate and key.", Group = "TLS")]
-    public string KeyStore { get; init; } = "";
-
-    [Setting("elastic.https.ssl.keystore.password", "The password of a PKCS#12 key store.", Group = "TLS", Secret = true)]
-    public string KeyStorePassword { get; init; } = "";
-
-    [Setting("elastic.https.ssl.key.password", "The password of an encrypted PEM key.", Group = "TLS", Secret = true)]
-    public string KeyPassword { get; init; } = "";
-
-    [Setting("elastic.https.ssl.endpoint.identification.algorithm", "Empty disables host name verification.",
-        Group = "TLS", OneOf = ["https", ""])]
-    public string HostVerification { get; init; } = "https";
-
-    [Setting("elastic.https.ssl.protocol", "The highest TLS version, unless versions are listed.",
-        Group = "TLS", OneOf = ["TLS", "TLSv1.2", "TLSv1.3"])]
-    public string Protocol { get; init; } = "TLSv1.3";
-
-    [Setting("elastic.https.ssl.enabled.protocols", "The TLS versions. By default, the OS chooses.",
-        Group = "TLS", OneOf = ["TLSv1.2", "TLSv1.3"])]
-    public IReadOnlyList<string> EnabledProtocols { get; init; } = [];
+    [NestedSettings("elastic.https.ssl.")]
+    public TlsSettings Tls { get; init; } = new();
 
     [Setting("elastic.security.protocol", "SSL requires https:// URLs.", Group = "TLS", OneOf = ["PLAINTEXT", "SSL"])]
     public string SecurityProtocol { get; init; } = "PLAINTEXT";

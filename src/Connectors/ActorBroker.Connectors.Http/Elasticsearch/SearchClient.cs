@@ -2,7 +2,6 @@ using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Data;
 using ActorBroker.Connectors.Http.Common;
 using ActorBroker.Network.Outbound;
 
@@ -41,7 +40,7 @@ internal sealed class SearchClient : IDisposable
             Guard = context.CreateAddressGuard(),
             ConnectTimeout = options.ConnectTimeout,
             IdleTimeout = options.MaxIdleTime,
-            Tls = HttpsSettings.Load(options, "elastic.https.ssl.", context),
+            Tls = options.Tls.Load(context),
             Proxy = HttpSender.CreateProxy("proxy.host", options.ProxyHost, options.ProxyPort, options.ProxyUser, options.ProxyPassword),
         };
         sender = new(outbound, options.ConnectTimeout + options.ReadTimeout);
@@ -108,13 +107,13 @@ internal sealed class SearchClient : IDisposable
     /// <summary>Waits before a retry, or throws if none is left.</summary>
     public Task BackOffAsync(int retries, string reason, CancellationToken cancellationToken)
     {
-        if (retries >= options.MaxRetries)
+        if (retries >= options.Retry.MaxRetries)
         {
             throw new HttpRequestException($"{reason} The request failed after max.retries={retries}.");
         }
 
         context.Logger.RetryingSearchRequest(reason);
-        return Task.Delay(HttpSender.Backoff(options.RetryBackoff, retries), context.Time, cancellationToken);
+        return Task.Delay(options.Retry.GetDelay(retries), context.Time, cancellationToken);
     }
 
     public void Dispose() => sender.Dispose();

@@ -35,7 +35,7 @@ internal sealed class HttpEndpointClient : IDisposable
         {
             Guard = CreateGuard(options, context),
             ConnectTimeout = options.ConnectTimeout,
-            Tls = HttpsSettings.Load(options, "https.ssl.", context),
+            Tls = options.Tls.Load(context),
             Proxy = HttpSender.CreateProxy(
                 "http.proxy.host", options.ProxyHost, options.ProxyPort, options.ProxyUser, options.ProxyPassword),
         };

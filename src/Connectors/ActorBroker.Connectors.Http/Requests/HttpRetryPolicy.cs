@@ -12,12 +12,12 @@ internal sealed class HttpRetryPolicy(HttpSinkOptions options)
     public TimeSpan? DelayAfter(HttpReply reply, int retries)
     {
         var isRetriable = reply.Status == 0 || statuses.Any(range => reply.Status >= range.First && reply.Status <= range.Last);
-        if (!isRetriable || retries >= options.MaxRetries)
+        if (!isRetriable || retries >= options.Retry.MaxRetries)
         {
             return null;
         }
 
-        var backoff = options.BackoffPolicy == "CONSTANT_VALUE" ? options.RetryBackoff : HttpSender.Backoff(options.RetryBackoff, retries);
+        var backoff = options.BackoffPolicy == "CONSTANT_VALUE" ? options.Retry.InitialBackoff : options.Retry.GetDelay(retries);
         return TimeSpan.FromTicks(Math.Max(backoff.Ticks, Math.Min(reply.RetryAfter?.Ticks ?? 0, TimeSpan.TicksPerHour)));
     }
 

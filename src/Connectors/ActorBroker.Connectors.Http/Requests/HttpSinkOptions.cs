@@ -18,7 +18,7 @@ namespace ActorBroker.Connectors.Http.Requests;
 [FixedSetting("https.host.verifier.enabled", "true", Advice = "Set https.ssl.endpoint.identification.algorithm to an empty value.")]
 [FixedSetting("https.ssl.truststore.type", "PEM", "PKCS12", "JKS")]
 [FixedSetting("https.ssl.keystore.type", "PEM", "PKCS12", "JKS")]
-internal sealed class HttpSinkOptions : IHttpsOptions
+internal sealed class HttpSinkOptions
 {
     private const string NoLicense = "Remove it: this connector needs no license.";
 
@@ -111,11 +111,8 @@ internal sealed class HttpSinkOptions : IHttpsOptions
     [Setting("behavior.on.null.values", "What happens to a tombstone.", Group = "Failures", OneOf = ["ignore", "delete", "log", "fail"])]
     public string OnNull { get; init; } = "ignore";
 
-    [Setting("max.retries", "The maximum number of retries of a request.", Group = "Failures", Min = 0)]
-    public int MaxRetries { get; init; } = 5;
-
-    [Setting("retry.backoff.ms", "The delay before the first retry.", Group = "Failures", Min = 0)]
-    public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(3000);
+    [NestedSettings]
+    public RetrySettings Retry { get; init; } = new() { InitialBackoff = TimeSpan.FromSeconds(3) };
 
     [Setting("retry.backoff.policy", "Whether the delay grows with each retry.",
         Group = "Failures", OneOf = ["EXPONENTIAL_WITH_JITTER", "CONSTANT_VALUE"])]
@@ -185,31 +182,8 @@ internal sealed class HttpSinkOptions : IHttpsOptions
     [Setting("connection.allow.cidr.ranges", "Exceptions to the forbidden ranges.", Group = "Network")]
     public IReadOnlyList<string> AllowedRanges { get; init; } = [];
 
-    [Setting("https.ssl.truststore.location", "A PEM or PKCS#12 file of trusted certificates. The default is the OS trust store.",
-        Group = "TLS")]
-    public string TrustStore { get; init; } = "";
-
-    [Setting("https.ssl.truststore.password", "The password of a PKCS#12 trust store.", Group = "TLS", Secret = true)]
-    public string TrustStorePassword { get; init; } = "";
-
-    [Setting("https.ssl.keystore.location", "A PEM or PKCS#12 file with the client's certificate and key.", Group = "TLS")]
-    public string KeyStore { get; init; } = "";
-
-    [Setting("https.ssl.keystore.password", "The password of a PKCS#12 key store.", Group = "TLS", Secret = true)]
-    public string KeyStorePassword { get; init; } = "";
-
-    [Setting("https.ssl.key.password", "The password of an encrypted PEM key.", Group = "TLS", Secret = true)]
-    public string KeyPassword { get; init; } = "";
-
-    [Setting("https.ssl.endpoint.identification.algorithm", "Empty disables host name verification.", Group = "TLS", OneOf = ["https", ""])]
-    public string HostVerification { get; init; } = "https";
-
-    [Setting("https.ssl.protocol", "The highest TLS version, unless versions are listed.",
-        Group = "TLS", OneOf = ["TLS", "TLSv1.2", "TLSv1.3"])]
-    public string Protocol { get; init; } = "TLSv1.3";
-
-    [Setting("https.ssl.enabled.protocols", "The TLS versions. By default, the OS chooses.", Group = "TLS", OneOf = ["TLSv1.2", "TLSv1.3"])]
-    public IReadOnlyList<string> EnabledProtocols { get; init; } = [];
+    [NestedSettings("https.ssl.")]
+    public TlsSettings Tls { get; init; } = new();
 
     [Setting("ssl.enabled", "Requires an https:// URL.", Group = "TLS")]
     public bool RequiresTls { get; init; }

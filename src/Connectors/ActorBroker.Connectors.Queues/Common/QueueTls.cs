@@ -1,18 +1,21 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Data;
 
 namespace ActorBroker.Connectors.Queues.Common;
 
 /// <summary>The stores of a queue source. The host name is always verified.</summary>
-internal interface IQueueTlsOptions : IHttpsOptions
+internal interface IQueueTlsOptions
 {
-    string IHttpsOptions.HostVerification => "https";
+    string TrustStore { get; }
 
-    string IHttpsOptions.Protocol => "TLSv1.3";
+    string TrustStorePassword { get; }
 
-    IReadOnlyList<string> IHttpsOptions.EnabledProtocols => [];
+    string KeyStore { get; }
+
+    string KeyStorePassword { get; }
+
+    string KeyPassword { get; }
 }
 
 /// <summary>Adapts TLS options to the AMQP libraries, which take only certificates and a validation callback.</summary>
@@ -23,7 +26,7 @@ internal sealed class QueueTls(SslClientAuthenticationOptions options)
 
     /// <summary>Returns null if TLS is disabled.</summary>
     public static QueueTls? Load(IQueueTlsOptions stores, string prefix, bool isEnabled, PluginContext context) =>
-        isEnabled ? new(HttpsSettings.Load(stores, prefix, context))
+        isEnabled ? new(SettingsOf(stores, prefix).Load(context))
         : stores is { TrustStore: "", KeyStore: "" } ? null
         : throw new PluginSettingsException(
             prefix + (stores.TrustStore is "" ? "keystore.location" : "truststore.location"),
@@ -43,4 +46,14 @@ internal sealed class QueueTls(SslClientAuthenticationOptions options)
         return errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors
             && certificate is X509Certificate2 leaf && chain.Build(leaf);
     }
+
+    private static TlsSettings SettingsOf(IQueueTlsOptions stores, string prefix) => new()
+    {
+        Prefix = prefix,
+        TrustStore = stores.TrustStore,
+        TrustStorePassword = stores.TrustStorePassword,
+        KeyStore = stores.KeyStore,
+        KeyStorePassword = stores.KeyStorePassword,
+        KeyPassword = stores.KeyPassword,
+    };
 }
