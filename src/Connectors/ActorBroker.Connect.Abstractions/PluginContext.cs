@@ -53,6 +53,9 @@ public sealed record PluginContext
     /// <summary>Services for built-in plug-ins, such as the node's schema registry.</summary>
     internal IServiceProvider? Services { get; init; }
 
+    /// <summary>Creates an installed converter by its name, for a converter that delegates. An unknown name is an error for "".</summary>
+    internal Func<string, IReadOnlyDictionary<string, string?>, PluginContext, RecordConverter>? ConverterFactory { get; init; }
+
     /// <summary>Returns the real path, or throws <see cref="UnauthorizedAccessException"/>.</summary>
     internal Func<string, string> PathResolver { get; init; } = Path.GetFullPath;
 

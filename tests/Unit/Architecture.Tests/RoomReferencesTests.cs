@@ -50,7 +50,7 @@ public sealed class RoomReferencesTests
         ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Network", "Records"],
         ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model"],
-        ["Connectors.Debezium"] = ["Connect.Abstractions", "Connect.Data", "Model"],
+        ["Connectors.Debezium"] = ["Connect.Abstractions", "Connect.Data", "Model", "Platform"],
         ["Connectors.MySql"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model", "Network"],
         ["Connectors.MongoDb"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model", "Network"],
         ["Connectors.Iceberg"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Storage", "Schemas", "Model", "Network", "S3"],

@@ -5,7 +5,7 @@ namespace ActorBroker.Connectors.Debezium.Transforms;
 
 /// <summary>Replaces Debezium's envelope with the row. Records without an envelope pass unchanged.</summary>
 [Plugin("io.debezium.transforms.ExtractNewRecordState")]
-internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
+internal class ExtractNewRecordState : Transform<UnwrapOptions>
 {
     private readonly ConnectSchemaCache<RowLayout> layouts;
     private EnvelopeField[] fields = [];
@@ -16,6 +16,9 @@ internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
     private (object? Key, string Topic, IReadOnlyList<ConnectHeader> Headers)? lastDelete;
 
     public ExtractNewRecordState() => layouts = new(Plan);
+
+    /// <summary>Gets what becomes of a delete if no setting specifies it.</summary>
+    protected virtual string DefaultMode => "tombstone";
 
     public override ConnectRecord? Apply(ConnectRecord record)
     {
@@ -32,16 +35,16 @@ internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
             return keepsTombstones ? record with { Topic = topic, Headers = [.. inherited, .. operation] } : null;
         }
 
-        return record.Value.Value is ConnectStruct envelope && envelope.Schema.Name?.EndsWith(".Envelope", StringComparison.Ordinal) == true
-            ? Unwrap(record, envelope)
-            : record;
+        return ChangeEnvelope.Of(record) is { } envelope ? DropFields(Unwrap(record, envelope)) : record;
     }
 
     protected override void Configure()
     {
         fields = [.. Options.Fields.Select(entry => EnvelopeField.Parse("add.fields", entry, Options.FieldPrefix))];
         headers = [.. Options.Headers.Select(entry => EnvelopeField.Parse("add.headers", entry, Options.HeaderPrefix))];
-        mode = Options.Mode ?? Options.LegacyMode ?? (Options.DropTombstones is null ? "tombstone" : "drop");
+        fields = [.. fields.Concat(Options.SourceFields.Select(static name => new EnvelopeField("source", name, "__" + name))).Distinct()];
+        headers = Options.HasOperationHeader ? [.. headers, new(null, "op", "__debezium-operation")] : headers;
+        mode = Options.Mode ?? Options.LegacyMode ?? (Options.DropTombstones is null ? DefaultMode : "drop");
         rewrites = mode.StartsWith("rewrite", StringComparison.Ordinal);
         keepsTombstones = Options.Mode is null ? Options.DropTombstones == false : mode == "rewrite-with-tombstone";
     }
@@ -67,6 +70,37 @@ internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
         };
         lastDelete = isDelete ? (record.Key.Value, unwrapped.Topic, unwrapped.Headers) : null;
         return isDelete && mode == "drop" ? null : unwrapped;
+    }
+
+    private ConnectRecord? DropFields(ConnectRecord? record)
+    {
+        if (record is null || Options.DroppedFieldsHeader.Length == 0)
+        {
+            return record;
+        }
+
+        return record.Headers.FirstOrDefault(header => header.Name == Options.DroppedFieldsHeader).Data.Value switch
+        {
+            null or IReadOnlyList<object?> { Count: 0 } => record,
+            IReadOnlyList<object?> names =>
+                record with { Key = Options.DropsKeyFields ? Without(record.Key, names) : record.Key, Value = Without(record.Value, names) },
+            _ => throw new ConnectDataException($"The header {Options.DroppedFieldsHeader} is not a list of field names."),
+        };
+    }
+
+    private ConnectData Without(ConnectData data, IReadOnlyList<object?> names)
+    {
+        if (data is not ({ } schema, ConnectStruct row))
+        {
+            return data;
+        }
+
+        var kept = schema.Fields.Where(field => !names.Contains(field.Name) || (Options.KeepsRequiredFields && !field.Schema.IsOptional));
+        var reduced = ConnectSchema.Struct(kept) with
+        {
+            Name = schema.Name, Version = schema.Version, Doc = schema.Doc, Parameters = schema.Parameters,
+        };
+        return new ConnectStruct(reduced, [.. reduced.Fields.Select(field => row.GetWithoutDefault(field.Name))]);
     }
 
     private static IEnumerable<ConnectHeader> AddedHeaders(ConnectStruct envelope, RowLayout layout) =>
@@ -109,4 +143,11 @@ internal sealed class ExtractNewRecordState : Transform<UnwrapOptions>
     }
 
     private sealed record RowLayout(ConnectSchema Value, BoundEnvelopeField[] Fields, BoundEnvelopeField[] Headers);
+}
+
+/// <summary>The transform's name until Debezium 1.0, when it dropped deletes by default.</summary>
+[Plugin("io.debezium.transforms.UnwrapFromEnvelope")]
+internal sealed class UnwrapFromEnvelope : ExtractNewRecordState
+{
+    protected override string DefaultMode => "drop";
 }

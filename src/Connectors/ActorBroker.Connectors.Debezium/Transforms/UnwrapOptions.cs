@@ -2,9 +2,6 @@ using ActorBroker.Connect;
 
 namespace ActorBroker.Connectors.Debezium.Transforms;
 
-[FixedSetting("drop.fields.from.key", "false")]
-[FixedSetting("drop.fields.keep.schema.compatible", "true")]
-[FixedSetting("drop.fields.header.name", Advice = "Use ReplaceField to drop fields.")]
 internal sealed class UnwrapOptions
 {
     [Setting("delete.tombstone.handling.mode", "What becomes of a delete and its tombstone. The default is tombstone.",
@@ -23,6 +20,13 @@ internal sealed class UnwrapOptions
     [Setting("add.fields.prefix", "Starts the names of the added fields.")]
     public string FieldPrefix { get; init; } = "__";
 
+    [Setting("add.source.fields", "The older setting for fields of the envelope's source.", Importance = SettingImportance.Low)]
+    public IReadOnlyList<string> SourceFields { get; init; } = [];
+
+    [Setting("operation.header", "The older setting that adds the operation as the header __debezium-operation.",
+        Importance = SettingImportance.Low)]
+    public bool HasOperationHeader { get; init; }
+
     [Setting("add.headers", "Fields of the envelope to add as headers, each as field or field:name.")]
     public IReadOnlyList<string> Headers { get; init; } = [];
 
@@ -31,6 +35,16 @@ internal sealed class UnwrapOptions
 
     [Setting("route.by.field", "The column whose value becomes the topic.")]
     public string RouteField { get; init; } = "";
+
+    [Setting("drop.fields.header.name", "A header that lists the fields to remove, as ExtractChangedRecordState writes it.",
+        Importance = SettingImportance.Low)]
+    public string DroppedFieldsHeader { get; init; } = "";
+
+    [Setting("drop.fields.from.key", "Whether those fields are removed from the key too.", Importance = SettingImportance.Low)]
+    public bool DropsKeyFields { get; init; }
+
+    [Setting("drop.fields.keep.schema.compatible", "Whether required fields stay.", Importance = SettingImportance.Low)]
+    public bool KeepsRequiredFields { get; init; } = true;
 
     [Setting("replace.null.with.default", "Whether the rewrite modes replace a null with the column's default.")]
     public bool ReplaceNullWithDefault { get; init; } = true;

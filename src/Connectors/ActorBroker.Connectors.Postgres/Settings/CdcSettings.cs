@@ -81,18 +81,9 @@ internal sealed partial class CdcSettings
 
     public string Topic(params string[] parts) => InvalidInTopic().Replace(string.Join(Options.TopicDelimiter, parts), "_");
 
-    public string SchemaName(string name) => string.Join('.', name.Split('.').Select(part => Adjust(part, Options.SchemaNames)));
+    public string SchemaName(string name) => Options.SchemaNames.AdjustSchema(name);
 
-    public string FieldName(string name) => Adjust(name, Options.FieldNames);
-
-    private static string Adjust(string name, NameAdjustment mode) => mode == NameAdjustment.None
-        ? name
-        : string.Concat(name.Select((letter, index) => letter switch
-        {
-            _ when char.IsAsciiLetter(letter) || (index > 0 && char.IsAsciiDigit(letter)) => $"{letter}",
-            _ when mode == NameAdjustment.AvroUnicode => $"_u{(int)letter:x4}",
-            _ => char.IsAsciiDigit(letter) ? $"_{letter}" : "_",
-        }));
+    public string FieldName(string name) => Options.FieldNames.AdjustField(name);
 
     private static void CheckNames(CdcOptions options)
     {

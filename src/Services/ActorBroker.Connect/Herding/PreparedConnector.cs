@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Connect.Plugins;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
@@ -40,6 +41,8 @@ internal sealed class PreparedConnector
             },
             Time = host.Time,
             Services = host.ServicesOf(stored.Owner),
+            ConverterFactory = (name, settings, outer) =>
+                worker.Catalog.Resolve(PluginKind.Converter, name, "").Create<RecordConverter>(settings, outer),
         };
         Setup = new ConnectorSetup(context, host.AccessOf(stored.Owner)) { Redact = redactor.Redact };
     }

@@ -39,7 +39,9 @@ internal sealed partial class PluginCatalog
         var named = candidates.FindAll(entry => entry.Names.Contains(name));
         if (named.Count == 0)
         {
-            named = candidates.FindAll(entry => entry.HasShortName(name));
+            // An alias must not make another plug-in's short name ambiguous, as Debezium's ByteArrayConverter would.
+            named = candidates.FindAll(entry => entry.HasShortName(name, includeAliases: false));
+            named = named.Count > 0 ? named : candidates.FindAll(entry => entry.HasShortName(name));
             if (named.Exists(entry => entry.Name != named[0].Name))
             {
                 throw new PluginSettingsException(setting, $"The name {name} is ambiguous. Use one of: {NamesOf(named)}.");

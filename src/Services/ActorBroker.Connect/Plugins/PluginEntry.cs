@@ -65,9 +65,10 @@ internal sealed class PluginEntry(IReadOnlyList<string> names, PluginKind kind, 
     }
 
     /// <summary>Whether this is the simple name, with or without a suffix such as "Connector".</summary>
-    public bool HasShortName(string name)
+    public bool HasShortName(string name, bool includeAliases = true)
     {
         var suffix = (Kind & PluginKind.Connector) != 0 ? nameof(PluginKind.Connector) : Kind.ToString();
-        return Names.Select(static full => full[(full.LastIndexOf('.') + 1)..]).Any(simple => simple == name || simple == name + suffix);
+        return Names.Take(includeAliases ? Names.Count : 1).Select(static full => full[(full.LastIndexOf('.') + 1)..])
+            .Any(simple => simple == name || simple == name + suffix);
     }
 }
