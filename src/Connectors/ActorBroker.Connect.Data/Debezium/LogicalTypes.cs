@@ -29,7 +29,7 @@ internal static class LogicalTypes
         },
     };
 
-    /// <summary>Returns whether <see cref="ToMicros"/> reads the kind as a time since 1970.</summary>
+    /// <summary>Returns whether the kind is a date or a timestamp.</summary>
     public static bool HasDate(this LogicalKind kind) => kind is LogicalKind.Date or LogicalKind.LocalTimestamp or LogicalKind.Instant;
 
     /// <summary>
@@ -45,6 +45,16 @@ internal static class LogicalTypes
         (string text, LogicalKind.Time or LogicalKind.ZonedTime) when EpochMicros.TryParseTime(text, out var micros) => micros,
         (string text, var kind) when kind.HasDate() && EpochMicros.TryParse(text, out var micros, out _) => micros,
         _ => throw NotTemporal(schema),
+    };
+
+    /// <summary>Returns the microseconds of a number in a unit that a setting names, such as <c>days</c>.</summary>
+    public static long UnitToMicros(long number, string unit) => Infinity(number) ?? unit switch
+    {
+        "days" => EpochMicros.Multiply(number, EpochMicros.Day),
+        "seconds" => EpochMicros.Multiply(number, EpochMicros.Second),
+        "microseconds" => number,
+        "nanoseconds" => EpochMicros.FloorDivide(number, 1000),
+        _ => EpochMicros.Multiply(number, 1000),
     };
 
     /// <summary>Returns the days since 1970 of a date or timestamp. The infinities are ±<see cref="int.MaxValue"/>.</summary>
@@ -142,7 +152,8 @@ internal static class LogicalTypes
 
     private static LogicalKind KindOfStruct(string name) => name switch
     {
-        DebeziumNames.VariableScaleDecimal => LogicalKind.VariableDecimal,
+        // Protobuf keeps only the last part of a struct's name.
+        DebeziumNames.VariableScaleDecimal or "VariableScaleDecimal" => LogicalKind.VariableDecimal,
         DebeziumNames.Point => LogicalKind.Point,
         DebeziumNames.Circle => LogicalKind.Circle,
         DebeziumNames.Line => LogicalKind.Line,

@@ -72,14 +72,68 @@ internal sealed class UnavailableValue
         byte[] bytes => bytes.AsSpan().SequenceEqual(Bytes),
         ConnectDecimal number => number.Unscaled == Unscaled,
         double number => mantissa is not null && Math.Abs(number) > long.MaxValue && double.IsFinite(number) && Mantissa(number) == mantissa,
-        ConnectStruct { Values: [int, byte[] unscaled] } => Matches(unscaled),
-        ConnectStruct { Values: [byte[], null] or [byte[], null, null or ConnectMap { Count: 0 }] } shape => Matches(shape.Values[0]),
+        ConnectStruct { Schema.Fields: [{ Name: "scale" }, _], Values: [int, byte[] unscaled] } => Matches(unscaled),
+        ConnectStruct { Schema.Fields: [{ Name: "wkb" }, { Name: "srid" }, ..] } shape => Matches(shape.Values[0]),
         ConnectMap { Entries: [var only] } => only.Key as string == Text,
         ConnectMap { Count: 2 } map when map["scale"] is 0L => Matches(map["value"] as string),
-        ConnectMap { Count: 2 or 3 } map => map["srid"] is null && Matches(map["wkb"] as string),
+        ConnectMap { Count: 2 or 3 } map => map.TryGetValue("srid", out _) && Matches(map["wkb"] as string),
         IReadOnlyList<object?> items => (items is [var only] && Matches(only)) || IsSpelled(items),
         _ => false,
     };
+
+    /// <summary>Returns the dotted path of the first field of a row, or of a row within it, that is the placeholder; otherwise null.</summary>
+    public string? FindField(object? row)
+    {
+        for (var index = 0; index < CountOf(row); index++)
+        {
+            var (name, value) = FieldAt(row!, index);
+            if (Matches(value))
+            {
+                return JavaText.Of(name);
+            }
+
+            if (FindField(value) is { } inner)
+            {
+                return $"{JavaText.Of(name)}.{inner}";
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns a row without the fields that are the placeholder, as a partial update needs it.</summary>
+    public ConnectData RemoveFrom(ConnectData row)
+    {
+        if (row.Value is ConnectStruct fields && FindField(fields) is not null)
+        {
+            var kept = fields.Schema.Fields
+                .Select((field, index) => (field.Name, Data: new ConnectData(field.Schema, fields.Values[index])))
+                .Where(field => !Matches(field.Data.Value)).Select(field => (field.Name, Data: RemoveFrom(field.Data))).ToList();
+            return new ConnectStruct(
+                ConnectSchema.Struct(kept.Select(static field => new ConnectField(field.Name, field.Data.Schema!))),
+                [.. kept.Select(static field => field.Data.Value)]);
+        }
+
+        if (row.Value is not ConnectMap map)
+        {
+            return row;
+        }
+
+        var rest = new ConnectMap(map.Count);
+        foreach (var (name, value) in map.Where(entry => !Matches(entry.Value)))
+        {
+            // The values of a map with a schema must keep their shape.
+            rest[name] = row.Schema is null ? RemoveFrom(new(null, value)).Value : value;
+        }
+
+        return row with { Value = rest };
+    }
+
+    private static int CountOf(object? row) => (row as ConnectStruct)?.Values.Length ?? (row as ConnectMap)?.Count ?? 0;
+
+    private static (object? Name, object? Value) FieldAt(object row, int index) => row is ConnectStruct fields
+        ? (fields.Schema.Fields[index].Name, fields.Values[index])
+        : (((ConnectMap)row).Entries[index].Key, ((ConnectMap)row).Entries[index].Value);
 
     private static byte[] Parse(string setting)
     {

@@ -17,4 +17,10 @@ internal sealed record AvroMappingOptions
 
     /// <summary><c>allow.optional.map.keys</c>: whether a map with optional string keys becomes an Avro map.</summary>
     public bool AllowOptionalMapKeys { get; init; }
+
+    /// <summary>
+    /// Gets whether a precision below the scale is raised, because readers of files reject it. The converter must register the same
+    /// schema as Confluent's, which leaves it.
+    /// </summary>
+    public bool RepairsDecimals { get; init; }
 }

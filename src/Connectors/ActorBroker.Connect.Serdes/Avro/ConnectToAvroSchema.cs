@@ -87,7 +87,8 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
         if (schema.LogicalType == ConnectLogicalType.Decimal)
         {
             node["scale"] = schema.Scale;
-            node["precision"] = Number(schema, Precision) ?? DefaultPrecision;
+            var precision = Number(schema, Precision) ?? DefaultPrecision;
+            node["precision"] = options.RepairsDecimals && precision < schema.Scale ? (long)schema.Scale + precision : precision;
         }
 
         if (options.ConnectMetaData)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Text.Json;
 using ActorBroker.Connect;
 
@@ -18,8 +19,29 @@ internal sealed record BulkAction(SinkRecord Source, string Operation, DocumentA
     /// <summary>Whether the version comes from a header, so that a conflict means that the record is obsolete.</summary>
     public bool HasExplicitVersion { get; init; }
 
+    /// <summary>Gets whether the document lacks fields that the source did not send, so that it depends on the earlier actions.</summary>
+    public bool IsPartial { get; init; }
+
+    /// <summary>Gets whether an update replaces the objects in its document, rather than merging them with the stored ones.</summary>
+    public bool ReplacesObjects { get; init; }
+
+    /// <summary>Gets whether the document has values whose form depends on the index's mapping.</summary>
+    public bool DependsOnMapping { get; init; }
+
+    /// <summary>Gets the partial updates that were applied after this action had a conflict. They must follow it again.</summary>
+    public ImmutableList<BulkAction> FollowUps { get; init; } = [];
+
     /// <summary>The approximate size in a request, in bytes.</summary>
-    public int Size => MetadataBytes + Address.Index.Length + (Address.Id?.Length ?? 0) + (Document?.Length ?? 0);
+    public int Size => MetadataBytes + Address.Index.Length + (Address.Id?.Length ?? 0) + (Document?.Length ?? 0)
+        + (FollowUps.IsEmpty ? 0 : FollowUps.Sum(static action => action.Size));
+
+    private static ReadOnlySpan<byte> MergingUpdate => """{"doc_as_upsert":true,"doc":"""u8;
+
+    private static ReadOnlySpan<byte> ReplacingUpdate =>
+        """{"scripted_upsert":true,"upsert":{},"script":{"source":"ctx._source.putAll(params.doc)","params":{"doc":"""u8;
+
+    /// <summary>Returns a conflicting action with a later partial update, which has advanced the document's version.</summary>
+    public BulkAction FollowedBy(BulkAction update) => this with { Version = Version + 1, FollowUps = FollowUps.Add(update) };
 
     public static ReadOnlyMemory<byte> Serialize(List<BulkAction> actions)
     {
@@ -33,9 +55,9 @@ internal sealed record BulkAction(SinkRecord Source, string Operation, DocumentA
             body.Write("\n"u8);
             if (action.Document is { } document)
             {
-                body.Write(action.Operation == "update" ? """{"doc_as_upsert":true,"doc":"""u8 : []);
+                body.Write(action.ReplacesObjects ? ReplacingUpdate : action.Operation == "update" ? MergingUpdate : []);
                 body.Write(document);
-                body.Write(action.Operation == "update" ? "}\n"u8 : "\n"u8);
+                body.Write(action.ReplacesObjects ? "}}}\n"u8 : action.Operation == "update" ? "}\n"u8 : "\n"u8);
             }
         }
 

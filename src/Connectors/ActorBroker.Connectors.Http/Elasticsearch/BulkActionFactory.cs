@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
+using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connectors.Http.Elasticsearch;
 
@@ -14,6 +15,7 @@ internal sealed class BulkActionFactory
     private readonly Dictionary<string, string> resources = [];
     private readonly string? streamName;
     private readonly SearchDocumentWriter documents;
+    private readonly UnavailableValue placeholder;
 
     public BulkActionFactory(ElasticsearchOptions options)
     {
@@ -22,6 +24,7 @@ internal sealed class BulkActionFactory
         streamName = hasType ? $"{options.StreamType}-{options.StreamDataset}-{options.StreamNamespace}" : null;
         IsDataStream = hasType || options.ResourceUsage is "DATASTREAM" or "ALIAS_DATASTREAM";
         documents = new(options, IsDataStream);
+        placeholder = new(options.Placeholder);
         foreach (var pair in options.Resources)
         {
             Require(
@@ -44,6 +47,9 @@ internal sealed class BulkActionFactory
 
     public bool IsDataStream { get; }
 
+    /// <summary>Gets the typed fields of the indices whose mappings have been read.</summary>
+    public Dictionary<string, IndexFields> Mappings { get; } = [];
+
     /// <summary>Returns the schema for the index's mapping, or null to leave the mapping to the server.</summary>
     public ConnectSchema? MappedSchemaOf(ConnectRecord record) =>
         record.Value.Value is ConnectStruct value && !options.IgnoreSchema && !options.IgnoreSchemaTopics.Contains(record.Topic)
@@ -60,14 +66,29 @@ internal sealed class BulkActionFactory
         var id = usesKey ? IdOf(record.Key.Value)
             : options.GeneratedIds ? null
             : $"{source.Origin.Topic}+{source.Origin.Partition}+{source.Offset}";
-        var document = record.Value.Value is null ? null : documents.Write(record, MappedSchemaOf(record) is not null);
-        var isUpsert = options.WriteMethod == "upsert";
-        var operation = document is null ? "delete" : IsDataStream ? "create" : isUpsert ? "update" : "index";
-        return new(source, operation, new(IndexOf(record.Topic), id), document)
+        var (index, isUpsert) = (IndexOf(record.Topic), options.WriteMethod == "upsert");
+        var unavailable = usesKey && !IsDataStream ? placeholder.FindField(record.Value.Value) : null;
+        if (unavailable is not null && options.VersionHeader is not "")
         {
-            // Upserts advance the server's version counter, so deletes among them cannot use offsets either.
-            Version = !usesKey || isUpsert || IsDataStream ? null : options.VersionHeader is "" ? source.Offset : VersionOf(record),
+            throw new ConnectDataException($"The source did not send the field '{unavailable}', and an update that keeps it cannot use "
+                + "external.version.header. Set REPLICA IDENTITY FULL on the source table.");
+        }
+
+        var value = unavailable is null ? record.Value : placeholder.RemoveFrom(record.Value);
+        var document = value.Value is null
+            ? null
+            : documents.Write(value, record.Timestamp, MappedSchemaOf(record) is not null, Mappings.GetValueOrDefault(index));
+        var isUpdate = isUpsert || unavailable is not null;
+        var operation = document is null ? "delete" : IsDataStream ? "create" : isUpdate ? "update" : "index";
+        return new(source, operation, new(index, id), document)
+        {
+            // Upserts advance the server's version counter, so deletes among them cannot use offsets either. An occasional update
+            // advances it by one, which does not pass the offset of the next record.
+            Version = !usesKey || isUpdate || IsDataStream ? null : options.VersionHeader is "" ? source.Offset : VersionOf(record),
             HasExplicitVersion = options.VersionHeader is not "",
+            IsPartial = unavailable is not null,
+            ReplacesObjects = unavailable is not null && !isUpsert && HasMapsToReplace(record.Value.Value),
+            DependsOnMapping = document is not null && documents.DependsOnMapping,
         };
     }
 
@@ -86,6 +107,14 @@ internal sealed class BulkActionFactory
     private static string IdOf(object? key) => key is string { Length: > 0 } or sbyte or short or int or long
         ? JavaText.Of(key)
         : throw new ConnectDataException("The key must be a non-empty string or an integer. Use ExtractField$Key or key.ignore=true.");
+
+    /// <summary>A merge would keep the entries that were removed from a map. Only a merge can keep a placeholder's nested field.</summary>
+    private bool HasMapsToReplace(object? row)
+    {
+        var values = ((row as ConnectStruct)?.Values.ToArray() ?? ((ConnectMap)row!).Select(static entry => entry.Value))
+            .Where(value => !placeholder.Matches(value)).ToList();
+        return values.Exists(static value => value is ConnectMap) && values.TrueForAll(value => placeholder.FindField(value) is null);
+    }
 
     private string IndexOf(string topic)
     {

@@ -59,6 +59,12 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
             if (await ConvertAsync(record, cancellationToken) is { } action)
             {
                 await PrepareIndexAsync(action, cancellationToken);
+                if (action.DependsOnMapping && !actions.Mappings.ContainsKey(action.Address.Index))
+                {
+                    actions.Mappings[action.Address.Index] = await client!.ReadFieldsAsync(action.Address.Index, cancellationToken);
+                    action = actions.Create(record);
+                }
+
                 buffer.Add(action);
                 heldBytes += action.Size;
                 if (IsFull)
@@ -137,9 +143,11 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
             if (prepared.Count == MaxKnownIndices)
             {
                 prepared.Clear();
+                actions.Mappings.Clear();
             }
 
             prepared.Add((index, schema is not null));
+            actions.Mappings.Remove(index);
         }
     }
 
@@ -153,7 +161,7 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
             Context.Logger.OverwritingDocuments(offsets.Count(), offsets.Key);
         }
 
-        buffer.AddRange(conflicts.Values);
+        buffer.AddRange(conflicts.Values.SelectMany(static action => action.FollowUps.Prepend(action with { FollowUps = [] })));
         await WriteBufferAsync(cancellationToken);
         conflicts.Clear(); // A second conflict means that the document has just been written by another task.
         heldBytes = 0;

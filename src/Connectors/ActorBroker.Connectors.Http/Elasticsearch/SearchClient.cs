@@ -78,13 +78,26 @@ internal sealed class SearchClient : IDisposable
             var current = Check(await SendAsync(HttpMethod.Get, $"{path}/_mapping", default, cancellationToken), "read the mapping of");
             if (JsonNode.Parse(current.Body)!.AsObject().All(static index => index.Value?["mappings"] is JsonObject { Count: 0 }))
             {
-                var mapping = JsonSerializer.SerializeToUtf8Bytes(SearchMapping.Of(schema, options.CompactMaps));
+                var mapping = JsonSerializer.SerializeToUtf8Bytes(SearchMapping.Of(schema, options));
                 Check(await SendAsync(HttpMethod.Put, $"{path}/_mapping", mapping, cancellationToken), "set the mapping of");
             }
         }
 
         HttpReply Check(HttpReply reply, string action) =>
             reply.IsSuccess ? reply : throw new HttpRequestException($"Failed to {action} {name}: {reply}");
+    }
+
+    /// <summary>Returns the typed fields of an index, or of the indices behind a name. A user who may only write gets none.</summary>
+    public async Task<IndexFields> ReadFieldsAsync(string name, CancellationToken cancellationToken)
+    {
+        var fields = new IndexFields();
+        var reply = await SendAsync(HttpMethod.Get, $"{Uri.EscapeDataString(name)}/_mapping", default, cancellationToken);
+        foreach (var (_, index) in (reply is { IsSuccess: true, Body: ['{', ..] } ? JsonNode.Parse(reply.Body) : null)?.AsObject() ?? [])
+        {
+            fields.Add((index as JsonObject)?["mappings"]);
+        }
+
+        return fields;
     }
 
     /// <summary>Sends a request, and retries transient failures.</summary>

@@ -1,19 +1,22 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connectors.Http.Elasticsearch;
 
 /// <summary>Derives an index mapping from a schema.</summary>
 internal static class SearchMapping
 {
-    public static JsonObject Of(ConnectSchema schema, bool compactMaps) => schema switch
+    public static JsonObject Of(ConnectSchema schema, ElasticsearchOptions options) => schema switch
     {
         { LogicalType: ConnectLogicalType.Decimal } => Field("double"),
         { LogicalType: not ConnectLogicalType.None } => Field("date"),
-        { Type: ConnectType.Struct } => Properties(schema.Fields, compactMaps),
-        { Type: ConnectType.Array, ValueSchema: { } items } => Of(items, compactMaps),
-        { KeySchema: { } keys, ValueSchema: { } values } when !compactMaps || keys.Type != ConnectType.String =>
-            Properties([new("key", keys), new("value", values)], compactMaps),
+        _ when options.NativeTypes && LogicalTypes.KindOf(schema).HasDate() => Field("date"),
+        _ when options.NativeTypes && LogicalTypes.KindOf(schema) == LogicalKind.VariableDecimal => Field("double"),
+        { Type: ConnectType.Struct } => Properties(schema.Fields, options),
+        { Type: ConnectType.Array, ValueSchema: { } items } => Of(items, options),
+        { KeySchema: { } keys, ValueSchema: { } values } when !options.CompactMaps || keys.Type != ConnectType.String =>
+            Properties([new("key", keys), new("value", values)], options),
         { Type: ConnectType.String } => new()
         {
             ["type"] = "text",
@@ -35,8 +38,8 @@ internal static class SearchMapping
 
     private static JsonObject Field(string type) => new() { ["type"] = type };
 
-    private static JsonObject Properties(IEnumerable<ConnectField> fields, bool compactMaps) => new()
+    private static JsonObject Properties(IEnumerable<ConnectField> fields, ElasticsearchOptions options) => new()
     {
-        ["properties"] = new JsonObject(fields.Select(field => KeyValuePair.Create(field.Name, (JsonNode?)Of(field.Schema, compactMaps)))),
+        ["properties"] = new JsonObject(fields.Select(field => KeyValuePair.Create(field.Name, (JsonNode?)Of(field.Schema, options)))),
     };
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
+using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connectors.Http.Requests;
 
@@ -28,6 +29,9 @@ internal sealed class HttpSinkOptions
     [Setting("request.method", "The HTTP method.",
         Group = "Request", OneOf = ["POST", "PUT", "PATCH"], Importance = SettingImportance.High)]
     public string Method { get; init; } = "POST";
+
+    [Setting(UnavailableValue.Setting, "Debezium's marker for an unchanged large value. PATCH omits it, and PUT rejects it.", Group = "Request")]
+    public string Placeholder { get; init; } = UnavailableValue.DefaultText;
 
     [Setting("request.body.format", "Whether values are sent as text or as JSON.",
         Group = "Request", OneOf = ["string", "json"], Importance = SettingImportance.High)]

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
+using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connectors.Http.Requests;
 
@@ -18,6 +19,7 @@ internal sealed class RequestFormatter
     private readonly HttpSinkOptions options;
     private readonly ConnectJsonWriter? json;
     private readonly (JavaRegex Pattern, string Replacement)[] replacements;
+    private readonly UnavailableValue placeholder;
     private readonly string prefix;
     private readonly string separator;
     private readonly string suffix;
@@ -27,6 +29,7 @@ internal sealed class RequestFormatter
         this.options = options;
         json = options.BodyFormat == "json" ? new() { NumericDecimals = true } : null;
         replacements = ParseReplacements(options);
+        placeholder = new(options.Placeholder);
         var isArray = json is not null && options.JsonAsArray;
         prefix = Untrimmed("batch.prefix", options.BatchPrefix) + (isArray ? "[" : "");
         separator = Untrimmed("batch.separator", options.BatchSeparator);
@@ -97,10 +100,17 @@ internal sealed class RequestFormatter
             : throw new PluginSettingsException("regex.replacements", "Expected one replacement for each entry of regex.patterns.");
     }
 
+    /// <summary>POST passes on an event as it is. The other methods would store the placeholder instead of the value.</summary>
+    private ConnectData WithoutPlaceholders(ConnectData value) =>
+        options.Method == "POST" || placeholder.FindField(value.Value) is not { } field ? value
+        : options.Method == "PATCH" ? placeholder.RemoveFrom(value)
+        : throw new ConnectDataException($"The source did not send the field '{field}', and PUT would overwrite it with a placeholder. "
+            + $"Set REPLICA IDENTITY FULL on the source table, request.method=PATCH, or an empty {UnavailableValue.Setting}.");
+
     private byte[] BodyOf(ConnectRecord record)
     {
-        var body = json?.Payload(record.Value).ToArray() ?? record.Value.Value as byte[]
-            ?? Encoding.UTF8.GetBytes(JavaText.Of(record.Value.Value));
+        var value = WithoutPlaceholders(record.Value);
+        var body = json?.Payload(value).ToArray() ?? value.Value as byte[] ?? Encoding.UTF8.GetBytes(JavaText.Of(value.Value));
         foreach (var (pattern, template) in replacements)
         {
             var replacement = template.Replace("${topic}", Literal(record.Topic)).Replace("${key}", Literal(record.Key.Value));

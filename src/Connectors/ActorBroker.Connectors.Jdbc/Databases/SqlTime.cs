@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connectors.Jdbc.Databases;
 
@@ -10,24 +11,18 @@ namespace ActorBroker.Connectors.Jdbc.Databases;
 /// </summary>
 internal static partial class SqlTime
 {
-    public const long Second = 1_000_000;
-    public const long Day = 86_400 * Second;
+    public const long Second = EpochMicros.Second;
+    public const long Day = EpochMicros.Day;
 
-    // The Gregorian calendar repeats every 400 years.
-    private const long Cycle = 146_097 * Day;
+    public static bool IsInfinite(long micros) => EpochMicros.IsInfinite(micros);
 
-    public static bool IsInfinite(long micros) => micros is long.MaxValue or long.MinValue;
-
-    public static long FloorDivide(long value, long unit) => (value / unit) - (value % unit < 0 ? 1 : 0);
+    public static long FloorDivide(long value, long unit) => EpochMicros.FloorDivide(value, unit);
 
     public static long Truncate(long value, long unit) => FloorDivide(value, unit) * unit;
 
-    /// <summary>Multiplies, and turns an overflow into infinity.</summary>
-    public static long Multiply(long value, long unit) => long.CreateSaturating((Int128)value * unit);
+    public static long Multiply(long value, long unit) => EpochMicros.Multiply(value, unit);
 
-    public static long From(DateTime time) => (time - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-
-    public static bool FitsDateTime(long micros) => micros >= From(DateTime.MinValue) && micros <= From(DateTime.MaxValue);
+    public static long From(DateTime time) => EpochMicros.From(time);
 
     public static string FormatDate(long micros) => Format(micros, "");
 
@@ -41,8 +36,8 @@ internal static partial class SqlTime
             return micros > 0 ? "infinity" : "-infinity";
         }
 
-        var time = ToDateTime(micros % Cycle);
-        var year = time.Year + (micros / Cycle * 400);
+        var time = EpochMicros.ToDateTime(micros % EpochMicros.Cycle);
+        var year = time.Year + (micros / EpochMicros.Cycle * 400);
         var rest = time.ToString("-MM-dd" + timePattern, CultureInfo.InvariantCulture);
         return year > 0 ? $"{year:D4}{rest}" : $"{1 - year:D4}{rest} BC";
     }
@@ -51,29 +46,15 @@ internal static partial class SqlTime
     public static string FormatTime(long micros)
     {
         var (hours, rest) = Math.DivRem(Math.Abs(micros), 3600 * Second);
-        return string.Create(CultureInfo.InvariantCulture, $"{(micros < 0 ? "-" : "")}{hours:D2}:{ToDateTime(rest):mm:ss.FFFFFF}");
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{(micros < 0 ? "-" : "")}{hours:D2}:{EpochMicros.ToDateTime(rest):mm:ss.FFFFFF}");
     }
 
     public static long ParseTime(string text) => text == "24:00:00"
         ? Day
         : TimeOnly.Parse(text, CultureInfo.InvariantCulture).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>Parses an ISO date or timestamp. The result is in UTC if the text has an offset, and local otherwise.</summary>
-    public static bool TryParse(string text, out long micros, out bool hasOffset)
-    {
-        (micros, hasOffset) = (text == "infinity" ? long.MaxValue : long.MinValue, false);
-        if (IsoTimestamp().Match(text) is not { Success: true, Groups: var parts })
-        {
-            return text is "infinity" or "-infinity";
-        }
-
-        var year = int.Parse(parts[1].ValueSpan, CultureInfo.InvariantCulture);
-        var (cycles, yearOfCycle) = Math.DivRem((parts[4].Success ? 1 - year : year) - 2000, 400);
-        var shifted = $"{2000 + yearOfCycle}{parts[2].ValueSpan}{parts[3].ValueSpan}";
-        var parsed = DateTimeOffset.TryParse(shifted, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time);
-        (micros, hasOffset) = (long.CreateSaturating(From(time.UtcDateTime) + ((Int128)cycles * Cycle)), parts[3].Success);
-        return parsed;
-    }
+    public static bool TryParse(string text, out long micros, out bool hasOffset) => EpochMicros.TryParse(text, out micros, out hasOffset);
 
     public static TimeZoneInfo FindZone(string id)
     {
@@ -103,13 +84,8 @@ internal static partial class SqlTime
     }
 
     private static long OffsetAt(long micros, DateTimeKind kind, TimeZoneInfo zone) =>
-        (FitsDateTime(micros) ? zone.GetUtcOffset(DateTime.SpecifyKind(ToDateTime(micros), kind)) : zone.BaseUtcOffset).Ticks
-        / TimeSpan.TicksPerMicrosecond;
-
-    private static DateTime ToDateTime(long micros) => DateTime.UnixEpoch.AddTicks(micros * TimeSpan.TicksPerMicrosecond);
-
-    [GeneratedRegex(@"^([+-]?[0-9]{4,7})(-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?)?)\d{0,3}(Z|[+-]\d\d(?::?\d\d)?)?( BC)?\z")]
-    private static partial Regex IsoTimestamp();
+        (EpochMicros.FitsDateTime(micros) ? zone.GetUtcOffset(DateTime.SpecifyKind(EpochMicros.ToDateTime(micros), kind)) : zone.BaseUtcOffset)
+        .Ticks / TimeSpan.TicksPerMicrosecond;
 
     [GeneratedRegex(@"^(?:UTC|GMT)?([+-])(0?[0-9]|1[0-3])(?::?([0-5][0-9]))?\z")]
     private static partial Regex FixedOffset();

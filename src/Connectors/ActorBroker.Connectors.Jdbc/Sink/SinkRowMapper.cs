@@ -7,7 +7,11 @@ namespace ActorBroker.Connectors.Jdbc.Sink;
 /// <summary>A record, ready to be written. Consecutive rows with the same <paramref name="Write"/> instance share a statement.</summary>
 /// <param name="UpdatesFirst">Whether an upsert must be an update, followed by an insert if no row matched.</param>
 /// <param name="Available">If some values are placeholders, the positions of the others.</param>
-internal sealed record JdbcRow(SinkRecord Record, SqlWrite Write, object?[] Values, bool UpdatesFirst, int[]? Available);
+internal sealed record JdbcRow(SinkRecord Record, SqlWrite Write, object?[] Values, bool UpdatesFirst, int[]? Available)
+{
+    /// <summary>Gets what to call if the row is inserted with its placeholders, because there is no earlier row.</summary>
+    public Action? WarnAboutPlaceholders { get; init; }
+}
 
 /// <summary>Maps records to tables and columns, and creates those that are missing. Use it outside a transaction.</summary>
 internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase database, PluginContext context)
@@ -18,15 +22,16 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
 
     private readonly SinkFieldReader reader = new(options);
     private readonly SinkValueEncoder encoder = new(options, database);
-    private readonly ToastPlaceholder placeholder = new(options.Placeholder);
     private readonly Dictionary<SqlTableName, SqlTable> tables = [];
     private readonly Dictionary<(string Topic, bool IsDelete), RowLayout> layouts = [];
+    private readonly HashSet<SqlTableName> warnedTables = [];
     private long clearedAt;
 
     public void ClearCache()
     {
         tables.Clear();
         layouts.Clear();
+        warnedTables.Clear();
         clearedAt = context.Time.GetTimestamp();
     }
 
@@ -59,16 +64,30 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
         for (var index = 0; index < values.Length; index++)
         {
             var field = reader.Fields[layout.Sources[index]];
-            values[index] = encoder.Encode(field, write.Columns[index]);
-            if (write.Operation != SqlOperation.Insert && index >= write.KeyCount && placeholder.Matches(field.Value))
+            var isPlaceholder = index >= write.KeyCount && encoder.Placeholder.Matches(field.Value);
+            values[index] = isPlaceholder ? encoder.EncodePlaceholder(field, write.Columns[index]) : encoder.Encode(field, write.Columns[index]);
+            if (isPlaceholder && write.Operation != SqlOperation.Insert)
             {
                 (unavailable ??= []).Add(index);
             }
         }
 
         int[]? available = unavailable is null ? null : [.. Enumerable.Range(0, values.Length).Except(unavailable)];
-        return new(record, write, values, layout.UpdatesFirst || available is not null, available);
+        return new(record, write, values, layout.UpdatesFirst || available is not null, available)
+        {
+            WarnAboutPlaceholders = unavailable is null ? null : WarningFor(record, write, unavailable),
+        };
     }
+
+    /// <summary>Warns once for each table until the cache expires.</summary>
+    private Action WarningFor(SinkRecord record, SqlWrite write, List<int> unavailable) => () =>
+    {
+        if (warnedTables.Add(write.Table))
+        {
+            var columns = string.Join(", ", unavailable.Select(index => write.Columns[index].Name));
+            context.Logger.PlaceholderInserted(record.Offset, record.Origin, write.Table, columns);
+        }
+    };
 
     private async Task<SqlTable?> PrepareTableAsync(string topic, bool isDelete, CancellationToken cancellationToken)
     {

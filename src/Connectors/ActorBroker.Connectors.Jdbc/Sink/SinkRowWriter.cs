@@ -69,6 +69,7 @@ internal sealed class SinkRowWriter(SqlDatabase database, int batchSize)
             && row.Write.Operation == SqlOperation.Upsert)
         {
             await database.WriteAsync(row.Write with { Operation = SqlOperation.Insert }, [row.Values], cancellationToken);
+            row.WarnAboutPlaceholders?.Invoke();
         }
 
         T[] Available<T>(T[] all) => row.Available is null ? all : Array.ConvertAll(row.Available, index => all[index]);

@@ -1,8 +1,10 @@
+using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connectors.Jdbc.Databases;
 
 namespace ActorBroker.Connectors.Jdbc.Sink;
@@ -10,13 +12,9 @@ namespace ActorBroker.Connectors.Jdbc.Sink;
 /// <summary>Converts a field to what its column expects: null, a string, a long, a double or bytes.</summary>
 internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase database)
 {
-    private const string Time = "io.debezium.time.";
-    private const string Data = "io.debezium.data.";
-
-    // Debezium writes an infinite timestamp as a number at or near the end of the range.
-    private const long NearInfinity = 9_223_372_036_825_200_000;
-
     private readonly ConnectJsonWriter json = new() { NumericDecimals = true, ReplaceNullWithDefault = options.ReplacesNullWithDefault };
+
+    public UnavailableValue Placeholder { get; } = new(options.Placeholder);
 
     /// <summary>Returns the column that suits a field.</summary>
     public SqlColumn ColumnFor(string name, ConnectSchema schema)
@@ -57,6 +55,24 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         var value => value,
     };
 
+    /// <summary>Converts the placeholder, for a row that has no earlier value. A column that cannot hold it gets null.</summary>
+    public object? EncodePlaceholder(JdbcField field, SqlColumn column)
+    {
+        try
+        {
+            return (column, field.Value) switch
+            {
+                ({ Kind: SqlKind.Json, IsArray: false }, string text) when text == Placeholder.Text => EncodeJson(field with { Schema = null }),
+                ({ Kind: SqlKind.Json, IsArray: true }, _) => null,
+                _ => Encode(field, column),
+            };
+        }
+        catch (ConnectDataException)
+        {
+            return null;
+        }
+    }
+
     private static string RequireNumber(string text, SqlColumn column) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number)
             ? text
@@ -65,6 +81,7 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
     private object? EncodeValue(JdbcField field, SqlColumn column) => field.Value switch
     {
         null => null,
+        { } value when column.Kind == SqlKind.Text && PostgresLiterals.Of(value, column.CastType) is { } literal => literal,
         string text => EncodeText(field, text, column),
         sbyte or short or int or long => EncodeInteger(field, Convert.ToInt64(field.Value, CultureInfo.InvariantCulture), column),
         bool flag => column.Kind is SqlKind.Text or SqlKind.Json ? (flag ? "true" : "false") : (flag ? 1L : 0L),
@@ -74,11 +91,14 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         double number => EncodeFloat(number, column),
         ConnectDecimal number => EncodeDecimal(number, column),
         ConnectInstant instant => EncodeInstant(field, instant, column),
-        byte[] bits when column.Kind == SqlKind.Bits && NamedKind(field.Schema) == SqlKind.Bits => EncodeBits(bits, field.Schema!),
+        byte[] bits when column.Kind == SqlKind.Bits && IsBits(field.Schema) => EncodeBits(bits, field.Schema!),
         byte[] bytes => bytes,
-        ConnectStruct { Schema.Name: Data + "VariableScaleDecimal", Values: [int scale, byte[] unscaled] } =>
-            EncodeDecimal(ConnectDecimal.FromBytes(unscaled, scale), column),
-        ConnectStruct { Values: [double x, double y, ..] } when column.CastType == "point" => FormattableString.Invariant($"({x},{y})"),
+        ConnectStruct number when LogicalTypes.KindOf(number.Schema) == LogicalKind.VariableDecimal =>
+            EncodeDecimal(LogicalTypes.ToDecimal(number), column),
+        ConnectMap { Count: 2 } map when column.IsNumber && map["scale"] is long scale && PostgresLiterals.BytesOf(map, "value") is { } digits =>
+            EncodeDecimal(ConnectDecimal.FromBytes(digits, int.CreateSaturating(scale)), column),
+        { } shape when column.Kind == SqlKind.Bytes && database is MySqlDatabase && PostgresLiterals.BytesOf(shape, "wkb") is { } wkb =>
+            EncodeMySqlGeometry(PostgresLiterals.Member(shape, "srid"), wkb),
         IReadOnlyList<object?> items when column.IsArray && database is PostgresSqlDatabase => EncodeArray(field, items, column),
         _ when column.Kind is SqlKind.Json or SqlKind.Text || column.IsArray => EncodeJson(field),
         _ => throw Unsuitable(column, "a nested value. Use a JSON column, or the Flatten transform"),
@@ -86,32 +106,49 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
 
     private static ConnectDataException Unsuitable(SqlColumn column, string what) => new($"The column '{column.Name}' cannot hold {what}.");
 
-    private static SqlKind? NamedKind(ConnectSchema? schema) => schema?.LogicalType switch
+    /// <summary>Returns the kind of column for a logical type. Debezium's ISO text has always had a text column.</summary>
+    private static SqlKind? NamedKind(ConnectSchema? schema) => LogicalTypes.KindOf(schema) switch
     {
-        ConnectLogicalType.Decimal => SqlKind.Decimal,
-        ConnectLogicalType.Date => SqlKind.Date,
-        ConnectLogicalType.Time => SqlKind.Time,
-        ConnectLogicalType.Timestamp => SqlKind.Timestamp,
-        _ => schema?.Name switch
-        {
-            Time + "Date" => SqlKind.Date,
-            Time + "Time" or Time + "MicroTime" or Time + "NanoTime" => SqlKind.Time,
-            Time + "Timestamp" or Time + "MicroTimestamp" or Time + "NanoTimestamp" => SqlKind.Timestamp,
-            Time + "ZonedTimestamp" => SqlKind.ZonedTimestamp,
-            Time + "MicroDuration" or Time + "NanoDuration" => SqlKind.Interval,
-            Data + "VariableScaleDecimal" => SqlKind.Decimal,
-            Data + "Uuid" => SqlKind.Uuid,
-            Data + "Json" => SqlKind.Json,
-            Data + "Bits" => SqlKind.Bits,
-            _ => null,
-        },
+        LogicalKind.Date or LogicalKind.Time or LogicalKind.LocalTimestamp when schema!.Type == ConnectType.String => null,
+        LogicalKind.Decimal or LogicalKind.VariableDecimal => SqlKind.Decimal,
+        LogicalKind.Date => SqlKind.Date,
+        LogicalKind.Time => SqlKind.Time,
+        LogicalKind.Instant when schema!.Type == ConnectType.String => SqlKind.ZonedTimestamp,
+        LogicalKind.Instant or LogicalKind.LocalTimestamp => SqlKind.Timestamp,
+        LogicalKind.Duration => SqlKind.Interval,
+        LogicalKind.Uuid => SqlKind.Uuid,
+        LogicalKind.Json => SqlKind.Json,
+        LogicalKind.Bits => SqlKind.Bits,
+        _ => null,
     };
+
+    /// <summary>Protobuf drops the name of the type, but keeps its parameter.</summary>
+    private static bool IsBits(ConnectSchema? schema) =>
+        LogicalTypes.KindOf(schema) == LogicalKind.Bits || schema?.GetParameter("length") is not null;
+
+    private static byte[] EncodeMySqlGeometry(object? srid, byte[] wkb)
+    {
+        byte[] stored = [0, 0, 0, 0, .. wkb];
+        BinaryPrimitives.WriteInt32LittleEndian(stored, srid switch { int id => id, long id => (int)id, _ => 0 });
+        return stored;
+    }
 
     private object EncodeText(JdbcField field, string text, SqlColumn column)
     {
         if (options.TimestampFields.Contains(field.Name) && long.TryParse(text, CultureInfo.InvariantCulture, out var number))
         {
             return EncodeInteger(field, number, column);
+        }
+
+        // Debezium's ISO text ends in Z even if it has no zone.
+        switch (LogicalTypes.KindOf(field.Schema), column.Kind)
+        {
+            case (LogicalKind.Date or LogicalKind.LocalTimestamp, SqlKind.Date):
+                return SqlTime.FormatDate(LogicalTypes.ToMicros(field.Schema!, text));
+            case (LogicalKind.Date or LogicalKind.LocalTimestamp, SqlKind.Timestamp or SqlKind.ZonedTimestamp):
+                return EncodeTimestamp(LogicalTypes.ToMicros(field.Schema!, text), isUtc: false, column);
+            case (LogicalKind.Time or LogicalKind.ZonedTime, SqlKind.Time):
+                return SqlTime.FormatTime(LogicalTypes.ToMicros(field.Schema!, text));
         }
 
         if (column.Kind is SqlKind.Timestamp or SqlKind.ZonedTimestamp && SqlTime.TryParse(text, out var micros, out var hasOffset))
@@ -121,7 +158,7 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
 
         if (column.Kind == SqlKind.Bytes)
         {
-            return field.Schema is not null || text == options.Placeholder ? Encoding.UTF8.GetBytes(text)
+            return field.Schema is not null || text == Placeholder.Text ? Encoding.UTF8.GetBytes(text)
                 : Base64.IsValid(text) ? Convert.FromBase64String(text)
                 : throw Unsuitable(column, "text that is not base64");
         }
@@ -139,22 +176,20 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
 
         if (options.TimestampFields.Contains(field.Name))
         {
-            return EncodeTimestamp(
-                options.TimestampUnit == "nanoseconds" ? SqlTime.FloorDivide(number, 1000) : number, isUtc: true, column);
+            var listed = LogicalTypes.UnitToMicros(number, options.TimestampUnit);
+            return column.Kind is SqlKind.Time or SqlKind.Interval
+                ? SqlTime.FormatTime(Math.Max(listed, -long.MaxValue))
+                : EncodeTimestamp(listed, isUtc: true, column);
         }
 
         // A plain number has the unit that JsonConverter gives the column's type.
         var named = NamedKind(field.Schema);
-        var micros = field.Schema?.Name switch
-        {
-            _ when number is >= NearInfinity or <= -NearInfinity => number > 0 ? long.MaxValue : long.MinValue,
-            Time + "MicroTime" or Time + "MicroTimestamp" or Time + "MicroDuration" => number,
-            Time + "NanoTime" or Time + "NanoTimestamp" or Time + "NanoDuration" => SqlTime.FloorDivide(number, 1000),
-            _ => SqlTime.Multiply(number, (named ?? column.Kind) == SqlKind.Date ? SqlTime.Day : 1000),
-        };
+        var micros = named is null
+            ? LogicalTypes.UnitToMicros(number, column.Kind == SqlKind.Date ? "days" : "milliseconds")
+            : LogicalTypes.ToMicros(field.Schema!, number);
         return (named ?? column.Kind) switch
         {
-            _ when named is null && column.HasDate && !SqlTime.FitsDateTime(micros) =>
+            _ when named is null && column.HasDate && !EpochMicros.FitsDateTime(micros) =>
                 throw Unsuitable(column, "a time outside the years 1 to 9999. For microseconds or nanoseconds, set timestamp.fields.list"),
             SqlKind.Date => SqlTime.FormatDate(micros),
             SqlKind.Time or SqlKind.Interval when named is not null || column.Kind == SqlKind.Time =>
@@ -203,13 +238,15 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
     }
 
     private string EncodeArray(JdbcField field, IReadOnlyList<object?> items, SqlColumn column) =>
-        "{" + string.Join(',', items.Select(item => EncodeElement(new(field.Name, field.Schema?.ValueSchema, item), column))) + "}";
+        "{" + string.Join(
+            column.CastType == "box[]" ? ';' : ',',
+            items.Select(item => EncodeElement(new(field.Name, field.Schema?.ValueSchema, item), column))) + "}";
 
     private string EncodeElement(JdbcField element, SqlColumn column) => PostgresSqlDatabase.Encode(Encode(element, column)) switch
     {
         null => "NULL",
         var nested when element.Value is IReadOnlyList<object?> => nested,
-        var text => $"\"{text.Replace(@"\", @"\\").Replace("\"", "\\\"")}\"",
+        var text => PostgresLiterals.Quote(text),
     };
 
     private string EncodeJson(JdbcField field) => Encoding.UTF8.GetString(json.Payload(new(field.Schema, field.Value)));

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connectors.Jdbc.Databases;
 
 namespace ActorBroker.Connectors.Jdbc.Source;
@@ -8,9 +9,6 @@ namespace ActorBroker.Connectors.Jdbc.Source;
 /// <summary>Converts the rows of a result to structs.</summary>
 internal sealed class SourceRowDecoder
 {
-    // A Decimal needs one scale for all its values. The Java connector uses the same for an unconstrained NUMERIC.
-    private const int UndeclaredScale = 127;
-
     private readonly JdbcSourceOptions options;
     private readonly SqlDatabase database;
     private readonly ConnectSchema schema;
@@ -75,7 +73,7 @@ internal sealed class SourceRowDecoder
     private ConnectSchema DecimalSchemaOf(SqlColumn column)
     {
         var mapping = options.NumericMapping ?? (options.MapsByPrecision ? JdbcNumericMapping.PrecisionOnly : JdbcNumericMapping.None);
-        var scale = column.Precision is null ? UndeclaredScale : column.Scale ?? 0;
+        var scale = column.Precision is null ? LogicalTypes.UndeclaredScale : column.Scale ?? 0;
         return (mapping, column.Precision - Math.Min(scale, 0), scale) switch
         {
             (not JdbcNumericMapping.None, <= 2, <= 0) => ConnectSchema.Int8,

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connectors.Debezium;
 using Microsoft.Extensions.Logging;
 
@@ -28,7 +29,7 @@ internal sealed partial class CdcSettings
         Masks = ColumnMask.From(options.Masks, options.Hashes, options.Truncations);
         CustomKeys = [.. (options.KeyColumns ?? "").Split(';').Where(static entry => entry.Trim().Length > 0).Select(ParseKey)];
         ReplicaIdentities = [.. NamePatterns.Split(options.ReplicaIdentities).Select(ParseIdentity)];
-        Placeholder = ParsePlaceholder(options.Placeholder);
+        Placeholder = new(options.Placeholder);
         Require(options.OverriddenTables.ToHashSet().SetEquals(options.SelectOverrides.Keys), "snapshot.select.statement.overrides",
             "List exactly the tables that have a query in snapshot.select.statement.overrides.SCHEMA.TABLE.");
     }
@@ -57,7 +58,7 @@ internal sealed partial class CdcSettings
 
     public (NamePatterns Tables, string Kind, string Index)[] ReplicaIdentities { get; }
 
-    public byte[] Placeholder { get; }
+    public UnavailableValue Placeholder { get; }
 
     public bool Streams => Options.SnapshotMode != "initial_only";
 
@@ -114,18 +115,6 @@ internal sealed partial class CdcSettings
         var match = IdentityEntry().Match(entry);
         Require(match.Success, Setting, "Expected entries such as public.orders:FULL, with DEFAULT, FULL, NOTHING or INDEX name.");
         return (new(Setting, match.Groups["tables"].Value), match.Groups["kind"].Value.ToUpperInvariant(), match.Groups["index"].Value);
-    }
-
-    private static byte[] ParsePlaceholder(string text)
-    {
-        if (!text.StartsWith("hex:", StringComparison.Ordinal))
-        {
-            return Encoding.UTF8.GetBytes(text);
-        }
-
-        Require(text.Length % 2 == 0 && text[4..].All(char.IsAsciiHexDigit), "unavailable.value.placeholder",
-            "Expected pairs of hexadecimal digits after hex:.");
-        return Convert.FromHexString(text[4..]);
     }
 
     private static void Require(bool condition, string setting, string message)

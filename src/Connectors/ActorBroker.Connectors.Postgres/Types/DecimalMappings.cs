@@ -24,12 +24,12 @@ internal static class DecimalMappings
             (_, { } digits) => new(
                 ConnectSchema.Decimal(digits).WithParameter("connect.decimal.precision", $"{precision}"), text => Parse(text, digits), "0")
             {
-                Placeholder = new ConnectDecimal(new BigInteger(placeholder, isBigEndian: true), digits),
+                Placeholder = new ConnectDecimal(placeholder.Unscaled, digits),
             },
             _ => new(VariableScale, ParseVariable, "0")
             {
                 HasDefaults = false,
-                Placeholder = new ConnectStruct(VariableScale, [0, placeholder]),
+                Placeholder = new ConnectStruct(VariableScale, [0, placeholder.Bytes]),
             },
         };
     }

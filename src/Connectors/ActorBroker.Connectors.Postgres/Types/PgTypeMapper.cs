@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
@@ -17,7 +16,7 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
     private static readonly string[] ProductNumbers = ["isbn", "isbn13", "ismn", "ismn13", "issn", "issn13", "ean13", "upc"];
 
     private readonly CdcOptions options = settings.Options;
-    private readonly string placeholder = Encoding.UTF8.GetString(settings.Placeholder);
+    private readonly string placeholder = settings.Placeholder.Text;
 
     /// <summary>Gets or sets whether a parser met a new enum label. PostgreSQL does not announce those.</summary>
     public bool HasStaleEnums { get; set; }
@@ -41,7 +40,7 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
             Placeholder = mapping.Fallback switch
             {
                 string => placeholder,
-                byte[] => settings.Placeholder,
+                byte[] => settings.Placeholder.Bytes,
                 double => double.NaN,
                 var other => other,
             },
@@ -75,14 +74,14 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
             "hstore" => Hstore(),
             "text" or "varchar" or "bpchar" => Text(),
             "json" or "jsonb" => Text("Json") with { ZeroText = "{}" },
-            "uuid" => Text("Uuid") with { ZeroText = Guid.Empty.ToString(), Placeholder = NameBasedUuid(settings.Placeholder) },
+            "uuid" => Text("Uuid") with { ZeroText = Guid.Empty.ToString(), Placeholder = settings.Placeholder.Uuid },
             "xml" => Text("Xml"),
             "ltree" => Text("Ltree") with { HasDefaults = false },
             "tsvector" => Text("Tsvector") with { HasDefaults = false },
             "char" or "name" or "citext" or "inet" or "cidr" or "macaddr" or "macaddr8" or "int4range" or "int8range" or "numrange"
                 or "tsrange" or "tstzrange" or "daterange" => Text() with { HasDefaults = false },
             var name when ProductNumbers.Contains(name) => Text() with { HasDefaults = false },
-            var name => GeometryMappings.Find(name, settings.Placeholder),
+            var name => GeometryMappings.Find(name, settings.Placeholder.Bytes),
         };
     }
 
@@ -108,7 +107,7 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
         new(settings.BinarySchema, text => settings.EncodeBinary(decode(text)), "")
         {
             HasDefaults = false,
-            Placeholder = settings.EncodeBinary(settings.Placeholder),
+            Placeholder = settings.EncodeBinary(settings.Placeholder.Bytes),
         };
 
     private PgMapping Hstore()
@@ -148,21 +147,13 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
             // Elements that cannot hold the placeholder spell it, a byte each.
             Placeholder = items.Fallback switch
             {
-                IConvertible and not string => Spell(octet => Convert.ChangeType(octet, items.Fallback.GetType(), Invariant)),
-                ConnectInstant when items.Schema.LogicalType == ConnectLogicalType.Date => Spell(octet => ConnectInstant.FromDays(octet)),
-                ConnectInstant => Spell(static octet => new ConnectInstant(octet)),
+                bool => settings.Placeholder.SpellBits(),
+                IConvertible and not string =>
+                    settings.Placeholder.Spell(octet => Convert.ChangeType(octet, items.Fallback.GetType(), Invariant)),
+                ConnectInstant when items.Schema.LogicalType == ConnectLogicalType.Date =>
+                    settings.Placeholder.Spell(octet => ConnectInstant.FromDays(octet)),
+                ConnectInstant => settings.Placeholder.Spell(static octet => new ConnectInstant(octet)),
                 _ => new[] { items.Placeholder },
             },
         };
-
-    private object?[] Spell(Converter<byte, object?> convert) => Array.ConvertAll(settings.Placeholder, convert);
-
-    /// <summary>Returns a version 3 UUID (RFC 9562).</summary>
-    private static string NameBasedUuid(byte[] name)
-    {
-        var hash = MD5.HashData(name);
-        hash[6] = (byte)((hash[6] & 0x0F) | 0x30);
-        hash[8] = (byte)((hash[8] & 0x3F) | 0x80);
-        return new Guid(hash, bigEndian: true).ToString();
-    }
 }

@@ -2,11 +2,15 @@ using System.Buffers;
 using System.Globalization;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Text;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connect.Serdes;
 using Parquet;
 using Parquet.Data;
 using Parquet.Schema;
+using Meta = Parquet.Meta;
 
 namespace ActorBroker.Connectors.Storage.Formats;
 
@@ -18,10 +22,30 @@ internal abstract class ParquetColumn(DataField dataField)
 
     public DataField Field => dataField;
 
-    public static ParquetColumn Create(string name, ConnectSchema schema)
+    /// <summary>Returns null if the schema is nested, and has no single column.</summary>
+    /// <param name="nativeTypes">Whether Debezium's types become Parquet's, and decimals of more than 38 digits text.</param>
+    public static ParquetColumn? Create(string name, ConnectSchema schema, bool nativeTypes)
     {
+        if (nativeTypes && CreateNative(name, schema) is { } native)
+        {
+            return native;
+        }
+
         ParquetColumn Plain<T>(Func<object, T> convert)
             where T : struct => new Typed<T>(new DataField(name, typeof(T), schema.IsOptional, isArray: false), convert);
+
+        // Readers assume that the bounds enclose NaN, which is greater than all numbers in SQL.
+        ParquetColumn Floating<T>()
+            where T : struct, INumber<T> => new Typed<T>(new DataField(name, typeof(T), schema.IsOptional, isArray: false), static value => (T)value)
+            {
+                Describe = static (values, _, statistics) =>
+                {
+                    if (MemoryMarshal.ToEnumerable(values).Any(T.IsNaN))
+                    {
+                        ParquetFooter.ClearBounds(statistics);
+                    }
+                },
+            };
 
         ParquetColumn Instant(DateTimeFormat format) => new Typed<DateTime>(
             new DateTimeDataField(name, format, isNullable: schema.IsOptional),
@@ -29,6 +53,9 @@ internal abstract class ParquetColumn(DataField dataField)
 
         return (schema.LogicalType, schema.Type) switch
         {
+            (_, >= ConnectType.Array) => null,
+            (ConnectLogicalType.Decimal, _) when schema.Scale >= MaxPrecision && LogicalTypes.FixedDecimal(schema) is null =>
+                CreateText(name, schema, LogicalTypes.ToDecimalText),
             (ConnectLogicalType.Decimal, _) => CreateDecimal(name, schema),
             (ConnectLogicalType.Date, _) => Instant(DateTimeFormat.Date),
             (ConnectLogicalType.Timestamp, _) => Instant(DateTimeFormat.DateAndTime),
@@ -36,10 +63,10 @@ internal abstract class ParquetColumn(DataField dataField)
                 new TimeDataField(name, TimeUnitPrecision.Millis, schema.IsOptional),
                 static value => (int)((ConnectInstant)value).Milliseconds),
             (_, ConnectType.Int64) => Plain(static value => (long)value),
-            (_, ConnectType.Float32) => Plain(static value => (float)value),
-            (_, ConnectType.Float64) => Plain(static value => (double)value),
+            (_, ConnectType.Float32) => Floating<float>(),
+            (_, ConnectType.Float64) => Floating<double>(),
             (_, ConnectType.Boolean) => Plain(static value => (bool)value),
-            (_, ConnectType.String) => Plain(static value => ((string)value).AsMemory()),
+            (_, ConnectType.String) => CreateText(name, schema, static value => (string)value),
             (_, ConnectType.Bytes) => Plain(static value => new ReadOnlyMemory<byte>((byte[])value)),
             _ => Plain(static value => Convert.ToInt32(value, CultureInfo.InvariantCulture)),
         };
@@ -54,6 +81,46 @@ internal abstract class ParquetColumn(DataField dataField)
     /// <summary>Writes and releases the buffered entries.</summary>
     public abstract Task WriteAsync(ParquetRowGroupWriter rowGroup);
 
+    private static ParquetColumn? CreateNative(string name, ConnectSchema schema)
+    {
+        var micros = new Meta.TimeUnit { MICROS = new() };
+        return LogicalTypes.KindOf(schema) switch
+        {
+            LogicalKind.Date => Annotated(value => LogicalTypes.ToDays(schema, value), new() { DATE = new() }, Meta.ConvertedType.DATE),
+            LogicalKind.LocalTimestamp => Annotated(Timestamp, new() { TIMESTAMP = new() { Unit = micros, IsAdjustedToUTC = false } }),
+            LogicalKind.Instant => Annotated(
+                Timestamp, new() { TIMESTAMP = new() { Unit = micros, IsAdjustedToUTC = true } }, Meta.ConvertedType.TIMESTAMP_MICROS),
+            LogicalKind.Time => Annotated(TimeOfDay, new() { TIME = new() { Unit = micros, IsAdjustedToUTC = false } }),
+            LogicalKind.VariableDecimal => CreateText(name, schema, LogicalTypes.ToDecimalText),
+            LogicalKind.Decimal when LogicalTypes.FixedDecimal(schema) is null => CreateText(name, schema, LogicalTypes.ToDecimalText),
+            _ => null,
+        };
+
+        // DuckDB reads ±long.MaxValue as the infinities.
+        long Timestamp(object value) => Math.Max(LogicalTypes.ToMicros(schema, value), -long.MaxValue);
+
+        long TimeOfDay(object value) => LogicalTypes.ToMicros(schema, value) is >= 0 and <= EpochMicros.Day and var time
+            ? time
+            : throw new ConnectDataException($"Field '{name}' is not a time of day. Cast it, or set native.types=false.");
+
+        ParquetColumn Annotated<T>(Func<object, T> convert, Meta.LogicalType logical, Meta.ConvertedType? legacy = null)
+            where T : struct => new Typed<T>(new DataField(name, typeof(T), schema.IsOptional, isArray: false), convert)
+            {
+                Describe = (_, element, _) => (element.LogicalType, element.ConvertedType) = (logical, legacy),
+            };
+    }
+
+    /// <summary>The library gets bytes, for which it computes no bounds.</summary>
+    private static Typed<ReadOnlyMemory<byte>> CreateText(string name, ConnectSchema schema, Func<object, string> format) => new(
+        new DataField(name, typeof(ReadOnlyMemory<byte>), schema.IsOptional, isArray: false), value => Encoding.UTF8.GetBytes(format(value)))
+    {
+        Describe = static (values, element, statistics) =>
+        {
+            (element.LogicalType, element.ConvertedType) = (new() { STRING = new() }, Meta.ConvertedType.UTF8);
+            ParquetFooter.SetTextBounds(statistics, values.Span);
+        },
+    };
+
     private static Typed<BigDecimal> CreateDecimal(string name, ConnectSchema schema)
     {
         var scale = Math.Clamp(schema.Scale, 0, MaxPrecision);
@@ -67,7 +134,8 @@ internal abstract class ParquetColumn(DataField dataField)
             var number = given.Scale == scale ? given : given.Rescale(scale);
             return BigInteger.Abs(number.Unscaled) < limit && (given.Scale <= scale || number.Rescale(given.Scale) == given)
                 ? new BigDecimal(number.Unscaled, precision, scale)
-                : throw new ConnectDataException($"Field '{name}' does not fit Parquet's DECIMAL({precision},{scale}). Cast it to string.");
+                : throw new ConnectDataException($"Field '{name}' does not fit Parquet's DECIMAL({precision},{scale}). Cast it to string"
+                    + (LogicalTypes.FixedDecimal(schema) is null ? ", or set native.types=true." : "."));
         });
     }
 
@@ -80,7 +148,17 @@ internal abstract class ParquetColumn(DataField dataField)
         private ArrayBufferWriter<int> definitions = new(4);
         private ArrayBufferWriter<int> repetitions = new(4);
 
-        public override void CheckRange(object value) => convert(value);
+        /// <summary>Gets the action that corrects the footer's entries for a row group's values.</summary>
+        public Action<ReadOnlyMemory<T>, Meta.SchemaElement, Meta.Statistics>? Describe { get; init; }
+
+        public override void CheckRange(object value)
+        {
+            // Text always fits, and is costly to convert twice.
+            if (value is not string || typeof(T) != typeof(ReadOnlyMemory<byte>))
+            {
+                convert(value);
+            }
+        }
 
         public override long Add(object? value, int definition, int repetition)
         {
@@ -92,21 +170,19 @@ internal abstract class ParquetColumn(DataField dataField)
                 return 2 * Unsafe.SizeOf<TItem>();
             }
 
+            var item = value is null ? default : convert(value);
             return Append(definitions, definition)
                 + (Field.MaxRepetitionLevel > 0 ? Append(repetitions, repetition) : 0)
-                + (value is null ? 0 : Append(values, convert(value)))
-                + value switch
-                {
-                    string text => ObjectHeaderBytes + (2L * text.Length),
-                    byte[] bytes => ObjectHeaderBytes + bytes.Length,
-                    _ => 0,
-                };
+                + (value is null ? 0 : Append(values, item))
+                + (value is not null && item is ReadOnlyMemory<byte> bytes ? ObjectHeaderBytes + bytes.Length : 0L);
         }
 
         public override async Task WriteAsync(ParquetRowGroupWriter rowGroup)
         {
             await rowGroup.WriteAllPartsAsync(
                 Field, values.WrittenMemory, definitions.WrittenMemory, repetitions.WrittenMemory, CancellationToken.None);
+            var (element, statistics) = ParquetFooter.LastColumnOf(rowGroup);
+            Describe?.Invoke(values.WrittenMemory, element, statistics);
             (values, definitions, repetitions) = (new(4), new(4), new(4));
         }
     }

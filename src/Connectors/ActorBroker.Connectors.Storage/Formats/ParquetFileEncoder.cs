@@ -26,11 +26,11 @@ internal sealed class ParquetFileEncoder : FileEncoder
     private long rowGroups;
 
     /// <param name="column">The name of the only column, if the values are not structs.</param>
-    public ParquetFileEncoder(ConnectSchema? schema, string column, string codec, bool replaceNulls, long maxRowGroupBytes)
+    public ParquetFileEncoder(ConnectSchema? schema, string column, string codec, ParquetMapping mapping, long maxRowGroupBytes)
     {
         rowSchema = schema is { Fields.Length: > 0 } ? schema : null;
-        fields = rowSchema?.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, replaceNulls)).ToArray()
-            ?? [new(column, schema, replaceNulls)];
+        fields = rowSchema?.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, mapping)).ToArray()
+            ?? [new(column, schema, mapping)];
         columns = [.. fields.SelectMany(static field => field.Columns)];
         this.schema = new ParquetSchema(Array.ConvertAll(fields, static field => field.Field));
         this.maxRowGroupBytes = maxRowGroupBytes;

@@ -5,6 +5,9 @@ namespace ActorBroker.Connectors.Storage.Formats;
 
 internal readonly record struct ParquetEntry(ParquetColumn Column, object? Value, int Definition, int Repetition);
 
+/// <summary>The settings that affect how fields map to Parquet.</summary>
+internal readonly record struct ParquetMapping(bool ReplacesNulls, bool NativeTypes);
+
 /// <summary>Maps one field to Parquet, and splits its nested values into entries for the leaf columns.</summary>
 internal sealed class ParquetShredder
 {
@@ -12,15 +15,14 @@ internal sealed class ParquetShredder
     private readonly ParquetShredder[] children = [];
     private readonly object? fallback;
 
-    public ParquetShredder(string name, ConnectSchema? schema, bool replaceNulls)
+    public ParquetShredder(string name, ConnectSchema? schema, ParquetMapping mapping)
     {
         this.schema = schema
             ?? throw new ConnectDataException($"Parquet needs a schema, and '{name}' has none. Use a converter with schemas.");
-        fallback = replaceNulls || !schema.IsOptional ? schema.Default : null;
-        if (schema.Type < ConnectType.Array)
+        fallback = mapping.ReplacesNulls || !schema.IsOptional ? schema.Default : null;
+        if (ParquetColumn.Create(name, schema, mapping.NativeTypes) is { } column)
         {
-            Columns = [ParquetColumn.Create(name, schema)];
-            Field = Columns[0].Field;
+            (Columns, Field) = ([column], column.Field);
             return;
         }
 
@@ -28,11 +30,11 @@ internal sealed class ParquetShredder
         var isStringMap = schema.KeySchema is { Type: ConnectType.String, IsOptional: false };
         children = schema switch
         {
-            { Type: ConnectType.Array } => [new(ListField.ElementName, schema.ValueSchema, replaceNulls)],
-            { Type: ConnectType.Map } => [new("key", schema.KeySchema, replaceNulls), new("value", schema.ValueSchema, replaceNulls)],
+            { Type: ConnectType.Array } => [new(ListField.ElementName, schema.ValueSchema, mapping)],
+            { Type: ConnectType.Map } => [new("key", schema.KeySchema, mapping), new("value", schema.ValueSchema, mapping)],
             { Target: not null } => throw new ConnectDataException($"Parquet cannot hold the recursive field '{name}'. Use Avro or JSON."),
             { Fields: [] } => throw new ConnectDataException($"Parquet cannot hold '{name}', a struct without fields. Exclude it."),
-            _ => [.. schema.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, replaceNulls))],
+            _ => [.. schema.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, mapping))],
         };
         var fields = Array.ConvertAll(children, static child => child.Field);
         Columns = [.. children.SelectMany(static child => child.Columns)];

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
+using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connectors.Storage.Writing;
 
@@ -9,6 +10,11 @@ internal sealed class DirectoryPartitioner
 {
     private const string DailyPattern = "'year'=YYYY/'month'=MM/'day'=dd";
     private const long DayMs = TimeSpan.MillisecondsPerDay;
+    private const int IsoDateLength = 10;
+
+    // As days, these are the years 1973 to 2243. As milliseconds, they are the first two minutes of 1970.
+    private const int FirstLikelyDay = 1_096;
+    private const int LastLikelyDay = 99_999;
 
     private readonly StorageSinkOptions options;
     private readonly TimeZoneInfo zone;
@@ -42,14 +48,7 @@ internal sealed class DirectoryPartitioner
     {
         _ when format is null && options.RotateIntervalMs <= 0 => now,
         "Wallclock" => now,
-        "RecordField" when record.Value.Value is not null => FieldOf(record.Value.Value, options.TimestampField) switch
-        {
-            ConnectInstant instant => instant.Milliseconds,
-            long milliseconds => milliseconds,
-            int milliseconds => milliseconds,
-            string text when ParseIso(text) is { } milliseconds => milliseconds,
-            _ => throw new ConnectDataException($"Field '{options.TimestampField}' is not a Timestamp, milliseconds or ISO 8601 text."),
-        },
+        "RecordField" when record.Value.Value is not null => TimeOf(FieldOf(record.Value, options.TimestampField)),
         _ => record.Timestamp ?? throw new ConnectDataException("The record has no timestamp. Choose another timestamp.extractor."),
     };
 
@@ -57,7 +56,7 @@ internal sealed class DirectoryPartitioner
     {
         if (byField)
         {
-            return FieldDirectory(record.Record.Value.Value);
+            return FieldDirectory(record.Record.Value);
         }
 
         var key = format is null ? record.Origin.Partition : Floor(time, durationMs);
@@ -88,23 +87,58 @@ internal sealed class DirectoryPartitioner
 
     private static long? ParseIso(string text) => text is [_, _, _, _, '-', _, _, '-', ..]
         && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? time.ToUnixTimeMilliseconds()
+            ? EpochMicros.From(time.UtcDateTime)
             : null;
 
-    private static object? FieldOf(object? value, string path) => value switch
+    private static string FormatDay(int days) =>
+        ConnectInstant.FromDays(days).ToDateTimeOffset().ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+
+    private static ConnectData FieldOf(ConnectData data, string path) => data.Value switch
     {
-        null => null,
-        ConnectStruct inner when inner.Schema.IndexOf(path) is >= 0 and var index => inner[index],
-        ConnectMap map when map.TryGetValue(path, out var found) => found,
-        _ when path.IndexOf('.') is > 0 and var dot => FieldOf(FieldOf(value, path[..dot]), path[(dot + 1)..]),
+        null => default,
+        ConnectStruct inner when inner.Schema.IndexOf(path) is >= 0 and var index => new(inner.Schema.Fields[index].Schema, inner[index]),
+        ConnectMap map when map.TryGetValue(path, out var found) => new(data.Schema?.ValueSchema, found),
+        _ when path.IndexOf('.') is > 0 and var dot => FieldOf(FieldOf(data, path[..dot]), path[(dot + 1)..]),
         _ => throw new ConnectDataException($"The record's value has no field named '{path}'."),
     };
 
-    private string FieldDirectory(object? value) => string.Join('/', options.PartitionFields.Select(name => FieldOf(value, name) switch
+    /// <summary>A date, or a timestamp without a zone, is already in local time, and keeps its day in every zone.</summary>
+    private long TimeOf(ConnectData field)
     {
-        (null or string or bool or sbyte or short or int or long) and var found =>
+        var kind = LogicalTypes.KindOf(field.Schema);
+        var (micros, isLocal) = (field.Value, kind) switch
+        {
+            ({ } value, _) when kind.HasDate() => (LogicalTypes.ToMicros(field.Schema!, value), kind != LogicalKind.Instant),
+            (ConnectInstant instant, LogicalKind.None) => (EpochMicros.Multiply(instant.Milliseconds, 1000), false),
+            (int number, LogicalKind.None) => ReadNumber(number),
+            (long number, LogicalKind.None) => ReadNumber(number),
+            (string text, _) when ParseIso(text) is { } parsed => (parsed, text.Length == IsoDateLength),
+            _ => throw new ConnectDataException($"Field '{options.TimestampField}' is not a date, a timestamp, a number or ISO 8601 text."),
+        };
+        if (!EpochMicros.FitsDateTime(micros) && (format is not null || isLocal))
+        {
+            throw new ConnectDataException($"Field '{options.TimestampField}' is outside the years 1 to 9999."
+                + (kind == LogicalKind.None ? " If it is not in milliseconds, set timestamp.field.unit." : ""));
+        }
+
+        var offset = isLocal ? zone.GetUtcOffset(DateTime.SpecifyKind(EpochMicros.ToDateTime(micros), DateTimeKind.Unspecified)) : default;
+        return EpochMicros.FloorDivide(micros, 1000) - (long)offset.TotalMilliseconds;
+    }
+
+    private (long Micros, bool IsLocal) ReadNumber(long number) =>
+        options.TimestampUnit is null && format is not null && number is >= FirstLikelyDay and <= LastLikelyDay
+            ? throw new ConnectDataException($"Field '{options.TimestampField}' has no unit, and looks like days since 1970. "
+                + "Set timestamp.field.unit to days or milliseconds.")
+            : (LogicalTypes.UnitToMicros(number, options.TimestampUnit ?? "milliseconds"), options.TimestampUnit == "days");
+
+    private string FieldDirectory(ConnectData value) => string.Join('/', options.PartitionFields.Select(name => FieldOf(value, name) switch
+    {
+        { Value: { } day, Schema: { } schema } when LogicalTypes.KindOf(schema) == LogicalKind.Date
+            && (day is ConnectInstant || options.NativeTypes) =>
+            $"{StoragePath.Escape(name)}={FormatDay(LogicalTypes.ToDays(schema, day))}",
+        { Value: (null or string or bool or sbyte or short or int or long) and var found } =>
             $"{StoragePath.Escape(name)}={StoragePath.Escape(JavaText.Of(found))}",
-        _ => throw new ConnectDataException($"Field '{name}' must be a string, integer or boolean to name a directory."),
+        _ => throw new ConnectDataException($"Field '{name}' must be a string, integer, boolean or date to name a directory."),
     }));
 
     private JavaDateFormat Compile(string pattern)

@@ -82,8 +82,16 @@ internal abstract class StorageSinkOptions
     [Setting("timestamp.extractor", "Where a record's time comes from.", OneOf = ["Wallclock", "Record", "RecordField"], Group = "Layout")]
     public string TimestampExtractor { get; init; } = "Wallclock";
 
-    [Setting("timestamp.field", "For RecordField, the field with a Timestamp, milliseconds or ISO 8601 text.", Group = "Layout")]
+    [Setting("timestamp.field", "For RecordField, the field with a date, a timestamp, a number or ISO 8601 text.", Group = "Layout")]
     public string TimestampField { get; init; } = "timestamp";
+
+    [Setting("timestamp.field.unit", "The unit of a number whose schema gives none. The default is milliseconds.",
+        Group = "Layout", OneOf = ["days", "seconds", "milliseconds", "microseconds", "nanoseconds"])]
+    public string? TimestampUnit { get; init; }
+
+    [Setting("native.types", "Writes Debezium's dates and times as Parquet's, and decimals that Parquet cannot hold as text.",
+        Group = "Format")]
+    public bool NativeTypes { get; init; }
 
     [Setting("file.delim", "The separator in file names.", Group = "Layout", Importance = SettingImportance.Low)]
     public string FileDelimiter { get; init; } = "+";
@@ -136,11 +144,13 @@ internal abstract class StorageSinkOptions
         ScrubInvalidNames = ScrubInvalidNames,
         AllowOptionalMapKeys = AllowOptionalMapKeys,
         IgnoreDefaultForNullables = !ReplaceNulls,
+        RepairsDecimals = true,
     });
 
     public OutputFormat JsonFormat(int? gzipLevel) =>
         LineFileEncoder.Json(new() { NumericDecimals = JsonDecimals == "NUMERIC", ReplaceNullWithDefault = ReplaceNulls }, gzipLevel);
 
     public OutputFormat ParquetFormat(string extension, string column, PluginContext context) =>
-        new(extension, schema => new ParquetFileEncoder(schema, column, ParquetCodec, ReplaceNulls, context.BufferLimitBytes / 4));
+        new(extension, schema =>
+            new ParquetFileEncoder(schema, column, ParquetCodec, new(ReplaceNulls, NativeTypes), context.BufferLimitBytes / 4));
 }
