@@ -8,12 +8,12 @@ public sealed class OpenSearchServer : IAsyncDisposable
 {
     public const int MaxRequestBytes = 1 << 20;
 
-    /// <summary>Copies only the HTTP module, to start faster. OpenSearch refuses to run as root.</summary>
+    /// <summary>Copies only the HTTP and script modules, to start faster. OpenSearch refuses to run as root.</summary>
     private const string Script = """
         set -e
         mkdir modules plugins logs tmp
         cp -rL "$0"/{agent,bin,config,lib} .
-        cp -rL "$0/modules/transport-netty4" modules
+        cp -rL "$0"/modules/{transport-netty4,lang-painless} modules
         sed -i '/G1\|Xlog/d' config/jvm.options
         [[ $EUID == 0 ]] || exec bin/opensearch "$@"
         chown -R nobody .

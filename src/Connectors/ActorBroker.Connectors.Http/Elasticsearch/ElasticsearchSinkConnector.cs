@@ -178,7 +178,11 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
         foreach (var result in await writer.WriteAsync(buffer, cancellationToken))
         {
             var action = result.Action;
-            if (result.ErrorType is null || (result.Status == 409 && (action.HasExplicitVersion || action.Operation == "create")))
+            if (result.ErrorType is null && action.IsPartial && conflicts.TryGetValue(action.Address, out var earlier))
+            {
+                conflicts[action.Address] = earlier.FollowedBy(action);
+            }
+            else if (result.ErrorType is null || (result.Status == 409 && (action.HasExplicitVersion || action.Operation == "create")))
             {
                 conflicts.Remove(action.Address);
             }

@@ -8,7 +8,8 @@ using static ActorBroker.Connectors.Tests.Http.SinkSetup;
 
 namespace ActorBroker.Connectors.Tests.Http;
 
-public sealed class OpenSearchFixture : IAsyncLifetime
+[CollectionDefinition(nameof(OpenSearchFixture))]
+public sealed class OpenSearchFixture : ICollectionFixture<OpenSearchFixture>, ICollectionFixture<Matrix.MatrixServers>, IAsyncLifetime
 {
     public OpenSearchServer Server { get; } = new();
 
@@ -18,7 +19,8 @@ public sealed class OpenSearchFixture : IAsyncLifetime
 }
 
 [Trait("Category", "Server")]
-public sealed class OpenSearchTests(OpenSearchFixture fixture) : IClassFixture<OpenSearchFixture>
+[Collection(nameof(OpenSearchFixture))]
+public sealed class OpenSearchTests(OpenSearchFixture fixture)
 {
     private static readonly HttpClient Client = new(new SocketsHttpHandler { UseProxy = false });
 
