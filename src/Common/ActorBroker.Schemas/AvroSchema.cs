@@ -32,9 +32,12 @@ internal sealed class AvroSchema : ParsedSchema
         ? WorkBudget.Run(SchemaSubject, budget => new AvroSchemaPrinter([], normalize: false, budget).Print(Root))
         : null;
 
-    public override void ValidateStrictly() => WorkBudget.Run(SchemaSubject, budget =>
+    public override void ValidateStrictly() => ValidateStrictly(checksNamespaces: true);
+
+    /// <param name="checksNamespaces">Java's parser checks namespaces, but its schema builder does not.</param>
+    public void ValidateStrictly(bool checksNamespaces) => WorkBudget.Run(SchemaSubject, budget =>
     {
-        declared.ForEach(new AvroSchemaValidator(budget).Validate);
+        declared.ForEach(new AvroSchemaValidator(budget, checksNamespaces).Validate);
         return toleratedError is null ? this : throw new FormatException(toleratedError);
     });
 

@@ -3,14 +3,14 @@ using System.Text.Json;
 namespace ActorBroker.Schemas;
 
 /// <summary>Checks names and defaults, and accepts whatever Java's validating parser accepts.</summary>
-internal sealed class AvroSchemaValidator(WorkBudget budget)
+internal sealed class AvroSchemaValidator(WorkBudget budget, bool checksNamespaces = true)
 {
     /// <summary>False while a default is being checked, so that a default that contains itself is invalid.</summary>
     private readonly Dictionary<AvroField, bool> defaults = [];
 
     public void Validate(AvroType type)
     {
-        var names = type.FullName.Split('.').Concat(type.Symbols.Keys).Concat(type.Fields.Keys)
+        var names = type.FullName.Split('.')[(checksNamespaces ? 0 : ^1)..].Concat(type.Symbols.Keys).Concat(type.Fields.Keys)
             .Concat(type.Aliases.Select(static alias => AvroType.Split(alias).Name));
         if (budget.Each(names).FirstOrDefault(static name => !IsName(name)) is { } invalid)
         {

@@ -99,6 +99,14 @@ public sealed class AvroMappingTests
         Assert.Equal("x1st_name_24", RoundTrip(value, new() { ScrubInvalidNames = true }).Schema!.Fields[0].Name);
     }
 
+    [Fact]
+    public void ANamespaceIsLeftToTheRegistry()
+    {
+        var value = new ConnectStruct(Struct([new("price", Float64)]) with { Name = "my-store.2024.items.Value" }, [1.0]);
+
+        Assert.Equal("my-store.2024.items.Value", RoundTrip(value, new()).Schema!.Name);
+    }
+
     [Theory]
     [InlineData("\"string\"", "FEFFFFFF0F", "remain")]
     [InlineData("\"double\"", "00", "invalid")]

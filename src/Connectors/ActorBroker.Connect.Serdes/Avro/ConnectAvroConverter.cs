@@ -22,6 +22,22 @@ internal sealed class ConnectAvroConverter() : RegistryConverter<AvroConverterOp
         return base.DisposeAsync();
     }
 
+    /// <summary>Debezium's schemas have the topic prefix as their namespace.</summary>
+    protected override void CheckConnectorSettings()
+    {
+        var settings = Context.ConnectorSettings;
+        if (!Options.ScrubInvalidNames
+            && settings.GetValueOrDefault("connector.class")?.StartsWith("io.debezium.", StringComparison.Ordinal) == true
+            && settings.GetValueOrDefault("schema.name.adjustment.mode") is null or "none"
+            && (settings.GetValueOrDefault("topic.prefix") ?? settings.GetValueOrDefault("database.server.name"))?.Contains('-') == true)
+        {
+            Context.WarnAboutSetting(
+                "scrub.invalid.names",
+                "The hyphen in topic.prefix is not valid in an Avro namespace, and a registry with validateNewSchemas=true, which is "
+                + "the default, rejects such new schemas. Set the connector's schema.name.adjustment.mode=avro.");
+        }
+    }
+
     protected override (ParsedSchema Schema, string? RecordName, Func<ParsedSchema, PayloadWriter> Bind) Derive(ConnectSchema? schema)
     {
         var writer = new ConnectAvroWriter(schema, Mapping);

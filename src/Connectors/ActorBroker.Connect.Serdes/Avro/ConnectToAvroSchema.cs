@@ -28,7 +28,7 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
             // A null value is a tombstone, so a top-level record needs no null branch.
             var root = schema is { Type: ConnectType.Struct, Name: not UnionStruct } ? schema with { IsOptional = false } : schema;
             var avro = AvroSchema.Parse(new SchemaSource(new ConnectToAvroSchema(options).Map(root).ToJsonString()));
-            avro.ValidateStrictly();
+            avro.ValidateStrictly(checksNamespaces: false);
             return avro;
         }
         catch (Exception error) when (error is FormatException or OverflowException or InvalidOperationException)

@@ -85,7 +85,18 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
         return base.DisposeAsync();
     }
 
-    protected sealed override void Configure() => codec = (Options, Context.Services?.GetService(typeof(RecordCodec)) as RecordCodec) switch
+    protected sealed override void Configure()
+    {
+        codec = CreateCodec();
+        CheckConnectorSettings();
+    }
+
+    /// <summary>Warns about settings of the connector that do not suit the format.</summary>
+    protected virtual void CheckConnectorSettings()
+    {
+    }
+
+    private RecordCodec CreateCodec() => (Options, Context.Services?.GetService(typeof(RecordCodec)) as RecordCodec) switch
     {
         _ when Context.Role == ConverterRole.Header =>
             throw new PluginSettingsException("converter.type", "This converter does not support headers. Use SimpleHeaderConverter."),
