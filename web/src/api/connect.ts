@@ -16,7 +16,8 @@ export interface Setting {
         documentation: string | null; group: string | null } | null;
     value: { name: string; recommended_values: string[]; errors: string[]; visible: boolean };
 }
-export interface Validation { error_count: number; configs: Setting[] }
+export interface SettingWarning { name: string; message: string }
+export interface Validation { error_count: number; configs: Setting[]; warnings?: SettingWarning[] }
 
 export const connectPath = (...names: (string | number)[]): string => connectRoot + route(...names);
 

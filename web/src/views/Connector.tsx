@@ -1,7 +1,9 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { request } from "../api/client";
-import { type Config, connectPath, mayChangeConnectors, type RecordError, recordLink, stateOf, type Status } from "../api/connect";
+import {
+    type Config, connectPath, mayChangeConnectors, type RecordError, recordLink, type SettingWarning, stateOf, type Status,
+} from "../api/connect";
 import { forget, useAction, useApi } from "../api/hooks";
 import { go, parts, route } from "../router";
 import { time, visible } from "../ui/format";
@@ -10,6 +12,7 @@ import { type Column, Table } from "../ui/Table";
 import { ConnectorForm } from "./ConnectorForm";
 import { ConnectorOffsets } from "./ConnectorOffsets";
 import { ConnectorStatus, StateTag } from "./ConnectorStatus";
+import { ConnectorWarnings } from "./ConnectorWarnings";
 
 /** A connector: its tasks, errors, offsets and settings. */
 export function Connector({ name }: { name: string }): JSX.Element {
@@ -55,6 +58,7 @@ export function Connector({ name }: { name: string }): JSX.Element {
         <Page title={visible(name)} under={under} actions={actions}>
             {problem && <Failure problem={problem} />}
             <Tabs label="Connector sections" tabs={tabs} now={now} />
+            {(now === "status" || now === "settings") && <Warnings name={name} />}
             <Show of={loaded}>
                 {(status) => now === "errors" ? <Errors name={name} />
                     : now === "offsets" ? <ConnectorOffsets name={name} stopped={state === "STOPPED"} />
@@ -76,6 +80,10 @@ function Edit({ name }: { name: string }): JSX.Element {
     const load = () => void run(async () => setStored(await request<Config>("GET", connectPath("connectors", name, "config"))));
     useEffect(load, [name]);
     return stored ? <ConnectorForm name={name} stored={stored} /> : problem ? <Failure problem={problem} retry={load} /> : <Skeleton />;
+}
+
+function Warnings({ name }: { name: string }): JSX.Element {
+    return <ConnectorWarnings warnings={useApi<SettingWarning[]>(connectPath("connectors", name, "warnings")).data ?? []} />;
 }
 
 const settingColumns: Column<[string, string]>[] = [

@@ -7,6 +7,7 @@ import { go, route } from "../router";
 import { Editor } from "../ui/Editor";
 import { Failure, Field, say, Skeleton } from "../ui/parts";
 import { SettingGroups } from "./ConnectorSettings";
+import { ConnectorWarnings } from "./ConnectorWarnings";
 
 const classKey = "connector.class";
 
@@ -30,7 +31,7 @@ export function ConnectorForm({ name, stored = {} }: { name?: string; stored?: C
 
         const id = ++lastRequest.current;
         const path = connectPath("connector-plugins", settings[classKey], "config", "validate");
-        const result = await request<Validation>("PUT", path, { name, ...settings });
+        const result = await request<Validation>("PUT", `${path}?warnings=true`, { name, ...settings });
         if (id === lastRequest.current) {
             setValidation(result);
         }
@@ -96,6 +97,7 @@ export function ConnectorForm({ name, stored = {} }: { name?: string; stored?: C
                 : checking.busy && <Skeleton />}
             <footer>
                 {problem && <Failure problem={problem} />}
+                <ConnectorWarnings warnings={validation?.warnings} />
                 {invalid.length > 0 && (
                     <div class="failure" role="alert" tabIndex={0}>
                         {invalid.map(({ value }) => <p key={value.name}><strong>{value.name}:</strong> {value.errors.join(" ")}</p>)}

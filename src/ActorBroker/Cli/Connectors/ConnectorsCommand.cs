@@ -90,6 +90,7 @@ internal sealed class ConnectorsCommand
         var connector = NameOf(call);
         call.Print.Describe((await ConnectorSummary.ListAsync(call.Client, call.Cancellation)).Find(one => one.Name == connector)
             ?? throw new CommandException($"connector {connector} does not exist. Use --list to see the connectors."));
+        await ShowWarningsAsync(call, connector);
     }
 
     private async Task CreateAsync(Invocation call)
@@ -103,19 +104,23 @@ internal sealed class ConnectorsCommand
 
         var created = await call.Client.SendAsync(HttpMethod.Post, "connectors", body, call.Cancellation);
         call.Print.Lines(created!, $"Created connector {NameIn(config)}.");
+        await ShowWarningsAsync(call, NameIn(config));
     }
 
     private async Task ValidateAsync(Invocation call)
     {
         var config = ReadSettings(call.Arguments).Config;
         var className = config["connector.class"]?.ToString() ?? throw new CommandException("the settings have no connector.class.");
-        var result = await call.Client.SendAsync(
-            HttpMethod.Put, $"connector-plugins/{Uri.EscapeDataString(className.Trim())}/config/validate", config, call.Cancellation);
+        var path = $"connector-plugins/{Uri.EscapeDataString(className.Trim())}/config/validate?warnings=true";
+        var result = await call.Client.SendAsync(HttpMethod.Put, path, config, call.Cancellation);
+        var warnings = ConnectorSummary.Items(result?["warnings"])
+            .Select(static warning => new { Setting = $"{warning["name"]}", Message = $"{warning["message"]}" }).ToList();
+        warnings.ForEach(warning => context.Warn(warning.Message));
         var errors = ConnectorSummary.Items(result?["configs"]).SelectMany(
             static setting => setting["value"]?["errors"] as JsonArray ?? [],
             static (setting, message) => new { Setting = $"{setting["value"]!["name"]}", Message = $"{message}" }).ToList();
         call.Print.Lines(
-            new { Valid = errors is [], Errors = errors },
+            new { Valid = errors is [], Errors = errors, Warnings = warnings },
             errors.Select(static error => $"{error.Setting}: {error.Message}").DefaultIfEmpty("The configuration is valid."));
         if (errors.Count > 0)
         {
@@ -137,6 +142,20 @@ internal sealed class ConnectorsCommand
 
         var altered = await call.Client.SendAsync(replaces ? HttpMethod.Put : HttpMethod.Patch, path, config, call.Cancellation);
         call.Print.Lines(altered!, $"Updated connector {NameIn(config)}.");
+        await ShowWarningsAsync(call, NameIn(config));
+    }
+
+    private async Task ShowWarningsAsync(Invocation call, string connector)
+    {
+        try
+        {
+            var warnings = await call.Client.GetAsync<JsonArray>($"{ConnectRestClient.PathOf(connector)}/warnings", call.Cancellation);
+            ConnectorSummary.Items(warnings).ToList().ForEach(warning => context.Warn($"{warning["message"]}"));
+        }
+        catch (CommandException)
+        {
+            // Java workers and older releases have no such route, and the command itself has succeeded.
+        }
     }
 
     private Task RestartAsync(Invocation call) => (call.Arguments.GetValue(task), call.Arguments.GetValue(onlyFailed)) switch

@@ -20,6 +20,8 @@ internal static class MonitoringRoutes
         new("GET", $"{Connector}/metrics", "Returns a connector's throughput, error counts and lag.",
             static async call => (await MeasureAsync(call, [await call.FindAsync().ConfigureAwait(false)]).ConfigureAwait(false))[0]),
         new("GET", $"{Connector}/errors", "Returns the latest errors of a connector's tasks.", ListErrorsAsync) { ReturnsRecords = true },
+        new("GET", $"{Connector}/warnings", "Returns the warnings about a connector's settings.", static async call =>
+            PluginRoutes.Describe(await call.Editor.FindWarningsAsync(await call.FindAsync().ConfigureAwait(false)).ConfigureAwait(false))),
     ];
 
     public static async Task<JsonObject[]> MeasureAsync(ConnectCall call, List<StoredConnector> connectors)

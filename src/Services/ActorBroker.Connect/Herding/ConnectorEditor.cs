@@ -21,6 +21,22 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
     public Task<ConnectorCheck> ValidateAsync(Dictionary<string, string> settings, StoredConnector? existing) =>
         new TaskThreads("validation").RunAsync(() => CheckAsync(settings, existing)).WaitAsync(cancellation);
 
+    /// <summary>Returns the warnings about a stored connector's settings, without connecting to anything.</summary>
+    public Task<IReadOnlyList<PluginSettingError>> FindWarningsAsync(StoredConnector connector) =>
+        new TaskThreads("validation").RunAsync<IReadOnlyList<PluginSettingError>>(async () =>
+        {
+            var setup = new PreparedConnector(worker, new(connector.Name) { Settings = connector.Settings, Owner = connector.Owner }).Setup;
+            try
+            {
+                var report = await worker.Runtime.ValidateAsync(setup.Context).ConfigureAwait(true);
+                return [.. report.Warnings.Select(warning => warning with { Message = setup.Redact(warning.Message) })];
+            }
+            catch (Exception error)
+            {
+                throw BadRequest(setup.Redact(error.Message));
+            }
+        }).WaitAsync(cancellation);
+
     public Task<(StoredConnector Connector, bool IsNew)> CreateAsync(
         string name, Dictionary<string, string> settings, TargetState? target) =>
         SaveAsync(

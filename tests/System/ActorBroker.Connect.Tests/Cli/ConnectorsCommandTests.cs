@@ -31,6 +31,20 @@ public sealed class ConnectorsCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_ignored_setting_is_reported_by_each_command_that_shows_settings()
+    {
+        var settings = $"--name w --config connector.class=FileStreamSink --config topics=lines --config file={Write("w", "")}";
+        foreach (var command in (string[])[$"--validate {settings} --config colour=red", $"--create {settings} --config colour=red",
+            "--alter --name w --config tasks.max=1", "--describe --name w"])
+        {
+            var (code, text) = await RunAsync($"connectors {command} {ConnectUrl}");
+
+            Assert.Equal(0, code);
+            Assert.Contains("colour is unknown, and is ignored", text);
+        }
+    }
+
+    [Fact]
     public async Task Inspecting_and_mistakes_create_no_topic()
     {
         Assert.DoesNotContain("connector", (await RunAsync("doctor --watch-ms 0")).Text);
