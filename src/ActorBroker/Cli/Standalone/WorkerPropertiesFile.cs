@@ -9,7 +9,7 @@ using ActorBroker.Model.Options;
 
 namespace ActorBroker.Cli.Standalone;
 
-/// <summary>Reads the properties file of a standalone Connect worker. An unsupported setting is an error.</summary>
+/// <summary>Reads the properties file of a standalone Connect worker. An unknown setting is usually a warning.</summary>
 internal sealed class WorkerPropertiesFile
 {
     private const string OffsetFile = "offset.storage.file.filename";
@@ -73,6 +73,11 @@ internal sealed class WorkerPropertiesFile
         || name is "plugin.discovery" or "group.id" or "retries"
         || name.Split('.') is ["config" or "offset" or "status", "storage", "topic" or "partitions" or "replication", ..]
             or ["internal", _, "converter", ..] or ["rest", "advertised", _];
+
+    /// <summary>Returns whether a setting protects the worker, or decides where its data and offsets are.</summary>
+    private static bool IsEssential(string name) => name.Split('.') is ["ssl" or "sasl" or "security" or "listeners" or "allowed", ..]
+        or ["bootstrap" or "access" or "response" or "admin" or "exactly", ..] or ["rest", "extension" or "servlet", ..]
+        or ["config", "providers", _, "param", ..] or ["offset", "storage", ..] or ["connector", "client", ..] or [_, "converter"];
 
     private bool IsDisabledFeature(string name) => properties[name].Value is ""
         && name is "rest.extension.classes" or "response.http.headers.config" or "access.control.allow.origin"
@@ -174,13 +179,20 @@ internal sealed class WorkerPropertiesFile
     {
         foreach (var name in properties.Keys.Except(known))
         {
-            if (!HasNoEffect(name) && !IsDisabledFeature(name))
+            if (HasNoEffect(name) || IsDisabledFeature(name))
             {
-                var nearest = NearestName.Find(name, known.Concat(ClientPropertyNames.Connecting));
-                throw Invalid(name, $"the setting is not supported. {(nearest is null ? "Remove it." : $"Did you mean {nearest}?")}");
+                context.Warn($"{properties[name].Label}: has no effect on a standalone worker.");
+                continue;
             }
 
-            context.Warn($"{properties[name].Label}: has no effect on a standalone worker.");
+            var nearest = NearestName.Find(name, known.Concat(ClientPropertyNames.Connecting));
+            var advice = nearest is null ? "Remove it." : $"Did you mean {nearest}?";
+            if (IsEssential(name) || (nearest is not null && IsEssential(nearest)))
+            {
+                throw Invalid(name, $"the setting is not supported. {advice}");
+            }
+
+            context.Warn($"{properties[name].Label}: the setting is unknown, and is ignored. {advice}");
         }
     }
 

@@ -15,8 +15,10 @@ internal sealed class OptionsDefinition
     private OptionsDefinition(Type type)
     {
         optionsType = type;
-        undeclared = new UndeclaredSettings(type);
         Settings = [.. Declare(Activator.CreateInstance(type)!, Activator.CreateInstance(type)!, "", [])];
+        undeclared = new(Settings.Where(static setting => setting.Path.Length > 0).Select(static setting => (
+            string.Concat(setting.Path.Select(static property => property.GetCustomAttribute<NestedSettingsAttribute>()!.Prefix)),
+            setting.Path[^1].PropertyType)).Distinct().Prepend(("", type)));
         foreach (var setting in Settings)
         {
             foreach (var name in setting.Attribute.Aliases.Prepend(setting.Name))
@@ -61,7 +63,7 @@ internal sealed class OptionsDefinition
         var given = settings.Where(static entry => entry.Value is not null).ToLookup(entry => Find(entry.Key));
         foreach (var setting in Settings)
         {
-            if (Assign(OwnerOf(setting, options), setting, [.. given[setting]]) is { } error)
+            if (Assign(OwnerOf(setting, options), setting, [.. given[setting]], warn) is { } error)
             {
                 errors.Add(error);
             }
@@ -111,7 +113,8 @@ internal sealed class OptionsDefinition
         return options;
     }
 
-    private static PluginSettingError? Assign(object options, OptionDefinition setting, KeyValuePair<string, string?>[] given)
+    private static PluginSettingError? Assign(
+        object options, OptionDefinition setting, KeyValuePair<string, string?>[] given, Action<PluginSettingError>? warn)
     {
         if (setting.IsPrefix && (given.Length > 0 || (!setting.IsRequired && setting.Property.GetValue(options) is null)))
         {
@@ -127,6 +130,12 @@ internal sealed class OptionsDefinition
         if (Array.Find(given, other => other.Value != value).Key is { } alias)
         {
             return new(name, $"{name} and {alias} are the same setting, but have different values. Remove one.");
+        }
+
+        if (setting.Property.GetCustomAttribute<ToleratedValuesAttribute>() is { } tolerated && tolerated.Contains(value!))
+        {
+            warn?.Invoke(new(name, $"The setting {name} is ignored. {tolerated.Reason}"));
+            return null;
         }
 
         try

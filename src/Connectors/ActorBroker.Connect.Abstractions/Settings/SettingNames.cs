@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace ActorBroker.Connect;
 
 /// <summary>Finds the setting that a misspelled name stands for.</summary>
-internal static class SettingNames
+internal static partial class SettingNames
 {
     private const int MaxLength = 200;
 
@@ -9,7 +11,8 @@ internal static class SettingNames
     /// <param name="known">Names, and prefixes that end with an asterisk.</param>
     public static string? FindSimilar(string name, IEnumerable<string> known)
     {
-        if (name.Length > MaxLength)
+        // A prefix such as _ or # is how people comment a setting out in JSON.
+        if (name.Length is 0 or > MaxLength || name[0] is '_' or '#' or '/')
         {
             return null;
         }
@@ -24,6 +27,14 @@ internal static class SettingNames
             orderby distance
             select candidate).FirstOrDefault();
     }
+
+    /// <summary>Returns whether a name is that of a filter, a mask or a security setting.</summary>
+    public static bool IsProtective(string name) => ProtectiveName().IsMatch(name);
+
+    [GeneratedRegex(
+        "include|exclude|whitelist|blacklist|filter|where|mask|truncate|redact|drop|pipeline|^fields?$"
+        + @"|ssl|sasl|tls|secur|encrypt|kerberos|auth|passw|secret|credential|verif|disallow|\b(acl|sse|ssea|kms|role)\b")]
+    private static partial Regex ProtectiveName();
 
     private static string Normalize(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToLowerInvariant();
 

@@ -10,6 +10,10 @@ namespace ActorBroker.Connect;
 /// Kafka's <c>ssl.*</c> settings for a connection to an external system, with stores in PEM or PKCS#12. Add them to an options class
 /// with <see cref="NestedSettingsAttribute"/>.
 /// </summary>
+[RejectedSettings("Use a trust store and a key store in files.",
+    "truststore.certificates", "keystore.key", "keystore.certificate.chain", "engine.factory.class")]
+[RejectedSettings("The OS selects the ciphers.", "cipher.suites")]
+[IgnoredSettings(IgnoreReasons.Jvm, "keymanager.algorithm", "trustmanager.algorithm", "provider", "secure.random.implementation")]
 public sealed class TlsSettings
 {
     private const int MaxStoreBytes = 4 << 20;

@@ -1,17 +1,18 @@
 using System.Reflection;
-using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect;
 
 /// <summary>Decides what happens to a setting that no property of an options class declares.</summary>
-internal sealed partial class UndeclaredSettings
+internal sealed class UndeclaredSettings
 {
     private readonly Dictionary<string, Attribute> rules = [];
 
-    public UndeclaredSettings(Type options)
+    /// <param name="classes">The options class and its nested settings, each with the prefix of its names.</param>
+    public UndeclaredSettings(IEnumerable<(string Prefix, Type Class)> classes)
     {
         // A derived class's attributes come first, so it can overrule its base.
-        foreach (var attribute in options.GetCustomAttributes())
+        foreach (var (prefix, attribute) in classes.SelectMany(
+            static one => one.Class.GetCustomAttributes(), static (one, attribute) => (one.Prefix, attribute)))
         {
             IReadOnlyList<string> names = attribute switch
             {
@@ -22,7 +23,7 @@ internal sealed partial class UndeclaredSettings
             };
             foreach (var name in names)
             {
-                rules.TryAdd(name, attribute);
+                rules.TryAdd(prefix + name, attribute);
             }
         }
     }
@@ -58,14 +59,8 @@ internal sealed partial class UndeclaredSettings
         return ($"The setting {name} is {(isError ? "not supported" : "unknown, and is ignored")}. {advice}", isError);
 
         bool IsEssential(string intended) => given.GetValueOrDefault(intended) is { } value
-            ? value != given[name] && ProtectiveName().IsMatch(intended)
-            : ProtectiveName().IsMatch(intended)
+            ? value != given[name] && SettingNames.IsProtective(intended)
+            : SettingNames.IsProtective(intended)
                 || declared.GetValueOrDefault(intended) is { IsRequired: true } or { Attribute.Secret: true };
     }
-
-    /// <summary>Matches the names of filters, masks and security settings.</summary>
-    [GeneratedRegex(
-        "include|exclude|whitelist|blacklist|filter|where|mask|truncate|redact|drop|pipeline|^fields?$"
-        + @"|ssl|tls|secur|encrypt|kerberos|auth(?!or\b)|passw|secret|credential|verif|disallow|\b(acl|sse|ssea|kms|role)\b")]
-    private static partial Regex ProtectiveName();
 }

@@ -7,6 +7,8 @@ namespace ActorBroker.Connect.Serdes;
 [FixedSetting("ignore.modern.dialects", "false")]
 [FixedSetting("flatten.singleton.unions", "true")]
 [FixedSetting("preserve.additional.properties", "false")]
+[FixedSetting("json.envelope.detection", "false")]
+[RejectedSettings("Remove it.", "json.default.property.inclusion")]
 internal sealed class JsonSchemaConverterOptions : RegistryConverterOptions
 {
     [Setting("object.additional.properties", "Whether generated object schemas allow other properties.")]

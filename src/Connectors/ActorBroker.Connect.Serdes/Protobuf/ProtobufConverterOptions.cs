@@ -1,6 +1,8 @@
 namespace ActorBroker.Connect.Serdes;
 
 [FixedSetting("skip.known.types", "true")]
+[FixedSetting("reference.lookup.only", "false")]
+[FixedSetting("reference.subject.name.strategy", "io.confluent.kafka.serializers.subject.DefaultReferenceSubjectNameStrategy")]
 internal sealed class ProtobufConverterOptions : RegistryConverterOptions
 {
     [Setting("enhanced.protobuf.schema.support", "Whether the names of messages and enums are read with their packages.")]

@@ -6,8 +6,18 @@ namespace ActorBroker.Connect.Serdes;
 [FixedSetting("basic.auth.credentials.source", "URL", "USER_INFO", Advice = "Set basic.auth.user.info.")]
 [FixedSetting("schema.registry.basic.auth.credentials.source", "URL", "USER_INFO")]
 [FixedSetting("bearer.auth.credentials.source", "STATIC_TOKEN", Advice = "Set bearer.auth.token.")]
-[FixedSetting(Ssl + "truststore.type", "PEM", "PKCS12", Advice = "Convert the file with keytool.")]
-[FixedSetting(Ssl + "keystore.type", "PEM", "PKCS12", Advice = "Convert the file with keytool.")]
+[FixedSetting(Ssl + "truststore.type", "PEM", "PKCS12", "JKS")]
+[FixedSetting(Ssl + "keystore.type", "PEM", "PKCS12", "JKS")]
+[RejectedSettings("Remove it, or use a trust store and a key store in files.", Ssl + "*")]
+[IgnoredSettings(IgnoreReasons.Jvm, Ssl + "keymanager.*", Ssl + "trustmanager.*",
+    Ssl + "provider", Ssl + "secure.random.*")]
+[FixedSetting(Ssl + "protocol", "TLS", "TLSv1.2", "TLSv1.3")]
+[RejectedSettings("Start the name with schema.registry.ssl.", "ssl.*")]
+[RejectedSettings("Set bearer.auth.token or basic.auth.user.info.",
+    "bearer.auth.*", "schema.registry.bearer.auth.*", "request.header.*", "schema.registry.request.header.*")]
+[RejectedSettings("Set HTTPS_PROXY in the worker's environment.", "proxy.*", "schema.registry.proxy.*")]
+[IgnoredSettings(IgnoreReasons.Tuning, "http.connect.timeout.ms", "retries.*", "latest.cache.size", "missing.*", "use.apache.http.client",
+    "schema.registry.url.randomize")]
 internal class RegistryConnectionOptions : PlainConverterOptions
 {
     public const string Ssl = "schema.registry.ssl.";

@@ -2,11 +2,26 @@ namespace ActorBroker.Connect.Serdes;
 
 /// <summary>The settings that Confluent's three converters share.</summary>
 [FixedSetting("generalized.sum.type.support", "false")]
+[FixedSetting("context.name.strategy", "io.confluent.kafka.serializers.context.NullContextNameStrategy",
+    Advice = "Add /contexts/NAME to schema.registry.url.")]
+[FixedSetting("key.schema.id.serializer", SchemaIds + "PrefixSchemaIdSerializer")]
+[FixedSetting("value.schema.id.serializer", SchemaIds + "PrefixSchemaIdSerializer")]
+[FixedSetting("key.schema.id.deserializer", SchemaIds + "PrefixSchemaIdDeserializer", SchemaIds + "DualSchemaIdDeserializer")]
+[FixedSetting("value.schema.id.deserializer", SchemaIds + "PrefixSchemaIdDeserializer", SchemaIds + "DualSchemaIdDeserializer")]
+[FixedSetting("subject.name.strategy.type", "TOPIC", Advice = "Use key.subject.name.strategy and value.subject.name.strategy.")]
+[FixedSetting("validation.rules.execution", "DISABLED")]
+[FixedSetting("propagate.schema.tags", "false")]
+[RejectedSettings("Data contract rules are not run.", "rule.executors*", "rule.actions*")]
+[RejectedSettings("Use use.schema.id or use.latest.version.", "use.schema.guid", "use.latest.with.metadata")]
+[IgnoredSettings(IgnoreReasons.Jvm, "specific.*", "schema.reflection", "avro.reflection.allow.null", "avro.use.logical.type.converters",
+    "avro.remove.java.properties", "derive.type", "json.key.type", "json.value.type", "json.fail.unknown.properties", "type.property")]
 internal class RegistryConverterOptions : RegistryConnectionOptions
 {
     public const string ByTopic = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
     public const string ByRecord = "io.confluent.kafka.serializers.subject.RecordNameStrategy";
     public const string ByTopicAndRecord = "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy";
+
+    private const string SchemaIds = "io.confluent.kafka.serializers.schema.id.";
 
     [Setting("auto.register.schemas", "Whether schemas are registered. Otherwise they must be in the registry already.")]
     public bool AutoRegister { get; init; } = true;

@@ -5,13 +5,16 @@ using ActorBroker.Connect.Data.Debezium;
 namespace ActorBroker.Connectors.Http.Elasticsearch;
 
 /// <summary>The Elasticsearch sink's settings, with Confluent's names.</summary>
-[FixedSetting("type.name", "_doc", "", Advice = "Remove it: indices no longer have mapping types.")]
-[FixedSetting("flush.synchronously", "true")]
 [FixedSetting("kerberos.user.principal", "")]
 [FixedSetting("kerberos.keytab.path", "")]
-[FixedSetting("topic.index.map", "", Advice = "Use topic.to.external.resource.mapping or a RegexRouter.")]
 [FixedSetting("elastic.https.ssl.truststore.type", "PEM", "PKCS12", "JKS")]
 [FixedSetting("elastic.https.ssl.keystore.type", "PEM", "PKCS12", "JKS")]
+[IgnoredSettings("Indices no longer have mapping types.", "type.name")]
+[IgnoredSettings("As in Confluent's sink since version 11, the index is named after the topic. Use a RegexRouter to change it.",
+    "topic.index.map")]
+[IgnoredSettings("Offsets are always committed after their documents are written.", "flush.synchronously")]
+[IgnoredSettings("An index is created for its first document.", "auto.create.indices.at.start")]
+[IgnoredSettings(IgnoreReasons.Tuning, "max.external.resource.mappings")]
 internal sealed class ElasticsearchOptions
 {
     [Setting("connection.url", "The URLs of the cluster's nodes, such as http://search:9200.", Group = "Connection")]

@@ -5,11 +5,6 @@ using ActorBroker.Connect.Data.Debezium;
 namespace ActorBroker.Connectors.Http.Requests;
 
 /// <summary>The HTTP sink's settings, with Confluent's names.</summary>
-[FixedSetting("confluent.license", "", Advice = NoLicense)]
-[FixedSetting("confluent.topic", Advice = NoLicense)]
-[FixedSetting("confluent.topic.bootstrap.servers", Advice = NoLicense)]
-[FixedSetting("confluent.topic.replication.factor", Advice = NoLicense)]
-[FixedSetting("reporter.bootstrap.servers", Advice = "Remove it: reports go to the cluster that the connector reads.")]
 [FixedSetting("reporter.result.topic.key.format", "string")]
 [FixedSetting("reporter.error.topic.key.format", "string")]
 [FixedSetting("report.errors.as", "error_string")]
@@ -19,10 +14,12 @@ namespace ActorBroker.Connectors.Http.Requests;
 [FixedSetting("https.host.verifier.enabled", "true", Advice = "Set https.ssl.endpoint.identification.algorithm to an empty value.")]
 [FixedSetting("https.ssl.truststore.type", "PEM", "PKCS12", "JKS")]
 [FixedSetting("https.ssl.keystore.type", "PEM", "PKCS12", "JKS")]
+[RejectedSettings("Use headers, which is masked.", "sensitive.headers")]
+[IgnoredSettings(IgnoreReasons.License, "confluent.license*", "confluent.topic*")]
+[IgnoredSettings("Reports go to the cluster that the connector reads, as the connector's principal.",
+    "reporter.bootstrap.servers", "reporter.admin.*", "reporter.producer.*")]
 internal sealed class HttpSinkOptions
 {
-    private const string NoLicense = "Remove it: this connector needs no license.";
-
     [Setting("http.api.url", "The URL. Its path and query can contain ${topic}, ${key} and fields such as ${order.id}.", Group = "Request")]
     public required string Url { get; init; }
 

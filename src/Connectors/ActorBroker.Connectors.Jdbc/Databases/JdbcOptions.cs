@@ -7,6 +7,8 @@ namespace ActorBroker.Connectors.Jdbc.Databases;
 [FixedSetting("date.calendar.system", "PROLEPTIC_GREGORIAN", Advice = "Remove it. It affects only dates before 1582.")]
 [FixedSetting("jdbc.credentials.provider.class", "io.confluent.connect.jdbc.util.DefaultJdbcCredentialsProvider",
     Advice = "Use a config provider in connection.password.")]
+[IgnoredSettings("The user is in connection.user.", "connection.username")]
+[IgnoredSettings(IgnoreReasons.Jvm, "connection.driver*")]
 internal abstract class JdbcOptions
 {
     [Setting(JdbcUrl.Setting, "The database, such as jdbc:postgresql://host/db, jdbc:mysql://host/db or jdbc:sqlite:/path.",
@@ -33,6 +35,7 @@ internal abstract class JdbcOptions
 
     [Setting("dialect.name", "If set, it must match the URL.", Group = "Connection", Importance = SettingImportance.Low,
         OneOf = ["", "PostgreSqlDatabaseDialect", "MySqlDatabaseDialect", "SqliteDatabaseDialect"])]
+    [ToleratedValues("The URL selects the dialect.", "GenericDatabaseDialect")]
     public string Dialect { get; init; } = "";
 
     [Setting("db.timezone", "The time zone of timestamp columns that do not have one.")]

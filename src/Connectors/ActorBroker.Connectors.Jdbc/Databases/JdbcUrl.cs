@@ -5,7 +5,10 @@ using ActorBroker.Connect;
 
 namespace ActorBroker.Connectors.Jdbc.Databases;
 
-/// <summary>A JDBC URL. A database takes the parameters that it supports, and the rest are rejected. Errors never quote a value.</summary>
+/// <summary>
+/// A JDBC URL. A database takes the parameters that it supports. Of the rest, tuning gets a warning, and all others are rejected.
+/// Errors never quote a value.
+/// </summary>
 internal sealed partial class JdbcUrl
 {
     public const string Setting = "connection.url";
@@ -87,13 +90,26 @@ internal sealed partial class JdbcUrl
     /// <summary>Takes a number of milliseconds, and rounds it up to seconds.</summary>
     public int? TakeAsSeconds(string name) => (int?)((TakeNumber(name) + 999L) / 1000);
 
-    public void RejectOtherParameters()
+    public void CheckOtherParameters(PluginContext context)
     {
-        if (parameters.Keys.FirstOrDefault(name => !supported.Contains(name)) is { } unknown)
+        foreach (var (name, value) in parameters.Where(parameter => !supported.Contains(parameter.Key)))
         {
-            throw Invalid($"The driver parameter {unknown} is not supported. Remove it. Supported: {string.Join(", ", supported)}.");
+            // The OS chooses the TLS version, so a list is harmless only if it allows the current ones.
+            if (!Tuning().IsMatch(name) && !(name is "enabledTLSProtocols" or "tlsVersions" && value.Contains("TLSv1.2")))
+            {
+                throw Invalid($"The driver parameter {name} is not supported. Remove it. Supported: {string.Join(", ", supported)}.");
+            }
+
+            context.WarnAboutSetting(Setting, $"The driver parameter {name} is ignored. {IgnoreReasons.Tuning}");
         }
     }
+
+    [GeneratedRegex(
+        @"^(?!.*(ssl|tls|cert|auth|credential|factory|plugin|interceptor))"
+        + ".*(cache|prep|pool|timeout|buffer|fetch|batch|reconnect|keepalive|nodelay|logg|profile|metrics|timestats|binaryTransfer"
+        + "|MeansCurrent|useInformationSchema|useLocal|elideSet|allowMultiQueries|createDatabaseIfNotExist|JDBCCompliantTimezoneShift"
+        + "|assumeMinServerVersion|autosave|permitMysqlScheme)", RegexOptions.IgnoreCase)]
+    private static partial Regex Tuning();
 
     [GeneratedRegex(@"^jdbc:(postgresql|mysql|mariadb|sqlite):([^?\0]*)\??([^\0]*)\z")]
     private static partial Regex Syntax();

@@ -54,18 +54,16 @@ internal sealed class MySqlDatabase : SqlDatabase
         };
 
         // These values describe what the connector always does.
-        string[] enabled =
-            ["useUnicode", "autoReconnect", "tcpKeepAlive", "rewriteBatchedStatements", "useCursorFetch", "nullCatalogMeansCurrent"];
         string[] disabled = ["allowLoadLocalInfile", "allowLocalInfile", "tinyInt1isBit", "useLegacyDatetimeCode"];
-        Array.ForEach(enabled, name => url.Take(name, "true"));
+        url.Take("useUnicode", "true");
         Array.ForEach(disabled, name => url.Take(name, "false"));
         url.Take("characterEncoding", "UTF-8", "utf8", "utf8mb4");
         url.Take("zeroDateTimeBehavior", "CONVERT_TO_NULL", "convertToNull");
         if (new[] { url.Take("serverTimezone"), url.Take("connectionTimeZone") }.Any(zone =>
             zone is not (null or "UTC" or "GMT" or "Etc/UTC") && zone != options.TimeZone))
         {
-            throw JdbcUrl.Invalid(
-                "The time zone in the URL differs from db.timezone. Remove it: only db.timezone sets the zone of DATETIME columns.");
+            context.WarnAboutSetting(
+                JdbcUrl.Setting, "The time zone in the URL is ignored. Only db.timezone sets the zone of DATETIME columns.");
         }
     }
 

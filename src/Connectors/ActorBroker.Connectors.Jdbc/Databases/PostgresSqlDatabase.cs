@@ -71,9 +71,7 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
 
         // These values describe what the connector always does.
         url.Take("stringtype", "unspecified");
-        url.Take("reWriteBatchedInserts", "true");
         url.Take("gssEncMode", "disable");
-        url.Take("prepareThreshold", "0");
     }
 
     public override async ValueTask DisposeAsync()

@@ -29,7 +29,7 @@ internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) 
             "sqlite" => (new SqliteDatabase(url, options, context, isSource), "SqliteDatabaseDialect"),
             _ => (new MySqlDatabase(url, options, context, isSource), "MySqlDatabaseDialect"),
         };
-        url.RejectOtherParameters();
+        url.CheckOtherParameters(context);
         if (options.KeyPassword is not null && database is not PostgresSqlDatabase)
         {
             throw new PluginSettingsException("connection.sslpassword", "This setting is for PostgreSQL only. Remove it.");

@@ -18,7 +18,7 @@ internal enum JdbcKeyMode
     RecordValue,
 }
 
-[FixedSetting("mssql.use.merge.holdlock", "true")]
+[IgnoredSettings("It concerns only SQL Server.", "mssql.use.merge.holdlock")]
 internal sealed class JdbcSinkOptions : JdbcOptions
 {
     [Setting("table.name.format", "The table, or schema.table. ${topic} is the record's topic.", Importance = SettingImportance.High)]

@@ -22,8 +22,8 @@ internal enum JdbcTimestampGranularity
     NanosIsoDatetimeString,
 }
 
-[FixedSetting("max.buffer.size", "0", Advice = "Use batch.max.rows: a task buffers one batch.")]
-[FixedSetting("poll.linger.ms", "0", Advice = "Remove it: rows are sent as soon as a query ends.")]
+[IgnoredSettings("Use batch.max.rows: a task buffers one batch.", "max.buffer.size")]
+[IgnoredSettings("Rows are sent as soon as a query ends.", "poll.linger.ms")]
 internal sealed class JdbcSourceOptions : JdbcOptions
 {
     [Setting("mode", "How new rows are found.", OneOf = ["bulk", "incrementing", "timestamp", "timestamp+incrementing"])]

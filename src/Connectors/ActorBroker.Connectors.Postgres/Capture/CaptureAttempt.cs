@@ -84,6 +84,7 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
             }
 
             state.Offset = new() { Commit = slot?.Confirmed ?? 0, Snapshot = stored is null ? null : SnapshotCursor.Unknown };
+            state.Offset.SignalPosition = offset.SignalPosition;
             return needsSnapshot ? StartMode.Snapshot : StartMode.Stream;
         }
 
@@ -169,7 +170,10 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
             throw new RetriableConnectException($"Replication slot {options.SlotName} {gap}.");
         }
 
-        await using var stream = new ChangeStream(state, catalog, until, cancellationToken);
+        await using var stream = new ChangeStream(state, catalog, until, cancellationToken)
+        {
+            Signals = until is null ? new(options, options.TopicPrefix, task, settings.Context.Time) : null,
+        };
         await foreach (var batch in stream.ReadAsync(Math.Max(storedCommit, slot!.Confirmed)))
         {
             yield return batch;

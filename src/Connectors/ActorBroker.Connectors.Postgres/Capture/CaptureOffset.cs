@@ -37,6 +37,9 @@ internal sealed class CaptureOffset
 
     public IncrementalQueue Incremental { get; } = new();
 
+    /// <summary>Gets or sets the next offset to read in the signal topic.</summary>
+    public long? SignalPosition { get; set; }
+
     /// <summary>Gets or sets the id of the topic to which the offset was written, if the slot retains delivered changes.</summary>
     public string? TopicId { get; set; }
 
@@ -53,6 +56,7 @@ internal sealed class CaptureOffset
         var lsn = Number("lsn_proc") ?? Number("lsn") ?? commit ?? throw new ArgumentException("The offset needs a number named lsn.");
         var offset = new CaptureOffset { Commit = commit ?? lsn, TimeMicros = Number("ts_usec") ?? 0 };
         (offset.TopicId, offset.ReplayUntil) = (Get("offset_topic_id") as string, Number("replay_until") ?? 0);
+        offset.SignalPosition = Number(SignalTopic.OffsetMember);
         offset.Incremental.Load(stored);
         if (Get("snapshot") is true or "true" or "INITIAL"
             && Get("snapshot_completed") is not true && Get("last_snapshot_record") is not true)
@@ -118,6 +122,11 @@ internal sealed class CaptureOffset
         if (ReplayUntil > Commit)
         {
             stored["replay_until"] = ReplayUntil;
+        }
+
+        if (SignalPosition is { } position)
+        {
+            stored[SignalTopic.OffsetMember] = position;
         }
 
         Incremental.Store(stored);

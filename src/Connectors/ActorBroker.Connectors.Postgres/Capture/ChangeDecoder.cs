@@ -175,7 +175,8 @@ internal sealed class ChangeDecoder(CaptureState state, StreamedTables tables, I
             chunk?.Supersede(table, change);
         }
 
-        if (table.IsSignalTable && change.Operation == "c" && !records.IsReplaying)
+        if (table.IsSignalTable && change.Operation == "c" && !records.IsReplaying
+            && state.Settings.Options.SignalChannels.Contains("source"))
         {
             incremental.Signal = change.After;
         }

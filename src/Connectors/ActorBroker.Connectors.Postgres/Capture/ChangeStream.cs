@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium;
 using ActorBroker.Connectors.Postgres.Catalog;
 
 namespace ActorBroker.Connectors.Postgres.Capture;
@@ -36,6 +37,8 @@ internal sealed class ChangeStream : IAsyncDisposable
         decoder = new(state, tables, incremental, endLsn);
     }
 
+    public SignalTopic? Signals { get; init; }
+
     /// <param name="confirmed">An LSN that is already stored or confirmed.</param>
     public async IAsyncEnumerable<SourceBatch> ReadAsync(long confirmed)
     {
@@ -52,7 +55,8 @@ internal sealed class ChangeStream : IAsyncDisposable
                 isDrained = await DrainAsync();
             }
 
-            var snapshotAdvanced = !decoder.InTransaction && state.Offset.Partial is null && await incremental.AdvanceAsync();
+            var isAtBoundary = !decoder.InTransaction && state.Offset.Partial is null;
+            var snapshotAdvanced = isAtBoundary && (await ReadSignalsAsync() | await incremental.AdvanceAsync());
             await HeartbeatAsync();
             var positionIsDue = state.Offset.Commit != reportedCommit
                 && (state.IsMidTransaction || time.GetElapsedTime(lastBatchAt) >= IdleInterval);
@@ -94,7 +98,7 @@ internal sealed class ChangeStream : IAsyncDisposable
                 await incremental.HandleSignalAsync();
             }
 
-            var needsBoundary = (state.IsMidTransaction && state.DefinesTransactions) || incremental.IsDue;
+            var needsBoundary = (state.IsMidTransaction && state.DefinesTransactions) || incremental.IsDue || Signals?.IsDue == true;
             if (state.Records.IsFull || (needsBoundary && !decoder.InTransaction))
             {
                 return false;
@@ -102,6 +106,25 @@ internal sealed class ChangeStream : IAsyncDisposable
         }
 
         return true;
+    }
+
+    /// <summary>Applies the new signals of the signal topic. Returns whether the offset changed.</summary>
+    private async Task<bool> ReadSignalsAsync()
+    {
+        if (Signals?.IsDue != true)
+        {
+            return false;
+        }
+
+        var before = state.Offset.SignalPosition;
+        (var signals, state.Offset.SignalPosition) = await Signals.ReadAsync(before, cancellationToken);
+        foreach (var signal in signals)
+        {
+            incremental.Signal = signal;
+            await incremental.HandleSignalAsync();
+        }
+
+        return state.Offset.SignalPosition != before;
     }
 
     // Keepalives move the position while the published tables are quiet.

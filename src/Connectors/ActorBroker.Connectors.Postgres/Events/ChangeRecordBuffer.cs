@@ -139,7 +139,7 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
     }
 
     public void AddHeartbeat() => Add(
-        settings.Topic(options.HeartbeatPrefix, options.TopicPrefix),
+        options.HeartbeatTopic is "" ? settings.Topic(options.HeartbeatPrefix, options.TopicPrefix) : options.HeartbeatTopic,
         new(DebeziumSchemas.HeartbeatKey, [options.TopicPrefix]),
         new(DebeziumSchemas.HeartbeatValue, [NowMicros / 1000]),
         [],

@@ -25,38 +25,38 @@ internal enum OffsetMismatchStrategy
 [FixedSetting("slot.failover", "false",
     Advice = "Create the failover slot with pg_create_logical_replication_slot before the first start.")]
 [FixedSetting("flush.lsn.source", "true", Advice = "Set lsn.flush.mode=manual instead.")]
-[FixedSetting("signal.enabled.channels", "source", Advice = "Send signals through the table in signal.data.collection.")]
 [FixedSetting("sourceinfo.struct.maker", "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker")]
 [FixedSetting("transaction.metadata.factory", "io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory")]
-[FixedSetting("event.processing.failure.handling.mode", "fail")]
-[FixedSetting("include.schema.changes", "false", Advice = NoSchemaHistory)]
 [FixedSetting("include.schema.comments", "false")]
 [FixedSetting("schema.refresh.mode", "columns_diff", "columns_diff_exclude_unchanged_toast")]
 [FixedSetting("table.ignore.builtin", "true")]
 [FixedSetting("read.only", "true", "false")]
-[FixedSetting("snapshot.max.threads", "1")]
-[FixedSetting("snapshot.isolation.mode", "serializable", "repeatable_read")]
 [FixedSetting("snapshot.query.mode", "select_all")]
-[FixedSetting("snapshot.tables.order.by.row.count", "disabled")]
-[FixedSetting("query.fetch.size", "0")]
-[FixedSetting("xmin.fetch.interval.ms", "0")]
-[FixedSetting("guardrail.collections.max", "0")]
-[FixedSetting("openlineage.integration.enabled", "false")]
-[FixedSetting("schema.whitelist", Advice = "Rename it to schema.include.list.")]
-[FixedSetting("schema.blacklist", Advice = "Rename it to schema.exclude.list.")]
-[FixedSetting("table.whitelist", Advice = "Rename it to table.include.list.")]
-[FixedSetting("table.blacklist", Advice = "Rename it to table.exclude.list.")]
-[FixedSetting("column.whitelist", Advice = "Rename it to column.include.list.")]
-[FixedSetting("column.blacklist", Advice = "Rename it to column.exclude.list.")]
-[FixedSetting("database.include.list", Advice = "Remove it. A connector captures only the database in database.dbname.")]
-[FixedSetting("database.history.kafka.bootstrap.servers", Advice = NoSchemaHistory)]
-[FixedSetting("database.history.kafka.topic", Advice = NoSchemaHistory)]
-[FixedSetting("schema.history.internal.kafka.bootstrap.servers", Advice = NoSchemaHistory)]
-[FixedSetting("schema.history.internal.kafka.topic", Advice = NoSchemaHistory)]
-internal sealed class CdcOptions
+[FixedSetting("source.struct.version", "v2")]
+[FixedSetting("truncate.handling.mode", "skip", Advice = "Set skipped.operations=none instead.")]
+[FixedSetting("database.sslfactory", "org.postgresql.ssl.LibPQFactory", "org.postgresql.ssl.NonValidatingFactory")]
+[FixedSetting("database.ssl", "false", Advice = "Use database.sslmode.")]
+[RejectedSettings("Java classes cannot be loaded. Use a transform.", "converters", "post.processors")]
+[RejectedSettings("Use table.include.list to select tables.", "slot.stream.params")]
+[RejectedSettings("Use topic.transaction.", "transaction.topic")]
+[RejectedSettings("Use column.mask.with.N.chars, column.mask.hash.ALGORITHM.with.salt.SALT or column.truncate.to.N.chars.",
+    "column.mask*", "column.truncate*")]
+[RejectedSettings("Driver properties are not passed on. Use database.sslmode and database.initial.statements.", "database.ssl*",
+    "database.gss*", "database.channelBinding", "database.requireAuth", "database.authenticationPluginClassName", "database.socketFactory",
+    "database.options", "driver.*")]
+[IgnoredSettings("As in Debezium, the PostgreSQL connector has no schema history.",
+    "include.schema.changes", "database.history*", "schema.history.internal*")]
+[IgnoredSettings("A connector captures only the database in database.dbname.",
+    "database.include.list", "database.exclude.list", "database.whitelist", "database.blacklist")]
+[IgnoredSettings("It belongs to the MySQL connector.", "database.server.id", "include.query")]
+[IgnoredSettings("errors.tolerance decides whether a bad change fails the task.", "event.processing.failure.handling.mode")]
+[IgnoredSettings("A snapshot always reads all tables at one point in time.", "snapshot.isolation.mode")]
+[IgnoredSettings("Progress is reported in the log and the metrics only.", "notification.*", "openlineage.*", "custom.metric.tags")]
+[IgnoredSettings(IgnoreReasons.Tuning, "snapshot.max.threads*", "snapshot.tables.order.by.row.count", "query.fetch.size", "guardrail.*",
+    "xmin.fetch.interval.ms", "topic.cache.size", "lsn.flush.timeout.*", "incremental.snapshot.watermarking.strategy",
+    "connection.validation.timeout.ms", "executor.shutdown.timeout.ms", "custom.retriable.exception")]
+internal sealed class CdcOptions : SignalChannelOptions
 {
-    private const string NoSchemaHistory = "Remove it. As in Debezium, the PostgreSQL connector has no schema history.";
-
     [Setting("database.hostname", "The host name or IP address of the server.", Group = "Connection")]
     public required string Hostname { get; init; }
 
@@ -104,6 +104,8 @@ internal sealed class CdcOptions
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(10);
 
     [Setting("plugin.name", "The logical decoding plug-in.", Group = "Replication", OneOf = ["pgoutput"])]
+    [ToleratedValues("Changes are always decoded with pgoutput, which needs a publication.",
+        "decoderbufs", "wal2json", "wal2json_streaming", "wal2json_rds", "wal2json_rds_streaming")]
     public string PluginName { get; init; } = "pgoutput";
 
     [Setting("slot.name", "The replication slot. Each connector needs its own.",
@@ -181,26 +183,34 @@ internal sealed class CdcOptions
     [Setting("topic.heartbeat.prefix", "Starts the name of the heartbeat topic.", Group = "Topics", Aliases = ["heartbeat.topics.prefix"])]
     public string HeartbeatPrefix { get; init; } = "__debezium-heartbeat";
 
+    [Setting("topic.heartbeat.name", "The whole name of the heartbeat topic, instead of its prefix.", Group = "Topics")]
+    public string HeartbeatTopic { get; init; } = "";
+
     [Setting("topic.transaction", "Ends the name of the transaction topic.", Group = "Topics")]
     public string TransactionTopic { get; init; } = "transaction";
 
-    [Setting("schema.include.list", "Patterns of the schemas to capture.", Group = "Filters")]
+    [Setting("schema.include.list", "Patterns of the schemas to capture.",
+        Group = "Filters", Aliases = ["schema.whitelist"])]
     public string? IncludedSchemas { get; init; }
 
-    [Setting("schema.exclude.list", "Patterns of the schemas to skip.", Group = "Filters")]
+    [Setting("schema.exclude.list", "Patterns of the schemas to skip.",
+        Group = "Filters", Aliases = ["schema.blacklist"])]
     public string? ExcludedSchemas { get; init; }
 
     [Setting("table.include.list", "Patterns of the tables (schema.table) to capture.",
-        Group = "Filters", Importance = SettingImportance.High)]
+        Group = "Filters", Importance = SettingImportance.High, Aliases = ["table.whitelist"])]
     public string? IncludedTables { get; init; }
 
-    [Setting("table.exclude.list", "Patterns of the tables (schema.table) to skip.", Group = "Filters")]
+    [Setting("table.exclude.list", "Patterns of the tables (schema.table) to skip.",
+        Group = "Filters", Aliases = ["table.blacklist"])]
     public string? ExcludedTables { get; init; }
 
-    [Setting("column.include.list", "Patterns of the columns (schema.table.column) to capture.", Group = "Filters")]
+    [Setting("column.include.list", "Patterns of the columns (schema.table.column) to capture.",
+        Group = "Filters", Aliases = ["column.whitelist"])]
     public string? IncludedColumns { get; init; }
 
-    [Setting("column.exclude.list", "Patterns of the columns (schema.table.column) to skip.", Group = "Filters")]
+    [Setting("column.exclude.list", "Patterns of the columns (schema.table.column) to skip.",
+        Group = "Filters", Aliases = ["column.blacklist"])]
     public string? ExcludedColumns { get; init; }
 
     [Setting("message.prefix.include.list", "Patterns of the logical decoding messages to capture.", Group = "Filters")]
@@ -218,6 +228,7 @@ internal sealed class CdcOptions
 
     [Setting("snapshot.mode", "When existing rows are read.",
         Group = "Snapshots", OneOf = ["initial", "always", "initial_only", "no_data", "never", "when_needed"])]
+    [ToleratedValues("It is an older name of the default, initial.", "exported")]
     public string SnapshotMode { get; init; } = "initial";
 
     [Setting("snapshot.include.collection.list", "Patterns of the captured tables to read. The default is all.", Group = "Snapshots")]
@@ -234,6 +245,7 @@ internal sealed class CdcOptions
 
     [Setting("snapshot.locking.mode", "With shared, all tables are locked against DDL from the start.",
         Group = "Snapshots", OneOf = ["none", "shared"])]
+    [ToleratedValues("That mode belongs to the MySQL connector.", "minimal", "minimal_percona", "extended")]
     public string LockingMode { get; init; } = "none";
 
     [Setting("snapshot.lock.timeout.ms", "How long a snapshot waits for a table lock.", Group = "Snapshots", Min = 0)]
@@ -285,7 +297,8 @@ internal sealed class CdcOptions
     [Setting("include.unknown.datatypes", "Captures columns of other types as the bytes of their text.", Group = "Records")]
     public bool IncludeUnknownTypes { get; init; }
 
-    [Setting("unavailable.value.placeholder", "Replaces unchanged TOAST values. Use hex: for bytes.", Group = "Records")]
+    [Setting("unavailable.value.placeholder", "Replaces unchanged TOAST values. Use hex: for bytes.",
+        Group = "Records", Aliases = ["toasted.value.placeholder"])]
     public string Placeholder { get; init; } = "__debezium_unavailable_value";
 
     [Setting("event.converting.failure.handling.mode", "With warn or skip, a value that its schema cannot hold becomes null.",
@@ -296,7 +309,11 @@ internal sealed class CdcOptions
     public NameAdjustment SchemaNames { get; init; }
 
     [Setting("field.name.adjustment.mode", "How field names are made valid for Avro.", Group = "Records")]
-    public NameAdjustment FieldNames { get; init; }
+    public NameAdjustment FieldNames { get => field == NameAdjustment.None && SanitizesFields ? NameAdjustment.Avro : field; init; }
+
+    [Setting("sanitize.field.names", "The older form of field.name.adjustment.mode=avro.",
+        Group = "Records", Importance = SettingImportance.Low)]
+    public bool SanitizesFields { get; init; }
 
     [Setting("column.propagate.source.type", "Patterns of the columns whose schemas name the SQL type.", Group = "Records")]
     public string? DescribedColumns { get; init; }

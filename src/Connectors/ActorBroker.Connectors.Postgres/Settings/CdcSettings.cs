@@ -18,6 +18,7 @@ internal sealed partial class CdcSettings
     {
         (Options, Context) = (options, context);
         CheckNames(options);
+        options.CheckSignalChannels(context);
         includesSchema = NamePatterns.Filter("schema", options.IncludedSchemas, options.ExcludedSchemas);
         includesTable = NamePatterns.Filter("table", options.IncludedTables, options.ExcludedTables);
         IncludesColumn = NamePatterns.Filter("column", options.IncludedColumns, options.ExcludedColumns);

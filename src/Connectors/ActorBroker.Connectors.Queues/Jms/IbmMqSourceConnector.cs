@@ -18,6 +18,11 @@ internal sealed class IbmMqSourceConnector : JmsSourceConnector<IbmMqSourceOptio
             throw new PluginSettingsException("mq.hostname", "Set either mq.hostname or mq.connection.list.");
         }
 
+        if (Options.CipherSuite is not ("" or "*ANY"))
+        {
+            Context.WarnAboutSetting("mq.ssl.cipher.suite", "mq.ssl.cipher.suite only enables TLS. The server selects the cipher.");
+        }
+
         var scheme = Options is { CipherSuite: "", TrustStore: "", KeyStore: "" } ? "amqp" : "amqps";
         return Options.Servers.DefaultIfEmpty($"{Options.Host}:{Options.Port}").Select(server =>
             ParseServer($"{scheme}://{server}", Options.User, Options.Password)
@@ -26,17 +31,20 @@ internal sealed class IbmMqSourceConnector : JmsSourceConnector<IbmMqSourceOptio
 }
 
 [FixedSetting("mq.transport.type", "client")]
-[FixedSetting("mq.channel", "", Advice = ChosenByPort)]
-[FixedSetting("mq.queue.manager", "", Advice = ChosenByPort)]
 [FixedSetting("mq.ssl.fips.required", "false")]
 [FixedSetting("mq.ssl.peer.name", "", Advice = "Remove it: the certificate must match the host name.")]
-[FixedSetting(TlsPrefix + "truststore.type", "PEM", "PKCS12")]
-[FixedSetting(TlsPrefix + "keystore.type", "PEM", "PKCS12")]
+[FixedSetting(TlsPrefix + "truststore.type", "PEM", "PKCS12", "JKS")]
+[FixedSetting(TlsPrefix + "keystore.type", "PEM", "PKCS12", "JKS")]
+[RejectedSettings("Remove it, or use a trust store and a key store in files.", TlsPrefix + "*")]
+[IgnoredSettings(IgnoreReasons.Jvm, TlsPrefix + "keymanager.*", TlsPrefix + "trustmanager.*",
+    TlsPrefix + "provider", TlsPrefix + "secure.random.*")]
+[RejectedSettings("List the queue managers in mq.connection.list.", "mq.ccdt.url")]
+[RejectedSettings("Messages are delivered at least once.", "state.topic.name")]
+[IgnoredSettings("The port selects the queue manager and the channel. Set mq.port to the port of an AMQP channel.",
+    "mq.channel", "mq.queue.manager")]
 internal sealed class IbmMqSourceOptions : JmsSourceOptions, IQueueTlsOptions
 {
     public const string TlsPrefix = "mq.tls.";
-
-    private const string ChosenByPort = "Remove it, and set mq.port to the port of an AMQP channel of that queue manager.";
 
     [Setting("mq.hostname", "The queue manager's host.", Group = "Connection", Importance = SettingImportance.High)]
     public string Host { get; init; } = "";
@@ -53,7 +61,7 @@ internal sealed class IbmMqSourceOptions : JmsSourceOptions, IQueueTlsOptions
     [Setting("mq.password", "The user's password.", Secret = true, Group = "Connection", Importance = SettingImportance.High)]
     public string Password { get; init; } = "";
 
-    [Setting("mq.ssl.cipher.suite", "Enables TLS, as setting a store does. The cipher is negotiated.", OneOf = ["", "*ANY"], Group = "TLS")]
+    [Setting("mq.ssl.cipher.suite", "Enables TLS, as setting a store does. The cipher is negotiated.", Group = "TLS")]
     public string CipherSuite { get; init; } = "";
 
     [Setting(TlsPrefix + "truststore.location", "A PEM or PKCS#12 file of trusted certificates.", Group = "TLS")]

@@ -4,14 +4,12 @@ using ActorBroker.Connectors.Queues.Common;
 namespace ActorBroker.Connectors.Queues.Jms;
 
 /// <summary>The settings that the ActiveMQ and IBM MQ sources share.</summary>
-[FixedSetting("jms.session.acknowledge.mode", "client")]
-[FixedSetting("jms.session.transacted", "false")]
 [FixedSetting("jms.subscription.shared", "false")]
 [FixedSetting("character.encoding", "UTF-8")]
 [FixedSetting("use.permissive.schema", "false")]
-[FixedSetting("receiver.threads", "1", Advice = "Use tasks.max.")]
-[FixedSetting("max.poll.duration", Advice = "Remove it: messages are sent as soon as they arrive.")]
-[FixedSetting("jms.receive.block.duration", Advice = "Remove it: the task does not poll.")]
+[IgnoredSettings("A message is always acknowledged after Kafka has it.", "jms.session.acknowledge.mode", "jms.session.transacted")]
+[IgnoredSettings("Use tasks.max.", "receiver.threads")]
+[IgnoredSettings("The task does not poll: messages are sent as soon as they arrive.", "max.poll.duration", "jms.receive.block.duration")]
 internal abstract class JmsSourceOptions : QueueOptions
 {
     [Setting("jms.destination.name", "The queue or topic to read.")]

@@ -4,10 +4,15 @@ using ActorBroker.Connectors.Queues.Common;
 namespace ActorBroker.Connectors.Queues.Rabbit;
 
 [FixedSetting("rabbitmq.topology.recovery.enabled", "true")]
-[FixedSetting("backoff.time.ms", "0", Advice = "Remove it: the task does not poll.")]
-[FixedSetting(TlsPrefix + "truststore.type", "PEM", "PKCS12")]
-[FixedSetting(TlsPrefix + "keystore.type", "PEM", "PKCS12")]
+[FixedSetting(TlsPrefix + "truststore.type", "PEM", "PKCS12", "JKS")]
+[FixedSetting(TlsPrefix + "keystore.type", "PEM", "PKCS12", "JKS")]
 [FixedSetting(TlsPrefix + "endpoint.identification.algorithm", "https")]
+[RejectedSettings("Remove it, or use a trust store and a key store in files.", TlsPrefix + "*")]
+[IgnoredSettings(IgnoreReasons.Jvm, TlsPrefix + "keymanager.*", TlsPrefix + "trustmanager.*",
+    TlsPrefix + "provider", TlsPrefix + "secure.random.*")]
+[FixedSetting(TlsPrefix + "protocol", "TLS", "TLSv1.2", "TLSv1.3")]
+[FixedSetting("rabbitmq.ssl", "false", Advice = "Set rabbitmq.security.protocol=SSL.")]
+[IgnoredSettings("The task does not poll.", "backoff.time.ms")]
 internal sealed class RabbitSourceOptions : QueueOptions, IQueueTlsOptions
 {
     public const string TlsPrefix = "rabbitmq.https.ssl.";

@@ -4,19 +4,21 @@ using ActorBroker.Connectors.Storage.Writing;
 namespace ActorBroker.Connectors.Storage.S3;
 
 [FixedSetting("storage.class", "io.confluent.connect.s3.storage.S3Storage")]
-[FixedSetting("s3.elastic.buffer.enable", "true", Advice = "Remove it: buffers always grow on demand.")]
-[FixedSetting("s3.http.send.expect.continue", "true")]
 [FixedSetting("s3.object.tagging", "false")]
-[FixedSetting("s3.object.behavior.on.tagging.error", "ignore")]
 [FixedSetting("s3.schema.partition.affix.type", "NONE")]
 [FixedSetting("s3.sse.customer.key", "", Advice = "Use s3.ssea.name.")]
 [FixedSetting("format.json.schema.enable", "false")]
+[RejectedSettings("Use aws.access.key.id and aws.secret.access.key.", Sts + "aws.*")]
+[IgnoredSettings("It needs s3.object.tagging=true.", "s3.object.behavior.on.tagging.error", "s3.object.tagging.key.value.pairs")]
+[IgnoredSettings(IgnoreReasons.Tuning, "s3.elastic.buffer.*", "s3.http.send.expect.continue", "max.files.scan.limit",
+    "max.write.duration.ms", Sts + "region")]
 internal sealed class S3SinkOptions : StorageSinkOptions
 {
     public const string RoleProvider = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
     public const string Sts = "s3.credentials.provider.sts.";
 
     private const string DefaultProvider = "com.amazonaws.auth.DefaultAWSCredentialsProviderChain";
+    private const string Sdk2 = "software.amazon.awssdk.auth.credentials.";
     private const string Avro = "io.confluent.connect.s3.format.avro.AvroFormat";
     private const string Json = "io.confluent.connect.s3.format.json.JsonFormat";
     private const string Parquet = "io.confluent.connect.s3.format.parquet.ParquetFormat";
@@ -47,6 +49,11 @@ internal sealed class S3SinkOptions : StorageSinkOptions
         "com.amazonaws.auth.WebIdentityTokenCredentialsProvider",
         "software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider",
     ])]
+    [ToleratedValues("Without keys in the settings, the SDK's default chain finds the credentials.",
+        "com.amazonaws.auth.EnvironmentVariableCredentialsProvider", "com.amazonaws.auth.InstanceProfileCredentialsProvider",
+        "com.amazonaws.auth.EC2ContainerCredentialsProviderWrapper", "com.amazonaws.auth.profile.ProfileCredentialsProvider",
+        Sdk2 + "EnvironmentVariableCredentialsProvider", Sdk2 + "InstanceProfileCredentialsProvider", Sdk2 + "ContainerCredentialsProvider",
+        Sdk2 + "ProfileCredentialsProvider")]
     public string Provider { get; init; } = DefaultProvider;
 
     [Setting(Sts + "role.arn", "The role to assume.", Group = "Role")]

@@ -21,18 +21,13 @@ internal enum FileSchemaPolicy
 
 /// <summary>The settings that the S3 and HDFS sinks share.</summary>
 [FixedSetting("directory.delim", "/")]
-[FixedSetting("schemas.cache.config", "1000")]
-[FixedSetting("schema.cache.size", "1000")]
-[FixedSetting("shutdown.timeout.ms", "3000", Advice = "The worker's connect.task-shutdown-timeout applies.")]
-[FixedSetting("rotate.file.on.partition.change", "false", Advice = "Remove it: each directory keeps its own open file.")]
-[FixedSetting("schema.generator.class", HiveSchema + "DefaultSchemaGenerator", HiveSchema + "TimeBasedSchemaGenerator")]
-[FixedSetting("confluent.license", "", Advice = NoLicense)]
-[FixedSetting("confluent.topic.bootstrap.servers", Advice = NoLicense)]
-[FixedSetting("confluent.topic.replication.factor", Advice = NoLicense)]
+[IgnoredSettings(IgnoreReasons.License, "confluent.license*", "confluent.topic*")]
+[IgnoredSettings("The worker's connect.task-shutdown-timeout applies.", "shutdown.timeout.ms")]
+[IgnoredSettings("Each directory keeps its own open file.", "rotate.file.on.partition.change")]
+[IgnoredSettings("It concerns only Hive.", "schema.generator.class")]
+[IgnoredSettings(IgnoreReasons.Tuning, "schemas.cache.config", "schema.cache.size")]
 internal abstract class StorageSinkOptions
 {
-    private const string NoLicense = "Remove it: this connector needs no license.";
-    private const string HiveSchema = "io.confluent.connect.storage.hive.schema.";
     private const string Partitioners = "io.confluent.connect.storage.partitioner.";
     private const string HdfsPartitioners = "io.confluent.connect.hdfs.partitioner.";
 

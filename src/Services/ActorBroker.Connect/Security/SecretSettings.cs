@@ -92,6 +92,7 @@ internal sealed partial class SecretSettings(PluginCatalog catalog, IReadOnlyDic
     {
         { Attribute.Secret: true } => true,
         { AllowedValues.Length: > 0 } or { TypeName: not "STRING" } => false,
+        null => SecretName().IsMatch(name) || PossibleSecretName().IsMatch(name),
         _ => SecretName().IsMatch(name),
     };
 
@@ -119,6 +120,12 @@ internal sealed partial class SecretSettings(PluginCatalog catalog, IReadOnlyDic
         @"(pass(word|wd|phrase)|secret|token|credentials?(\.json)?|authorization|license|keyfile|jaas\.config|user\.info"
         + @"|(api|access|account|secret|private|keystore)[._-]?key)$", RegexOptions.IgnoreCase)]
     private static partial Regex SecretName();
+
+    /// <summary>Matches more names, for settings that no plug-in declares: those of other connectors, and misspelled ones.</summary>
+    [GeneratedRegex(
+        @"((pas+w|pwd|secret|token|credential)[^.]*|(^|[._-])(pass|pw|key|auth|connection[._-]?string)|secret[._-]key[._-]id)$",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex PossibleSecretName();
 
     [GeneratedRegex(
         "url|uri|host|(?<!sup)port|server|endpoint|address|proxy|region|redirect|ssl|tls|secur|cert|trust|verif|protocol|auth|user|version",

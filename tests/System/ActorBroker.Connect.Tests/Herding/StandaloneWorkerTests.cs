@@ -50,7 +50,8 @@ public sealed class StandaloneWorkerTests(SecuredWorker cluster)
         using var stop = new CancellationTokenSource();
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        var file = WriteWorker($"bootstrap.servers={silent.LocalEndpoint}\nrest.extension.classes=\nplugin.path=libs/connect-file.jar");
+        var file = WriteWorker($"bootstrap.servers={silent.LocalEndpoint}\nrest.extension.classes=\nplugin.path=libs/connect-file.jar"
+            + "\noffset.flush.intervall.ms=5\nproducer.interceptor.classes=io.confluent.monitoring.clients.interceptor.Monitor");
         var running = ConnectCommand.Build(ContextOf(errors)).Parse([file]).InvokeAsync(
             new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false }, stop.Token);
         using var connection = await silent.AcceptSocketAsync().WaitAsync(Eventually.Deadline);
@@ -59,10 +60,12 @@ public sealed class StandaloneWorkerTests(SecuredWorker cluster)
 
         Assert.Equal(0, await running);
         Assert.Contains("the built-in connectors need no path", errors.ToString());
+        Assert.Contains("is ignored. Did you mean offset.flush.interval.ms?", errors.ToString());
     }
 
     [Theory]
-    [InlineData("offset.flush.intervall.ms=5", "", "Did you mean offset.flush.interval.ms?")]
+    [InlineData("security.protocl=SSL", "", "Did you mean security.protocol?")]
+    [InlineData("rest.extension.classes=com.example.Login", "", "rest.extension.classes")]
     [InlineData("offset.storage.file.filename=", "", "the setting is missing")]
     [InlineData("bootstrap.servers=", "", "bootstrap.servers")]
     [InlineData("listeners=https://127.0.0.1:0", "", "expected one address")]

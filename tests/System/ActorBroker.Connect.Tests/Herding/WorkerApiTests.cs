@@ -17,7 +17,7 @@ public sealed class WorkerApiTests(SecuredWorker worker)
     [InlineData("""{"name":"n","config":{"topics":["a"]}}""", "with commas")]
     [InlineData("""{"name":"n","config":{"connector.class":"Missing"}}""", "FileStreamSinkConnector")]
     [InlineData("""{"name":"..","config":{"connector.class":"CarelessSource"}}""", "must not be a path")]
-    [InlineData("""{"name":"n","config":{"connector.class":"CarelessSource","tagret":"x"}}""", "Did you mean target?")]
+    [InlineData("""{"name":"n","config":{"connector.class":"CarelessSource","transfroms":"x"}}""", "Did you mean transforms?")]
     [InlineData("""{"name":"n","config":{"connector.class":"CarelessSource","tasks.max":2000000000}}""", "connect.max-tasks")]
     [InlineData("""{"name":"n","config":{"connector.class":"FileStreamSink","topics":"t"}}""", "Only a standalone worker")]
     public async Task A_bad_request_is_explained(string body, string message) =>

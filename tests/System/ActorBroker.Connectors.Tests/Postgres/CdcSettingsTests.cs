@@ -17,10 +17,10 @@ public sealed class CdcSettingsTests(CdcServer server) : CdcTestBase(server)
     }
 
     [Theory]
-    [InlineData("table.whitelist", "table.include.list")]
-    [InlineData("column.blacklist", "column.exclude.list")]
-    [InlineData("database.include.list", "database.dbname")]
-    [InlineData("schema.history.internal.kafka.topic", "no schema history")]
+    [InlineData("table.whitelists", "table.whitelist")]
+    [InlineData("truncate.handling.mode", "skipped.operations")]
+    [InlineData("slot.stream.params", "table.include.list")]
+    [InlineData("database.ssl", "database.sslmode")]
     public void Settings_of_other_Debezium_versions_and_connectors_are_rejected_with_advice(string setting, string advice)
     {
         Settings[setting] = "x";

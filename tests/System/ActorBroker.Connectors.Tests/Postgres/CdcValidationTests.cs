@@ -12,7 +12,7 @@ public sealed class CdcValidationTests(CdcServer server) : CdcTestBase(server)
         string[] mistakes =
         [
             "database.dbname=missing", "database.user=missing", "database.user=plain", "slot.name=other", "slot.name=Not valid",
-            "plugin.name=wal2json", "topic.prefix=a b", "table.include.list=(", "message.key.columns=t", "column.mask.with.x.chars=a",
+            "plugin.name=test_decoding", "topic.prefix=a b", "table.include.list=(", "message.key.columns=t", "column.mask.with.x.chars=a",
             "column.mask.hash.CRC.with.salt.a=b", "snapshot.select.statement.overrides=public.t", "slot.failover=true",
             "unavailable.value.placeholder=hex:z", "replica.identity.autoset.values=t:ALL", $"database.hostname={Server.DataDirectory}",
             $"database.sslrootcert={Server.DataDirectory}/missing",

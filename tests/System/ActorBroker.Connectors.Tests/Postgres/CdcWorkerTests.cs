@@ -42,6 +42,47 @@ public sealed class CdcWorkerTests(CdcServer server) : CdcTestBase(server)
     }
 
     [Fact]
+    public async Task A_signal_in_a_topic_starts_one_snapshot_also_across_a_restart()
+    {
+        await SqlAsync("INSERT INTO t VALUES (1), (2)");
+        await using var kafka = await TestKafka.StartAsync(options => options.Topic(Topic).Topic("p-signal")
+            .Config("connect.offset-flush-interval", "100ms").Config("connect.offset-partitions", "1")
+            .Config("connect.status-partitions", "1").Http = true);
+        Set("connector.class=io.debezium.connector.postgresql.PostgresConnector", "snapshot.mode=no_data", "plugin.name=decoderbufs",
+            "signal.enabled.channels=kafka", "signal.poll.interval.ms=50", "signal.kafka.bootstrap.servers=127.0.0.1:1",
+            "transforms=unwrap,id", "transforms.unwrap.type=io.debezium.transforms.ExtractNewRecordState",
+            "transforms.id.type=org.apache.kafka.connect.transforms.ExtractField$Value", "transforms.id.field=id",
+            "value.converter=JsonConverter", "value.converter.schemas.enable=false");
+        using var http = new HttpClient { BaseAddress = new(kafka.Nodes[0].HttpAddress!, "connect/connectors/cdc/") };
+        await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = kafka.BootstrapServers });
+        const string Signal = """{"type":"execute-snapshot","data":{"data-collections":["public.t"]}}""";
+        (await http.PutAsJsonAsync("config", Settings)).EnsureSuccessStatusCode();
+
+        await SignalAsync(("other", Signal), ("p", "[not a signal"), ("p", Signal));
+        await kafka.ExpectAsync(Topic, record => Id(record) == 2, Eventually.Deadline);
+        await WaitForPositionAsync(3);
+        (await http.PostAsync("tasks/0/restart", null)).EnsureSuccessStatusCode();
+        await SignalAsync(("p", """{"type":"log","data":{"message":"hello"}}"""));
+        await WaitForPositionAsync(4);
+        await SqlAsync("INSERT INTO t VALUES (3)");
+        await kafka.ExpectAsync(Topic, record => Id(record) == 3, Eventually.Deadline);
+
+        Assert.Equal([1, 2, 3], (await kafka.RecordsAsync(Topic)).Select(Id));
+
+        async Task SignalAsync(params (string Key, string Value)[] signals)
+        {
+            foreach (var (key, value) in signals)
+            {
+                await producer.ProduceAsync(new("p-signal", key, value));
+            }
+        }
+
+        Task WaitForPositionAsync(long position) => Eventually.Holds(async () =>
+            await http.GetFromJsonAsync<JsonNode>("offsets") is { } stored && stored["offsets"]!.AsArray().Any(
+                one => (long?)one!["offset"]!["signal_offset"] == position));
+    }
+
+    [Fact]
     public async Task After_a_failover_each_partition_gets_the_changes_that_it_is_missing()
     {
         await using var kafka = await TestKafka.StartAsync(options => options.Topic(Topic, partitions: 3).Topic("west", partitions: 3)

@@ -14,8 +14,8 @@ public sealed class JmsSettingsTests
     [InlineData("activemq.url=vm://broker")]
     [InlineData("jms.subscription.durable=true")]
     [InlineData("jms.subscription.name=s")]
-    [InlineData("jms.session.acknowledge.mode=auto")]
-    [InlineData("confluent.license=hush")]
+    [InlineData("jms.subscription.shared=true")]
+    [InlineData("character.encoding=hush")]
     public void An_invalid_setting_is_named_without_its_value(string setting)
     {
         var error = Assert.Single(Assert.Throws<PluginSettingsException>(() => Create(setting)).Errors);

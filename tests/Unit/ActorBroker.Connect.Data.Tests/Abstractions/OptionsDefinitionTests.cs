@@ -47,6 +47,32 @@ public sealed class OptionsDefinitionTests
         Assert.Contains(expected, error.Message);
     }
 
+    [Theory]
+    [InlineData("colour=red", "is unknown, and is ignored")]
+    [InlineData("wait.sm=1", "Did you mean wait.ms?")]
+    [InlineData("_fields=a", "is unknown")]
+    [InlineData("license.key=1", "is ignored. It is free.")]
+    [InlineData("driver.pool=1", "is ignored. It is free.")]
+    [InlineData("codec=lzo", "is ignored. Nothing is compressed.")]
+    public void A_harmless_setting_is_a_warning(string setting, string expected)
+    {
+        var warnings = new List<PluginSettingError>();
+
+        var options = (Sample)Definition.Bind(Parse(setting), warnings.Add, toleratesUnknown: true);
+
+        Assert.Contains(expected, Assert.Single(warnings).Message);
+        Assert.Equal((null, 0), (options.Codec, options.Driver!.Count));
+    }
+
+    [Theory]
+    [InlineData("feilds=a")]
+    [InlineData("license.tls.mode=on")]
+    [InlineData("MASK_WITH_chars=a")]
+    [InlineData("mask.wiht.chars=a")]
+    public void A_rejected_setting_or_a_misspelled_filter_stays_an_error(string setting) => Assert.Equal(
+        setting.Split('=')[0],
+        Assert.Throws<PluginSettingsException>(() => Definition.Bind(Parse(setting), toleratesUnknown: true)).Errors.Single().Setting);
+
     [Fact]
     public void All_errors_are_reported_together_and_without_values()
     {
@@ -73,10 +99,14 @@ public sealed class OptionsDefinitionTests
         Assert.False(timer.IsCancellationRequested);
     }
 
-    private static Sample Bind(params string[] settings) => (Sample)Definition.Bind(
-        settings.Append("url=x").Select(setting => setting.Split('=')).ToDictionary(pair => pair[0], string? (pair) => pair[1]));
+    private static Sample Bind(params string[] settings) => (Sample)Definition.Bind(Parse(settings));
+
+    private static Dictionary<string, string?> Parse(params string[] settings) =>
+        settings.Append("url=x").Select(setting => setting.Split('=')).ToDictionary(pair => pair[0], string? (pair) => pair[1]);
 
     [FixedSetting("legacy", "off")]
+    [IgnoredSettings("It is free.", "license.*", "driver.pool")]
+    [RejectedSettings("Use a transform.", "license.tls.*", "mask.with.*")]
     private sealed class Sample
     {
         [Setting("url", "")]
@@ -95,6 +125,7 @@ public sealed class OptionsDefinitionTests
         public TimeSpan Wait { get; init; } = TimeSpan.FromSeconds(2);
 
         [Setting("codec", "", OneOf = ["none", "gzip"])]
+        [ToleratedValues("Nothing is compressed.", "lzo")]
         public string? Codec { get; init; }
 
         [Setting("enabled", "")]

@@ -89,11 +89,27 @@ internal sealed class ClientOverrides
     private static Dictionary<string, string> Named(Dictionary<string, string> settings, string clientId) =>
         new(settings) { ["client.id"] = settings.GetValueOrDefault("client.id", clientId) };
 
+    /// <summary>Returns whether a setting only feeds Confluent's Control Center. Other interceptors may change records.</summary>
+    private static bool IsMonitoring(string name, string value) => name.StartsWith("confluent.monitoring.", StringComparison.Ordinal)
+        || (name == "interceptor.classes" && value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .All(static type => type.StartsWith("io.confluent.monitoring.", StringComparison.Ordinal)));
+
+    /// <summary>Returns whether a setting decides where a client connects, as whom, or what it writes and commits.</summary>
+    private static bool IsReserved(string name, string value) => name switch
+    {
+        "enable.auto.commit" => !value.Equals("false", StringComparison.OrdinalIgnoreCase),
+        "key.serializer" or "value.serializer" or "key.deserializer" or "value.deserializer" =>
+            !value.StartsWith("org.apache.kafka.common.serialization.ByteArray", StringComparison.Ordinal),
+        "partitioner.class" or "interceptor.classes" or "transactional.id" or "group.instance.id" => true,
+        _ => name.Split('.') is ["bootstrap", ..] or ["config", "providers", ..] || SettingNames.IsProtective(name),
+    };
+
     private Dictionary<string, string> Read(
         string client, string[] allowed, Dictionary<string, string> defaults, Action<Dictionary<string, string>> check)
     {
         var prefix = client + ".override.";
-        var settings = ConnectorSettingsReader.Under(worker, client + ".").UnionBy(defaults, static entry => entry.Key).ToDictionary();
+        var settings = ConnectorSettingsReader.Under(worker, client + ".").Where(static entry => !IsMonitoring(entry.Key, entry.Value))
+            .UnionBy(defaults, static entry => entry.Key).ToDictionary();
         var overrides = reader.Take(prefix);
         foreach (var (name, value) in overrides)
         {
@@ -101,9 +117,14 @@ internal sealed class ClientOverrides
             {
                 settings[name] = value!.Trim();
             }
-            else if ((client, name, value) is not (("consumer", "enable.auto.commit", "false") or ("producer", "retries", "2147483647")))
+            else if (!IsMonitoring(name, value!) && (IsReserved(name, value!.Trim())
+                || SettingNames.FindSimilar(name, allowed) is not null))
             {
                 reader.Reject(prefix + name, $"{prefix}{name} is not allowed. A connector may override: {string.Join(", ", allowed)}.");
+            }
+            else if ((name, value) is not (("enable.auto.commit", "false") or ("retries", "2147483647")))
+            {
+                reader.Ignore(prefix + name, $"It has no effect on the worker's {client}.");
             }
         }
 

@@ -40,6 +40,18 @@ internal sealed class ConnectorSettingsReader(IReadOnlyDictionary<string, string
 
     public void Ignore(string setting, string reason) => Warnings.Add(new(setting, $"The setting {setting} is ignored. {reason}"));
 
+    /// <summary>Rejects unknown names that look like an essential setting of the worker, if that is not set.</summary>
+    public void RejectMisspelled(string prefix, IEnumerable<string> names, string[] essential)
+    {
+        foreach (var name in names)
+        {
+            if (SettingNames.FindSimilar(name, essential) is { } similar && settings.GetValueOrDefault(prefix + similar) is null)
+            {
+                Reject(prefix + name, $"The setting {prefix}{name} is not supported. Did you mean {prefix}{similar}?");
+            }
+        }
+    }
+
     /// <summary>Removes and returns the settings under a prefix.</summary>
     public Dictionary<string, string?> Take(string prefix, Func<string, bool>? isWanted = null)
     {

@@ -36,6 +36,9 @@ internal sealed class ConnectorSpec
         Clients = new ClientOverrides(reader, runtime.Options.Defaults, runtime.Worker, IsExactlyOnce);
         reader.Describe(entry.Options, "", null);
         Plugin = new PluginSpec(entry, "", reader.Take(""));
+        reader.RejectMisspelled("", Plugin.Settings.Keys.Where(name => entry.Options.Find(name) is null), IsSink
+            ? ["transforms", "predicates", SinkFrameworkOptions.DeadLetterSetting]
+            : ["transforms", "predicates", "exactly.once.support"]);
     }
 
     public string Name => context.ConnectorName;
@@ -102,7 +105,10 @@ internal sealed class ConnectorSpec
             }
         }
 
-        return new ConnectorCheck(Plugin.Entry, reader.Described, reader.Errors) { Warnings = [.. reader.Warnings.Distinct()] };
+        return new ConnectorCheck(Plugin.Entry, reader.Described, reader.Errors)
+        {
+            Warnings = [.. reader.Warnings.Distinct().Where(warning => !reader.Errors.Exists(error => error.Setting == warning.Setting))],
+        };
     }
 
     /// <summary>Adds an error for each guarantee that the settings require and the worker or connector cannot give.</summary>
@@ -135,7 +141,7 @@ internal sealed class ConnectorSpec
         var given = reader.Take("", static name => name == Enable).GetValueOrDefault(Enable);
         if (given is not null && (!bool.TryParse(given, out var wanted) || wanted != actual))
         {
-            reader.Reject(Enable, $"{Enable} is a worker setting, and is {(actual ? "true" : "false")} on this worker. Remove it.");
+            reader.Ignore(Enable, $"It is a worker setting, and is {(actual ? "true" : "false")} on this worker.");
         }
 
         if (Source.TopicGroups.Count > 0 || reader.Has(TopicCreationRules.Prefix))

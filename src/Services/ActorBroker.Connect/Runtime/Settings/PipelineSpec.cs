@@ -92,6 +92,9 @@ internal sealed class PipelineSpec
 
         if (plugin is not null)
         {
+            // Without its predicate, a Filter would drop every record.
+            reader.RejectMisspelled(
+                prefix, plugin.Settings.Keys.Where(name => plugin.Entry.Options.Find(name) is null), ["predicate", "negate"]);
             Transforms.Add((plugin, condition));
         }
 
@@ -124,6 +127,9 @@ internal sealed class PipelineSpec
         }
 
         // Removing an alias from the list is the usual way to switch it off, so its settings may stay.
-        reader.Take(setting + ".");
+        foreach (var name in reader.Take(setting + ".").Keys)
+        {
+            reader.Ignore($"{setting}.{name}", $"Its alias is not listed in {setting}.");
+        }
     }
 }

@@ -31,7 +31,7 @@ internal sealed class TopicCreationRules
 
         foreach (var name in reader.Take(Prefix).Keys)
         {
-            reader.Reject(Prefix + name, $"{Prefix}{name} has no effect. Add its group to {Prefix}groups, or remove it.");
+            reader.Ignore(Prefix + name, $"Its group is not listed in {Prefix}groups.");
         }
 
         JavaRegex[] Compile(string setting, IReadOnlyList<string> patterns) =>

@@ -61,6 +61,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
             Assignment = run.Setup.Assignment,
             IsExactlyOnce = clients.Spec.IsExactlyOnce,
             OffsetTopicId = offsets.TopicId,
+            ControlTopics = new WorkerControlTopics(clients),
         };
         await WaitWhilePausedAsync(committer);
         await using var batches = source.ReadAsync(context, cancellation).GetAsyncEnumerator(cancellation);
