@@ -23,12 +23,18 @@ internal sealed class ConnectAvroReader
     public ConnectSchema? Schema { get; }
 
     /// <param name="wanted">The top-level fields that the caller reads. The others may be left null.</param>
-    public static object? Decode(AvroType type, ConnectSchema? schema, ArraySegment<byte> payload, bool[]? wanted = null)
+    public static object? Decode(AvroType type, ConnectSchema? schema, ArraySegment<byte> payload, bool[]? wanted = null) =>
+        DecodeFirst(type, schema, payload, wanted).Value;
+
+    /// <summary>Returns the length of the first of several values.</summary>
+    public static int Measure(AvroType type, ArraySegment<byte> values) => DecodeFirst(type, null, values, null).Length;
+
+    private static (object? Value, int Length) DecodeFirst(AvroType type, ConnectSchema? schema, ArraySegment<byte> payload, bool[]? wanted)
     {
         using var stream = new MemoryStream(payload.Array ?? [], payload.Offset, payload.Count, writable: false);
         try
         {
-            return new Cursor(payload, stream, type.Kind == AvroKind.Record ? wanted : null).Read(type, schema, 0);
+            return (new Cursor(payload, stream, type.Kind == AvroKind.Record ? wanted : null).Read(type, schema, 0), (int)stream.Position);
         }
         catch (Exception error) when (error is AvroException or IOException or OverflowException or FormatException)
         {
