@@ -63,12 +63,17 @@ internal sealed class BinaryDataConverter : RecordConverter<BinaryDataOptions>
         var create = Context.ConverterFactory ?? throw new PluginSettingsException(Setting, "Only a worker can create a delegate.");
         try
         {
-            fallback = create(name, Options.DelegateSettings!, Context);
+            fallback = create(name, Options.DelegateSettings!, Context with
+            {
+                OnSettingWarning = warning => Context.OnSettingWarning?.Invoke(Qualify(warning)),
+            });
         }
         catch (PluginSettingsException invalid)
         {
-            throw new PluginSettingsException(
-                [.. invalid.Errors.Select(static error => error with { Setting = $"{Setting}.{error.Setting}".TrimEnd('.') })]);
+            throw new PluginSettingsException([.. invalid.Errors.Select(Qualify)]);
         }
     }
+
+    private static PluginSettingError Qualify(PluginSettingError error) =>
+        error with { Setting = $"{Setting}.{error.Setting}".TrimEnd('.') };
 }

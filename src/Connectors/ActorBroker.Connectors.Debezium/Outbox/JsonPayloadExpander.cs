@@ -47,7 +47,8 @@ internal sealed class JsonPayloadExpander(bool keepsNulls, bool keepsEmptyArrays
         : throw new FormatException("one of its integers exceeds 64 bits");
 
     private static ConnectSchema StructOf(string? name, OrderedDictionary<string, ConnectSchema> fields) =>
-        ConnectSchema.Struct(fields.Select(static field => new ConnectField(field.Key, field.Value))) with { Name = name, IsOptional = true };
+        ConnectSchema.Struct(fields.Select(static field => new ConnectField(field.Key, field.Value)))
+            with { Name = name, IsOptional = true };
 
     /// <summary>Returns the schema that fits all elements of an array. Bytes stand for null, which fits any schema.</summary>
     private static ConnectSchema Merge(IEnumerable<ConnectSchema> candidates)

@@ -54,7 +54,7 @@ internal sealed class OutboxRouting
                 return null;
             case "u" when options.Updates == OutboxUpdateHandling.Fatal:
                 throw new ConnectDataException(
-                    $"A row of the outbox {record.Topic} was updated. Only insert events, or set {options.Prefix}.op.invalid.behavior=warn.");
+                    $"A row of the outbox {record.Topic} was updated. Only insert rows, or set {options.Prefix}.op.invalid.behavior=warn.");
             case "u":
                 logger.OutboxUpdateSkipped(options.Updates == OutboxUpdateHandling.Warn ? LogLevel.Warning : LogLevel.Error, record.Topic);
                 return null;
@@ -143,7 +143,7 @@ internal sealed class OutboxRouting
         }
     }
 
-    /// <summary>The route goes into the schema's name: <c>shop.public.outbox.Value</c> becomes <c>shop.public.outbox.order.Value</c>.</summary>
+    /// <summary>The route goes into the schema's name: <c>shop.outbox.Value</c> becomes <c>shop.outbox.order.Value</c>.</summary>
     private ConnectData Wrap(List<(string Name, ConnectData Data)> members, ConnectStruct row, string route)
     {
         var schema = ConnectSchema.Struct(members.Select(static member => new ConnectField(member.Name, member.Data.Schema!))) with

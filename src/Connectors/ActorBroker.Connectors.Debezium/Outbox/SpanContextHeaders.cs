@@ -6,7 +6,7 @@ using ActorBroker.Platform;
 
 namespace ActorBroker.Connectors.Debezium.Outbox;
 
-/// <summary>Copies the W3C trace context that an application stored in a row to the headers, so that consumers continue its trace.</summary>
+/// <summary>Copies the W3C trace context that is stored in a row to the headers, so that consumers continue its trace.</summary>
 internal static class SpanContextHeaders
 {
     private const string Parent = "traceparent";
@@ -35,7 +35,8 @@ internal static class SpanContextHeaders
         {
             // .NET's Activity.Id is a traceparent without a name.
             return ActivityContext.TryParse(text, null, out _) ? new() { [Parent] = text }
-                : LastOfEach(format == "json" ? ReadJson(text) : PropertiesSyntax.Parse(text).Select(static line => (line.Name, line.Value)));
+                : format == "json" ? LastOfEach(ReadJson(text))
+                : LastOfEach(PropertiesSyntax.Parse(text).Select(static line => (line.Name, line.Value)));
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or FormatException)
         {

@@ -34,7 +34,10 @@ internal sealed class ExtractChangedRecordState : Transform<ChangedFieldsOptions
             }
         }
 
-        return record with { Headers = [.. record.Headers, .. List(Options.ChangedHeader, changed), .. List(Options.UnchangedHeader, unchanged)] };
+        return record with
+        {
+            Headers = [.. record.Headers, .. List(Options.ChangedHeader, changed), .. List(Options.UnchangedHeader, unchanged)],
+        };
     }
 
     private static ConnectHeader[] List(string header, List<object?> names) =>

@@ -82,8 +82,11 @@ internal class ExtractNewRecordState : Transform<UnwrapOptions>
         return record.Headers.FirstOrDefault(header => header.Name == Options.DroppedFieldsHeader).Data.Value switch
         {
             null or IReadOnlyList<object?> { Count: 0 } => record,
-            IReadOnlyList<object?> names =>
-                record with { Key = Options.DropsKeyFields ? Without(record.Key, names) : record.Key, Value = Without(record.Value, names) },
+            IReadOnlyList<object?> names => record with
+            {
+                Key = Options.DropsKeyFields ? Without(record.Key, names) : record.Key,
+                Value = Without(record.Value, names),
+            },
             _ => throw new ConnectDataException($"The header {Options.DroppedFieldsHeader} is not a list of field names."),
         };
     }
