@@ -15,10 +15,14 @@ internal sealed class GeneratorCompiler(DatagenFiles files, Action<string> warn)
     private const int MaxCollectionRecursion = 2;
     private const int MaxWarnings = 20;
     private const int MaxCounters = 500;
+    private const int MaxPatternCharacters = 100_000;
+    private const int MaxOptionMiB = 32;
 
     private readonly Dictionary<AvroType, ValueGenerator?> compiled = [];
     private TypeHeights heights = null!;
     private int warnings;
+    private int patternCharacters;
+    private long optionBytes;
 
     public List<IterationCounter> Counters { get; } = [];
 
@@ -65,7 +69,11 @@ internal sealed class GeneratorCompiler(DatagenFiles files, Action<string> warn)
         if (hints.Has("options"))
         {
             var options = OptionLists.Read(type, hints, files);
-            return state => state.Output.WriteFixed(options[state.Random.Next(options.Count)]);
+
+            // Defaults can make an option much larger than its text.
+            return (optionBytes += options.Sum(static option => (long)option.Length)) <= MaxOptionMiB << 20
+                ? state => state.Output.WriteFixed(options[state.Random.Next(options.Count)])
+                : throw new FormatException($"its options exceed {MaxOptionMiB} MiB in total");
         }
 
         if (hints.Has("iteration"))
@@ -79,6 +87,8 @@ internal sealed class GeneratorCompiler(DatagenFiles files, Action<string> warn)
             AvroKind.Record => CompileRecord(type, hints.Path),
             AvroKind.Union => CompileUnion(type, hints.Path),
             AvroKind.Array or AvroKind.Map => CompileCollection(type, hints),
+            AvroKind.String when (patternCharacters += hints.Text("regex")?.Length ?? 0) > MaxPatternCharacters =>
+                throw new FormatException($"its regex hints exceed {MaxPatternCharacters} characters in total"),
             AvroKind.String => TextGenerators.Create(type, hints, Warn),
             _ => ScalarGenerators.Create(type, hints),
         };

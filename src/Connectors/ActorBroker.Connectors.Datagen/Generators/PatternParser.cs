@@ -12,7 +12,6 @@ namespace ActorBroker.Connectors.Datagen.Generators;
 internal sealed partial class PatternParser(string pattern)
 {
     private const int MaxDepth = 50;
-    private const int MaxLength = 100_000;
 
     private int position;
 
@@ -21,16 +20,28 @@ internal sealed partial class PatternParser(string pattern)
     /// <exception cref="FormatException">The pattern is invalid, or has an unsupported construct such as a lookahead.</exception>
     public static PatternNode Parse(string pattern)
     {
-        var parser = new PatternParser(
-            pattern.Length <= MaxLength ? pattern : throw new FormatException($"it exceeds {MaxLength} characters"));
+        var parser = new PatternParser(pattern);
         var root = parser.ReadChoice(0);
         return parser.Next < 0 ? root : throw parser.Error("unmatched )");
     }
 
     /// <summary>Returns the printable ASCII characters outside a set. All others would mostly be unassigned code points.</summary>
-    private static Ranges Complement(Ranges ranges) =>
-        [.. Enumerable.Range(' ', '~' - ' ' + 1).Where(one => !ranges.Exists(range => one >= range.First && one <= range.Last))
-            .Select(Single)];
+    private static Ranges Complement(Ranges ranges)
+    {
+        Ranges gaps = [];
+        var next = (int)' ';
+        foreach (var (first, last) in ranges.Where(static range => range.First <= '~').Append(Single('~' + 1)).Order())
+        {
+            if (first > next)
+            {
+                gaps.Add((next, first - 1));
+            }
+
+            next = Math.Max(next, last + 1);
+        }
+
+        return gaps;
+    }
 
     private static (int First, int Last) Single(int character) => (character, character);
 

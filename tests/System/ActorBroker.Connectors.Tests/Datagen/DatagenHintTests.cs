@@ -139,6 +139,17 @@ public sealed class DatagenHintTests
         Assert.Contains(expected, error.Message);
     }
 
+    [Fact]
+    public void Patterns_and_options_are_bounded_in_total()
+    {
+        var text = new string('x', 100_001);
+        var record = $"'record','name':'P','fields':[{{'name':'s','type':'string','default':'{text}'}}]";
+        var options = $"'options':[{string.Join(',', Enumerable.Repeat("{}", 340))}]";
+
+        Assert.Contains("in total", Assert.Throws<PluginSettingsException>(() => Create(Hinted("'string'", $"'regex':'{text}'"))).Message);
+        Assert.Contains("MiB", Assert.Throws<PluginSettingsException>(() => Create(Hinted(record, options))).Message);
+    }
+
     [Theory]
     [InlineData("{'type':'string','arg.properties':{'range':{'min':1}}}", "hint range of R.v is ignored")]
     [InlineData("{'type':'int','arg.properties':{'range':{'mni':1}}}", "hint range.mni of R.v is ignored")]
