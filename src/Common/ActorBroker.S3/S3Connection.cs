@@ -35,9 +35,9 @@ internal sealed class S3Connection : IDisposable
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
             ForcePathStyle = options.Endpoint is not null && options.PathStyle,
         };
-        var redirects = new S3RedirectHandler(
-            outbound.CreateHandler(), options.Region,
-            () => credentials is null ? DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync(config) : Task.FromResult(credentials));
+        GetCredentialsAsync =
+            () => credentials is null ? DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync(config) : Task.FromResult(credentials);
+        var redirects = new S3RedirectHandler(outbound.CreateHandler(), options.Region, GetCredentialsAsync);
         Http = new HttpClient(redirects) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MaxBufferedResponseBytes };
         SdkTransport.Apply(config, options.Endpoint, options.Region, Http);
         configure(config);
@@ -47,6 +47,9 @@ internal sealed class S3Connection : IDisposable
     public S3Options Options { get; }
 
     public AmazonS3Client Client { get; }
+
+    /// <summary>Gets the function that returns the credentials with which requests are signed.</summary>
+    public Func<Task<AWSCredentials>> GetCredentialsAsync { get; }
 
     /// <summary>Gets the SDK's HTTP client, for presigned requests.</summary>
     public HttpClient Http { get; }
@@ -69,7 +72,7 @@ internal sealed class S3Connection : IDisposable
         role?.Dispose();
     }
 
-    private static AWSCredentials? KeysOf(S3Options options) => options switch
+    public static AWSCredentials? KeysOf(S3Options options) => options switch
     {
         { AccessKey: { } id, SecretKey: { } secret, SessionToken: { } token } =>
             new SessionAWSCredentials(id.Value, secret.Value, token.Value),

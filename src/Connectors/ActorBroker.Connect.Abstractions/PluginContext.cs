@@ -50,6 +50,9 @@ public sealed record PluginContext
     /// <summary>Whether a task may use the standard input and output of the process, as in a standalone worker.</summary>
     internal bool AllowsStandardStreams { get; init; }
 
+    /// <summary>Whether the connector takes a decimal for a schemaless integer that Java's converter would wrap to 64 bits.</summary>
+    internal bool NeedsExactNumbers { get; init; }
+
     /// <summary>Services for built-in plug-ins, such as the node's schema registry.</summary>
     internal IServiceProvider? Services { get; init; }
 

@@ -10,6 +10,9 @@ public abstract class SinkConnector : Connector
     /// <summary>Whether the task skips aborted records unless <c>consumer.override.isolation.level</c> says otherwise.</summary>
     public virtual bool ReadsCommitted => false;
 
+    /// <inheritdoc cref="PluginContext.NeedsExactNumbers"/>
+    internal virtual bool NeedsExactNumbers => false;
+
     /// <summary>Starts a task. The worker calls a task's methods one at a time.</summary>
     public virtual ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken) => default;
 

@@ -34,6 +34,9 @@ public abstract class SinkTaskContext : ConnectorTaskContext
     {
     }
 
+    /// <summary>Whether partitions are closed after the current flush, so that records which it holds back are read again.</summary>
+    internal bool IsFinalFlush { get; set; }
+
     /// <summary>Makes the next batch of a partition start at an offset.</summary>
     public abstract void Seek(SinkPartition partition, long offset);
 
@@ -69,6 +72,9 @@ public abstract class SinkTaskContext : ConnectorTaskContext
 
     /// <summary>Returns the id of a topic, or null if it has none. A mirror or a restored copy has another id.</summary>
     internal virtual ValueTask<string?> GetTopicIdAsync(string topic, CancellationToken cancellationToken) => default;
+
+    /// <summary>Returns the first offset that a partition still has.</summary>
+    internal virtual ValueTask<long> GetLogStartAsync(SinkPartition partition, CancellationToken cancellationToken) => default;
 
     /// <summary>Produces a report with a record's key and position. It is stored before the record's offset is committed.</summary>
     internal virtual Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>

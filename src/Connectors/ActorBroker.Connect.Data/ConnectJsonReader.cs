@@ -15,6 +15,9 @@ internal sealed class ConnectJsonReader
 
     public bool ReplaceNullWithDefault { get; init; } = true;
 
+    /// <summary>Gets whether a schemaless integer of more than 64 bits becomes a decimal, instead of wrapping.</summary>
+    public bool KeepsLargeIntegers { get; init; }
+
     /// <summary>Gets the budget, which the caller resets for each record.</summary>
     public ImpliedValueBudget? Budget { get; init; }
 
@@ -62,6 +65,8 @@ internal sealed class ConnectJsonReader
             // Kafka parses through a decimal, which has no negative zero.
             (ConnectType.Float64, JsonTokenType.Number) => reader.GetDouble() is not 0 and var number ? number : 0d,
             (ConnectType.Float32, JsonTokenType.Number) => reader.GetSingle() is not 0 and var number ? number : 0f,
+            (ConnectType.Int64, JsonTokenType.Number) when KeepsLargeIntegers && schema is null =>
+                reader.TryGetInt64(out var integer) ? integer : JacksonInput.ReadDecimal(ref reader),
             ( <= ConnectType.Int64, JsonTokenType.Number) => JavaNumbers.FromInteger(ReadInteger(ref reader), type),
             ( <= ConnectType.Float64, _) => Skip(ref reader, JavaNumbers.FromInteger(0, type)),
             (ConnectType.Boolean, _) => Skip(ref reader, ConnectValues.Box(token == JsonTokenType.True)),

@@ -53,7 +53,8 @@ public sealed class RoomReferencesTests
         ["Connectors.Debezium"] = ["Connect.Abstractions", "Connect.Data", "Model", "Platform"],
         ["Connectors.MySql"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model", "Network"],
         ["Connectors.MongoDb"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model", "Network"],
-        ["Connectors.Iceberg"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Storage", "Schemas", "Model", "Network", "S3"],
+        ["Connectors.Iceberg"] =
+            ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Storage", "Schemas", "Model", "Network", "Records", "S3"],
         ["Connectors.Datagen"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model"],
         ["Connectors.Jdbc"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Queues"] = ["Connect.Abstractions", "Connect.Data"],

@@ -35,7 +35,7 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
     {
         var useDefaults = Options.ReplaceNullWithDefault;
         writer = new(Options.CacheSize) { NumericDecimals = Options.DecimalFormat == "NUMERIC", ReplaceNullWithDefault = useDefaults };
-        payloads = new() { ReplaceNullWithDefault = useDefaults, Budget = budget };
+        payloads = new() { ReplaceNullWithDefault = useDefaults, Budget = budget, KeepsLargeIntegers = Context.NeedsExactNumbers };
         envelopes = new(payloads, Options.CacheSize);
         try
         {

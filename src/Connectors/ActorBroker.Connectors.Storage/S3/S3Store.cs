@@ -219,7 +219,7 @@ internal sealed class S3Store : IStagingStore
 
     public void Dispose() => connection.Dispose();
 
-    private static bool IsTransient(Exception error) => error switch
+    public static bool IsTransient(Exception error) => error switch
     {
         // A completion can fail after its 200 has been sent.
         AmazonServiceException { ErrorCode: "RequestTimeout" or "InternalError" or "SlowDown" or "OperationAborted" } => true,

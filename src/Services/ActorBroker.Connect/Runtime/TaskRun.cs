@@ -231,8 +231,9 @@ internal sealed class TaskRun
         try
         {
             var context = Setup.Connector.Context with { BufferLimit = () => Runtime.Memory.ConnectorBytes };
-            await using var pipeline = await RecordPipeline.CreateAsync(spec.Pipeline, context);
             await using var connector = spec.Plugin.Create<Connector>(context);
+            await using var pipeline = await RecordPipeline.CreateAsync(
+                spec.Pipeline, context with { NeedsExactNumbers = connector is SinkConnector { NeedsExactNumbers: true } });
 
             // A separate job starts the shutdown timeout at a failure, before a plug-in can hang in its disposal.
             await SpawnAsync(() => connector is SinkConnector sink

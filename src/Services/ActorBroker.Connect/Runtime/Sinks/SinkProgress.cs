@@ -181,6 +181,18 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         }
     }
 
+    internal override async ValueTask<long> GetLogStartAsync(SinkPartition partition, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await consumer.BeginningOffsetsAsync([ToKafka(partition)], cancellationToken))[ToKafka(partition)];
+        }
+        catch (KafkaException error) when (TaskRun.IsTransient(error))
+        {
+            throw new RetriableConnectException(error.Message, error);
+        }
+    }
+
     internal override Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>
         deadLetters.PublishAsync(topic, (ConsumeResult)record.Consumed!, value, cancellationToken);
 

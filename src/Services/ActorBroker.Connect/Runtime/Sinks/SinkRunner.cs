@@ -100,7 +100,9 @@ internal sealed class SinkRunner : IRebalanceListener
     {
         await RebalanceAsync(async () =>
         {
+            progress.IsFinalFlush = true;
             await (isBroken ? Task.CompletedTask : CommitAsync());
+            progress.IsFinalFlush = false;
             await CloseAsync(partitions);
         });
 

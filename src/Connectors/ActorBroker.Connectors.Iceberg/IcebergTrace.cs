@@ -1,0 +1,40 @@
+using ActorBroker.Connect;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Connectors.Iceberg;
+
+internal static partial class IcebergTrace
+{
+    [LoggerMessage(7740, LogLevel.Warning, "Failed to delete unused files of a table: {Reason}")]
+    public static partial void CleanUpFailed(ILogger logger, string reason);
+
+    [LoggerMessage(7741, LogLevel.Warning, "The outcome of a commit to {Table} is unknown; checking the table: {Reason}")]
+    public static partial void OutcomeUnknown(ILogger logger, string table, string reason);
+
+    [LoggerMessage(7742, LogLevel.Warning, "Failed to compact {Table} or to expire its snapshots; retrying after a later commit: {Reason}")]
+    public static partial void MaintenanceFailed(ILogger logger, string table, string reason);
+
+    [LoggerMessage(7743, LogLevel.Warning,
+        "Dropping the field {Field}, for which {Table} has no column; to add columns, set iceberg.tables.evolve-schema-enabled")]
+    public static partial void FieldDropped(ILogger logger, string field, string table);
+
+    [LoggerMessage(
+        7744, LogLevel.Warning, "The tables have offsets of an earlier topic with the name of {Partition}; treating its records as new")]
+    public static partial void TopicRecreated(ILogger logger, SinkPartition partition);
+
+    [LoggerMessage(7745, LogLevel.Warning, "The offsets {First} to {Last} of {Partition} were deleted before they reached the table")]
+    public static partial void RecordsLost(ILogger logger, SinkPartition partition, long first, long last);
+
+    [LoggerMessage(7746, LogLevel.Information, "Reading the uncommitted records again: {Reason}")]
+    public static partial void Rewinding(ILogger logger, string reason);
+
+    [LoggerMessage(7747, LogLevel.Warning, "Skipped {Count} records whose route field selects no table")]
+    public static partial void Unrouted(ILogger logger, long count);
+
+    [LoggerMessage(7748, LogLevel.Warning, "Rejected {Count} records to {Table}, the last at offset {Offset} of {Partition}: {Reason}")]
+    public static partial void DeadLettered(ILogger logger, long count, string table, SinkPartition partition, long offset, string reason);
+
+    [LoggerMessage(7749, LogLevel.Warning,
+        "Java's connector has written {Table}. Starting at its group's offsets, which skips records that it read but did not commit")]
+    public static partial void TakingOver(ILogger logger, string table);
+}

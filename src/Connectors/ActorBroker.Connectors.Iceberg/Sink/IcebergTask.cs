@@ -1,0 +1,272 @@
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Catalogs;
+using ActorBroker.Connectors.Iceberg.Tables;
+
+namespace ActorBroker.Connectors.Iceberg.Sink;
+
+/// <summary>Routes a task's records, and commits them with their offsets. See docs/decisions/0055.</summary>
+/// <remarks>After any failure or conflict, it drops its rows and resumes from the tables, which alone decide what is written.</remarks>
+internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
+{
+    private readonly TableRouter router = new(lake.Options);
+    private readonly TableSet tables = new(lake);
+    private readonly PartitionCursors cursors = new(lake, task);
+    private readonly DeadLetterRows deadLetterRows = new();
+    private long committedAt = lake.Context.Time.GetTimestamp();
+    private bool mustResume;
+    private RetriableConnectException? outage;
+    private long unrouted;
+    private (long Count, SinkPartition Partition, long Offset, string Reason) rejected;
+
+    private bool IsDue => tables.IsFull || lake.Context.Time.GetElapsedTime(committedAt) >= lake.Options.CommitInterval;
+
+    public string DescribeOffset(SinkPartition partition) => cursors[partition].Metadata;
+
+    public Task OpenAsync(IReadOnlyList<SinkPartition> partitions, CancellationToken cancellationToken) => GuardAsync(async () =>
+    {
+        try
+        {
+            await (mustResume ? Task.CompletedTask : CommitAsync(cancellationToken));
+        }
+        finally
+        {
+            partitions.ToList().ForEach(cursors.Add);
+        }
+
+        await ResumeAsync(cancellationToken);
+    });
+
+    public void Close(IReadOnlyList<SinkPartition> partitions)
+    {
+        // The open files can have rows of these partitions.
+        partitions.ToList().ForEach(cursors.Remove);
+        mustResume = true;
+    }
+
+    public async Task WriteAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    {
+        cursors.NoteStarts(records);
+        if (outage is null)
+        {
+            await GuardAsync(() => mustResume ? ResumeAsync(cancellationToken) : AppendAsync(records, cancellationToken));
+        }
+
+        (var failure, outage) = (outage, null);
+        if (failure is not null)
+        {
+            throw failure;
+        }
+
+        if (IsDue)
+        {
+            task.RequestCommit();
+        }
+    }
+
+    public async Task FlushAsync(IDictionary<SinkPartition, long> offsets, CancellationToken cancellationToken)
+    {
+        var isDue = IsDue;
+        if (!mustResume && (isDue || task.IsFinalFlush))
+        {
+            await GuardAsync(async () =>
+            {
+                // The worker's offsets also cover filtered records and transaction markers.
+                if (!await cursors.FindRecreatedAsync(cancellationToken))
+                {
+                    foreach (var (cursor, offset) in offsets.Select(entry => (cursors[entry.Key], entry.Value)))
+                    {
+                        await (offset > cursor.Next + 1 ? cursors.CheckGapAsync(cursor, offset, cancellationToken) : Task.CompletedTask);
+                        cursor.Next = offset;
+                    }
+                }
+                else
+                {
+                    mustResume = true;
+                }
+
+                var written = await CommitAsync(cancellationToken);
+                foreach (var table in written.Where(table => table.HasRows && lake.Options.Maintains && isDue && !task.IsFinalFlush))
+                {
+                    await tables.MaintainAsync(table.Session!, cancellationToken);
+                }
+            });
+        }
+
+        foreach (var partition in offsets.Keys.ToList())
+        {
+            offsets.Remove(partition);
+            if (!mustResume && cursors[partition].Committed is { } committed)
+            {
+                offsets[partition] = committed;
+            }
+        }
+    }
+
+    /// <summary>Keeps an outage for the next batch, where the worker shows it and backs off.</summary>
+    private async Task GuardAsync(Func<Task> action)
+    {
+        try
+        {
+            await action();
+        }
+        catch (Exception error) when (error is RetriableConnectException or StaleTableException)
+        {
+            (mustResume, outage) = (true, error as RetriableConnectException);
+            IcebergTrace.Rewinding(lake.Context.Logger, error.Message);
+        }
+    }
+
+    private async Task ResumeAsync(CancellationToken cancellationToken)
+    {
+        await tables.DiscardAsync(cancellationToken);
+        var listed = new List<TableWriter>();
+        foreach (var name in router.Listed)
+        {
+            listed.Add(await tables.OpenAsync(name, cancellationToken));
+            if (listed[^1] is { Offsets.Count: 0, Session: { } session }
+                && session.Metadata.History(session.Branch).Any(static snapshot => snapshot.Summary("kafka.connect.commit-id") is not null))
+            {
+                IcebergTrace.TakingOver(lake.Context.Logger, name.Text);
+            }
+        }
+
+        await cursors.ResumeAsync(listed, router.Broadcasts, cancellationToken);
+        (mustResume, unrouted, rejected) = (false, 0, default);
+    }
+
+    private async Task AppendAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    {
+        PartitionCursor? cursor = null;
+        var isChecked = false;
+        for (var i = 0; i < records.Count; i++)
+        {
+            var record = records[i];
+            if (cursor is null || cursor.Partition != record.Origin)
+            {
+                (cursor, isChecked) = (cursors[record.Origin], false);
+            }
+
+            if (record.Offset < cursor.Next && await cursors.FindRecreatedAsync(cancellationToken))
+            {
+                mustResume = true;
+                await CommitAsync(cancellationToken);
+                return;
+            }
+
+            try
+            {
+                // The worker's consumer skips deleted records only between fetches, so one check for each run of records finds that.
+                if (record.Offset > cursor.Next && (!isChecked || record.Offset > cursor.Next + records.Count))
+                {
+                    isChecked = true;
+                    await cursors.CheckGapAsync(cursor, record.Offset, cancellationToken);
+                }
+
+                cursor.TimestampMs = Math.Max(cursor.TimestampMs, record.Record.Timestamp ?? -1);
+                await RouteAsync(cursor, record, cancellationToken);
+                cursor.Next = record.Offset + 1;
+            }
+            catch (Exception error) when (error is PermanentConnectException or ConnectDataException)
+            {
+                // The task fails here. The records before this one are good.
+                await CommitAsync(cancellationToken);
+                throw;
+            }
+
+            if (tables.IsFull)
+            {
+                await CommitAsync(cancellationToken);
+            }
+        }
+    }
+
+    private async ValueTask RouteAsync(PartitionCursor cursor, SinkRecord record, CancellationToken cancellationToken)
+    {
+        var data = record.Record.Value;
+        if (data.Value is null)
+        {
+            return;
+        }
+
+        TableName[] targets = [];
+        try
+        {
+            targets = router.Route(data.Value);
+            unrouted += targets.Length == 0 ? 1 : 0;
+        }
+        catch (ConnectDataException error)
+        {
+            await RejectAsync(cursor, record, null, error, cancellationToken);
+        }
+
+        foreach (var name in targets)
+        {
+            try
+            {
+                await AppendAsync(name, cursor, record, data, cancellationToken);
+            }
+            catch (ConnectDataException error)
+            {
+                await RejectAsync(cursor, record, name.Text, error, cancellationToken);
+            }
+        }
+    }
+
+    private async ValueTask AppendAsync(
+        TableName name, PartitionCursor cursor, SinkRecord record, ConnectData data, CancellationToken cancellationToken)
+    {
+        var table = tables.Find(name) ?? await LoadAsync(name, cancellationToken);
+        if (!table.Contains(cursor, record))
+        {
+            await tables.ChargeAsync(await table.AppendAsync(cursor, record.Offset, data, cancellationToken), cancellationToken);
+        }
+    }
+
+    private async Task<TableWriter> LoadAsync(TableName name, CancellationToken cancellationToken)
+    {
+        // A table that was rolled back gets its records again.
+        var table = await tables.OpenAsync(name, cancellationToken);
+        return router.Broadcasts && router.Listed.Contains(name) && cursors.All.Any(cursor => table.StoredOffset(cursor) < cursor.Stored)
+            ? throw new StaleTableException(name)
+            : table;
+    }
+
+    private async Task RejectAsync(
+        PartitionCursor cursor, SinkRecord record, string? table, Exception cause, CancellationToken cancellationToken)
+    {
+        if (lake.Options.DeadLetterTable == "")
+        {
+            await task.ReportAsync(
+                record, table is null ? cause : new ConnectDataException($"Table {table}: {cause.Message}", cause), cancellationToken);
+            return;
+        }
+
+        await AppendAsync(
+            new(lake.Options.DeadLetterTable), cursor, record, deadLetterRows.Describe(record, table, cause), cancellationToken);
+        rejected = (rejected.Count + 1, record.Origin, record.Offset, cause.Message);
+    }
+
+    private async Task<List<TableWriter>> CommitAsync(CancellationToken cancellationToken)
+    {
+        var written = await tables.CommitAsync(cursors.All, cancellationToken);
+        var listed = written.FindAll(table => router.Listed.Contains(table.Name));
+        foreach (var cursor in cursors.All)
+        {
+            cursor.Committed = cursor.Next;
+            cursor.Stored = listed.Count == router.Listed.Length ? PartitionCursors.StoredIn(listed, cursor) : cursor.Stored;
+        }
+
+        if (unrouted > 0)
+        {
+            IcebergTrace.Unrouted(lake.Context.Logger, unrouted);
+        }
+
+        if (rejected is ( > 0 and var count, var partition, var offset, var reason))
+        {
+            IcebergTrace.DeadLettered(lake.Context.Logger, count, lake.Options.DeadLetterTable, partition, offset, reason);
+        }
+
+        (committedAt, unrouted, rejected) = (lake.Context.Time.GetTimestamp(), 0, default);
+        return written;
+    }
+}

@@ -1,0 +1,46 @@
+using System.Buffers;
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Catalogs;
+
+namespace ActorBroker.Connectors.Iceberg.Tables;
+
+/// <summary>The catalog, the storage and the settings that a task's tables share. It connects on first use.</summary>
+internal sealed class Lakehouse : IDisposable
+{
+    public Lakehouse(IcebergSinkOptions options, PluginContext context)
+    {
+        (Options, Context, Storage) = (options, context, new(options, context));
+        Catalog = options.UsesNodeCatalog
+            ? new NodeTableCatalog(options, FindPointers(context), Storage, context.Time)
+            : new RestTableCatalog(options, context, Storage);
+    }
+
+    public IcebergSinkOptions Options { get; }
+
+    public PluginContext Context { get; }
+
+    public TableStorage Storage { get; }
+
+    public ITableCatalog Catalog { get; }
+
+    /// <summary>Gets the task, or null in the connector's own calls.</summary>
+    public SinkTaskContext? Task { get; init; }
+
+    /// <summary>Gets or sets the buffer in which pages are assembled.</summary>
+    public ArrayBufferWriter<byte> Scratch { get; set; } = new();
+
+    public async Task<TableSession?> OpenAsync(TableName name, CancellationToken cancellationToken) =>
+        await Catalog.LoadAsync(name, cancellationToken) is { } table ? new(this, table) : null;
+
+    public ValueTask ConfirmLeaseAsync(CancellationToken cancellationToken) => Task?.ConfirmLeaseAsync(cancellationToken) ?? default;
+
+    public void Dispose()
+    {
+        Catalog.Dispose();
+        Storage.Dispose();
+    }
+
+    private static ITablePointers FindPointers(PluginContext context) =>
+        context.Services?.GetService(typeof(ITablePointers)) as ITablePointers
+        ?? throw new PluginSettingsException("iceberg.catalog.type", "A standalone worker has no built-in catalog. Use a REST catalog.");
+}

@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Format;
+
+namespace ActorBroker.Connectors.Iceberg.Tables;
+
+/// <summary>How much of a partition a table has.</summary>
+/// <param name="Origin">The id of the topic in which the offsets were assigned. Copies of that topic have the same offsets.</param>
+/// <param name="TimestampMs">No record before <paramref name="Next"/> in the table is later than this.</param>
+internal readonly record struct TableOffset(string Origin, long Next, long TimestampMs);
+
+/// <summary>Stores a connector's offsets in a table. See docs/formats/iceberg.md.</summary>
+internal static class TableOffsets
+{
+    public static string KeyOf(string connector, string branch) =>
+        $"actorbroker.offsets.{connector}{(branch == TableMetadata.MainBranch ? "" : "@" + branch)}";
+
+    /// <summary>Reads the newest snapshot with offsets, or the table's property if that snapshot has expired.</summary>
+    public static Dictionary<SinkPartition, TableOffset> Read(TableMetadata table, string branch, string key) =>
+        Parse(table.History(branch).Select(snapshot => snapshot.Summary(key)).FirstOrDefault(static text => text is not null)
+            ?? table.Property(key) ?? "[]");
+
+    public static Dictionary<SinkPartition, TableOffset> Parse(string json) => JsonNode.Parse(json)!.AsArray()
+        .SelectMany(static topic => topic!["next"]!.AsObject(), static (topic, entry) => (
+            new SinkPartition((string)topic!["topic"]!, int.Parse(entry.Key, CultureInfo.InvariantCulture)),
+            new TableOffset((string)topic["id"]!, (long)entry.Value!, (long)topic["timestamp"]!)))
+        .ToDictionary();
+
+    public static string Format(Dictionary<SinkPartition, TableOffset> offsets) => new JsonArray(
+    [
+        .. offsets.OrderBy(static entry => entry.Key.Topic, StringComparer.Ordinal).ThenBy(static entry => entry.Key.Partition)
+            .GroupBy(static entry => (entry.Key.Topic, entry.Value.Origin)).Select(static topic => new JsonObject
+            {
+                ["topic"] = topic.Key.Topic,
+                ["id"] = topic.Key.Origin,
+                ["timestamp"] = topic.Max(static entry => entry.Value.TimestampMs),
+                ["next"] = new JsonObject(topic.Select(static entry =>
+                    KeyValuePair.Create(ManifestFiles.Text(entry.Key.Partition), (JsonNode?)entry.Value.Next))),
+            }),
+    ]).ToJsonString();
+}
