@@ -45,6 +45,8 @@ internal static class ServiceBinder
         Require(read, "connect.config-topic", IsTopic(configs), Topic);
         Require(read, "connect.offset-topic", IsTopic(offsets) && offsets != configs, Topic);
         Require(read, "connect.status-topic", IsTopic(statuses) && statuses != configs && statuses != offsets, Topic);
+        Require(read, "connect.iceberg-topic", options.IcebergTopic is var tables && IsTopic(tables) && tables != configs
+            && tables != offsets && tables != statuses, Topic);
         Require(read, "connect.default-principal", options.DefaultPrincipal?.Split(':', 2) is null or [not "", not ""],
             "a principal such as User:connect");
         Require(read, "connect.providers.allowed-variables", options.ProviderVariables is not { } pattern || IsPattern(pattern),

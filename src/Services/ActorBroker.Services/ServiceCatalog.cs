@@ -1,5 +1,6 @@
 using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
+using ActorBroker.Connect.Iceberg;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Rest;
@@ -23,6 +24,7 @@ internal static class ServiceCatalog
             Listener = options.Connect.Listener,
             ActivationTopic = options.Connect.ConfigTopic,
         },
+        new("iceberg", "/iceberg", options.Connect.Enabled, static _ => new IcebergCatalogService()),
         new("sql", "/sql", options.Sql.Enabled, static _ => new SqlService())
         {
             Listener = options.Sql.Listener,

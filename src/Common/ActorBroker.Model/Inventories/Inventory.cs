@@ -33,6 +33,7 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
                 State("connect.offset-topic", connect.OffsetTopic),
                 State("connect.status-topic", connect.StatusTopic),
                 new(Owns, TransactionalId, $"{connect.GroupId}-", InventoryMatch.Prefix)),
+            Service("iceberg", State("connect.iceberg-topic", connect.IcebergTopic)),
             Service(
                 "sql",
                 State("sql.service-id", sql.CommandTopic) with { IsPrivileged = true },

@@ -34,6 +34,10 @@ internal sealed record ConnectOptions
     [NodeSetting("status-topic")]
     public string StatusTopic { get; init; } = "_actorbroker-connect-status";
 
+    /// <summary>The topic of the built-in Iceberg catalog. It is created with the first table.</summary>
+    [NodeSetting("iceberg-topic")]
+    public string IcebergTopic { get; init; } = "_actorbroker-iceberg-tables";
+
     /// <summary>The number of partitions of a new offset topic.</summary>
     [NodeSetting("offset-partitions", Min = 1, Max = 10_000)]
     public int OffsetPartitions { get; init; } = 25;

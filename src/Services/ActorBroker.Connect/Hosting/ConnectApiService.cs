@@ -49,7 +49,7 @@ internal abstract class ConnectApiService : IHttpService
 
     public virtual ValueTask DisposeAsync() => default;
 
-    protected static Task WriteAsync(HttpContext http, JsonNode json)
+    public static Task WriteAsync(HttpContext http, JsonNode json)
     {
         var body = Encoding.UTF8.GetBytes(ConfigRecord.Format(json));
         http.Response.ContentType = "application/json";

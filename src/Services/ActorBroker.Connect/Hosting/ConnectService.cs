@@ -78,7 +78,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         return opened;
     }
 
-    private static ServiceRoute Internal(string path, Func<JsonNode, Task<JsonNode>> handle) =>
+    public static ServiceRoute Internal(string path, Func<JsonNode, Task<JsonNode>> handle) =>
         new("POST", path, "Only for other nodes of the cluster.", async request =>
         {
             if (!request.IsForwarded || request.Caller.Principal != CallerIdentity.Node.Principal)

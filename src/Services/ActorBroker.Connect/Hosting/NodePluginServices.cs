@@ -1,4 +1,5 @@
 using ActorBroker.Client.Serdes;
+using ActorBroker.Connect.Iceberg;
 
 namespace ActorBroker.Connect.Hosting;
 
@@ -6,5 +7,7 @@ namespace ActorBroker.Connect.Hosting;
 internal sealed class NodePluginServices(ServiceContext context, Caller caller) : IServiceProvider
 {
     public object? GetService(Type serviceType) =>
-        serviceType == typeof(RecordCodec) ? NodeSchemaStore.CreateCodec(context, caller, NodeSchemaStore.TaskRetries) : null;
+        serviceType == typeof(RecordCodec) ? NodeSchemaStore.CreateCodec(context, caller, NodeSchemaStore.TaskRetries)
+        : serviceType == typeof(ITablePointers) ? new NodeTablePointers(context, caller)
+        : null;
 }

@@ -16,13 +16,13 @@ internal static class WorkerPeers
 
     /// <returns>Null if the node is unavailable.</returns>
     public static async Task<JsonNode?> CallAsync(
-        ServiceContext context, int node, string path, JsonNode body, CancellationToken cancellation)
+        ServiceContext context, int node, string path, JsonNode body, CancellationToken cancellation, string service = ServiceName)
     {
         using var timeout = context.Time.Timeout(TimeoutMs, cancellation);
         try
         {
             var call = new ServiceCall(context.Self, "POST", path, Encoding.UTF8.GetBytes(ConfigRecord.Format(body)));
-            var (status, reply) = await context.Services.CallAsync(ServiceName, node, call, timeout.Token).ConfigureAwait(false);
+            var (status, reply) = await context.Services.CallAsync(service, node, call, timeout.Token).ConfigureAwait(false);
             return status == 200 ? JsonNode.Parse(reply) : null;
         }
         catch (Exception error) when (error is ServiceException or OperationCanceledException && !cancellation.IsCancellationRequested)
@@ -31,7 +31,8 @@ internal static class WorkerPeers
         }
     }
 
-    public static async Task<string?> AppendAsync(ServiceContext context, int node, ConditionalBatch batch, CancellationToken cancellation)
+    public static async Task<string?> AppendAsync(
+        ServiceContext context, int node, ConditionalBatch batch, CancellationToken cancellation, string service = ServiceName)
     {
         var append = new JsonObject
         {
@@ -40,10 +41,11 @@ internal static class WorkerPeers
             ["offset"] = batch.Offset,
             ["batch"] = Convert.ToBase64String(batch.Batch),
         };
-        return (string?)(await CallAsync(context, node, AppendPath, append, cancellation).ConfigureAwait(false))?["failure"];
+        return (string?)(await CallAsync(context, node, AppendPath, append, cancellation, service).ConfigureAwait(false))?["failure"];
     }
 
-    public static async Task<JsonNode> ServeAppendAsync(StateTopic<ConfigState> topic, JsonNode append)
+    public static async Task<JsonNode> ServeAppendAsync<TState>(StateTopic<TState> topic, JsonNode append)
+        where TState : class, ITopicState<TState>
     {
         var batch = new ConditionalBatch(
             (Guid)append["topic_id"]!, (int)append["epoch"]!, (long)append["offset"]!, Convert.FromBase64String((string)append["batch"]!));
