@@ -1,0 +1,82 @@
+"""PyIceberg as another user of the Iceberg sink's tables. Run it with the Python of the pyiceberg package.
+
+  iceberg_peer.py read CATALOG_JSON TABLE     checks each file's metrics and partition, and prints the rows as JSON lines
+  iceberg_peer.py meddle CATALOG_JSON TABLE   appends rows with the offset -1 and expires snapshots, until it is stopped
+
+CATALOG_JSON has the properties of a REST catalog. With {}, TABLE is the location of a metadata file.
+"""
+import json
+import sys
+import time
+from typing import Any
+
+import pyarrow
+from pyiceberg.catalog.rest import RestCatalog
+from pyiceberg.conversions import from_bytes
+from pyiceberg.expressions import AlwaysTrue
+from pyiceberg.io.pyarrow import ArrowScan
+from pyiceberg.table import StaticTable
+
+KEPT_SNAPSHOTS = 1
+
+
+def load(properties: dict[str, str], name: str) -> Any:
+    return RestCatalog("lake", **properties).load_table(name) if properties else StaticTable.from_metadata(name)
+
+
+def internal(column: Any) -> list[Any]:
+    """Returns a column's values as Iceberg compares them."""
+    if pyarrow.types.is_temporal(column.type):
+        column = column.cast(pyarrow.int32() if pyarrow.types.is_date32(column.type) else pyarrow.int64())
+    return list(column.to_pylist())
+
+
+def audit(table: Any, file: Any, rows: Any) -> None:
+    """Recomputes what a manifest says about a file's top-level columns."""
+    assert file.record_count == rows.num_rows, f"{file.file_path}: wrong record count"
+    for field in table.schema().fields:
+        if not field.field_type.is_primitive or field.field_id not in file.value_counts:
+            continue
+        values, where = internal(rows[field.name]), f"{file.file_path}, column {field.name}"
+        assert file.value_counts[field.field_id] == len(values), f"{where}: wrong value count"
+        assert file.null_value_counts[field.field_id] == values.count(None), f"{where}: wrong null count"
+        ordered = [value for value in values if value is not None and str(value) != "nan"]
+        assert file.nan_value_counts.get(field.field_id, 0) == len(values) - values.count(None) - len(ordered), f"{where}: wrong NaN count"
+        if ordered and str(field.field_type) != "uuid":
+            lower, upper = (bounds.get(field.field_id) for bounds in (file.lower_bounds, file.upper_bounds))
+            assert from_bytes(field.field_type, lower) <= min(ordered), f"{where}: wrong lower bound"
+            assert upper is None or from_bytes(field.field_type, upper) >= max(ordered), f"{where}: wrong upper bound"
+    for index, part in enumerate(table.specs()[file.spec_id].fields):
+        source = table.schema().find_field(part.source_id)
+        found = set(map(part.transform.transform(source.field_type), internal(rows[source.name])))
+        assert found == {file.partition[index]}, f"{file.file_path}: wrong value of the partition field {part.name}"
+
+
+def read(table: Any) -> None:
+    total = 0
+    for task in table.scan().plan_files():
+        rows = ArrowScan(table.metadata, table.io, table.schema(), AlwaysTrue()).to_table([task])
+        audit(table, task.file, rows)
+        total += rows.num_rows
+        print("\n".join(json.dumps(row, default=str, separators=(",", ":")) for row in rows.to_pylist()))
+    assert int(table.current_snapshot().summary["total-records"]) == total, "wrong total-records"
+
+
+def meddle(properties: dict[str, str], name: str) -> None:
+    while True:
+        time.sleep(2)
+        try:
+            table = load(properties, name)
+            table.append(pyarrow.Table.from_pylist([{"partition": -1, "offset": -1}], schema=table.schema().as_arrow()))
+            old = sorted(table.snapshots(), key=lambda snapshot: snapshot.sequence_number)[:-KEPT_SNAPSHOTS]
+            table.maintenance.expire_snapshots().by_ids([snapshot.snapshot_id for snapshot in old]).commit()
+            print(f"appended a row, and expired {len(old)} snapshots", flush=True)
+        except Exception as error:  # noqa: BLE001 - The sink wins commits, and the catalog is killed.
+            print(repr(error)[:300], flush=True)
+
+
+if __name__ == "__main__":
+    if sys.argv[1] == "meddle":
+        meddle(json.loads(sys.argv[2]), sys.argv[3])
+    else:
+        read(load(json.loads(sys.argv[2]), sys.argv[3]))
