@@ -17,7 +17,10 @@ public sealed class RetrySettings
     [Setting("retry.backoff.max.ms", "The limit up to which the delay doubles.", Group = "Failures", Min = 0)]
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns a delay that doubles with each retry. Jitter shortens it by up to a quarter, but not below the first delay.</summary>
+    /// <summary>
+    /// Returns a delay that doubles with each retry. Jitter shortens it by up to a quarter, but not below the first
+    /// delay.
+    /// </summary>
     /// <param name="retries">The number of retries so far, from 0.</param>
     public TimeSpan GetDelay(int retries)
     {

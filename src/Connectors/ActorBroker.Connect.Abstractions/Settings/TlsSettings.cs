@@ -53,7 +53,10 @@ public sealed class TlsSettings
     /// <summary>Gets or sets what precedes the names of the settings, for error messages.</summary>
     internal string Prefix { get; set; } = "";
 
-    /// <summary>Reads the stores, and returns the options for <see cref="PluginContext.CreateHttpClient"/> or an <see cref="SslStream"/>.</summary>
+    /// <summary>
+    /// Reads the stores, and returns the options for <see cref="PluginContext.CreateHttpClient"/> or an
+    /// <see cref="SslStream"/>.
+    /// </summary>
     /// <param name="context">Enforces the directories that the operator allows.</param>
     /// <exception cref="PluginSettingsException">A store is forbidden, missing or unreadable.</exception>
     public SslClientAuthenticationOptions Load(PluginContext context)

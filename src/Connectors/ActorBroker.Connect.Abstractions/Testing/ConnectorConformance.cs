@@ -11,7 +11,10 @@ public abstract class ConnectorConformance
     {
     }
 
-    /// <summary>Gets the connector's own settings. They must name a table, file or queue that is empty and used by one check only.</summary>
+    /// <summary>
+    /// Gets the connector's own settings. They must name a table, file or queue that is empty and used by one check
+    /// only.
+    /// </summary>
     public required Dictionary<string, string?> Settings { get; init; }
 
     /// <summary>Gets the context of the connector, or null for the default.</summary>
@@ -41,7 +44,8 @@ public abstract class ConnectorConformance
     internal static void RequireNone<T>(IEnumerable<T> offenders, string message)
     {
         var all = offenders.ToList();
-        Require(all.Count == 0, $"{message}: {string.Join(", ", all.Take(MaxListed))}{(all.Count > MaxListed ? $" ({all.Count} in all)" : "")}.");
+        Require(all.Count == 0,
+            $"{message}: {string.Join(", ", all.Take(MaxListed))}{(all.Count > MaxListed ? $" ({all.Count} in all)" : "")}.");
     }
 
     /// <summary>Runs a check that applies, and names it in every failure.</summary>

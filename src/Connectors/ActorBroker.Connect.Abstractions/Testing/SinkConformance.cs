@@ -174,7 +174,8 @@ public sealed class SinkConformance<TConnector> : ConnectorConformance
             2 * Timeout,
             "Writing a bad record");
         Require(error is not (null or ConformanceException), "The bad record did not fail the task. Pass it to ReportAsync.");
-        Require(error is not RetriableConnectException, "The bad record caused a RetriableConnectException, so it would be retried forever.");
+        Require(error is not RetriableConnectException,
+            "The bad record caused a RetriableConnectException, so it would be retried forever.");
         Require(sink.Committed.GetValueOrDefault(new(Topic, 0)).Offset <= 2, "The offset of the bad record was committed.");
     }
 
@@ -191,7 +192,8 @@ public sealed class SinkConformance<TConnector> : ConnectorConformance
         await DeliverAsync(Rows(1, 6));
         var before = (await ReadRows()).Count();
         await RequireStopAsync(sink.StopAsync);
-        Require((await ReadRows()).Count() == before, "CloseAsync or DisposeAsync wrote rows. By then, another task may own the partition.");
+        Require((await ReadRows()).Count() == before,
+            "CloseAsync or DisposeAsync wrote rows. By then, another task may own the partition.");
     }
 
     private async Task CheckOutageAsync()
@@ -301,10 +303,12 @@ public sealed class SinkConformance<TConnector> : ConnectorConformance
         if (ReadsInOrder && !isKeyed)
         {
             RequireNone(
-                ByPartition(rows).Zip(ByPartition(wanted)).Where(static pair => pair.First != pair.Second).Select(static pair => pair.First),
+                ByPartition(rows).Zip(ByPartition(wanted)).Where(static pair => pair.First != pair.Second)
+                    .Select(static pair => pair.First),
                 "These rows (id/revision) are out of order");
         }
 
-        static IEnumerable<ConformanceRow> ByPartition(List<ConformanceRow> rows) => rows.Distinct().OrderBy(static row => row.Id % Partitions);
+        static IEnumerable<ConformanceRow> ByPartition(List<ConformanceRow> rows) =>
+            rows.Distinct().OrderBy(static row => row.Id % Partitions);
     }
 }

@@ -132,9 +132,12 @@ public sealed class SourceConformance<TConnector> : ConnectorConformance
                 await CrashAsync();
             }
 
-            await AppendAndReadAsync();
+            // An item that is added during an interrupted snapshot may arrive both as a row and as a change.
+            await ReadAsync(() => !Missing.Any());
         }
 
+        await CrashAsync();
+        await AppendAndReadAsync();
         RequireNone(
             from batch in positions where JsonSerializer.Serialize(batch.Positions) != batch.AsYielded select batch.AsYielded,
             "These positions changed after their batch was yielded, so the worker could store a later one too early");

@@ -101,7 +101,10 @@ internal static class LogicalTypes
         return digits <= maxPrecision ? ((int)digits, Math.Max(scale, 0)) : null;
     }
 
-    /// <summary>Returns a value of either decimal kind without an exponent. The padding of <see cref="UndeclaredScale"/> is removed.</summary>
+    /// <summary>
+    /// Returns a value of either decimal kind without an exponent. The padding of <see cref="UndeclaredScale"/> is
+    /// removed.
+    /// </summary>
     public static string ToDecimalText(object value)
     {
         var number = ToDecimal(value);
@@ -121,7 +124,8 @@ internal static class LogicalTypes
     private static long? Infinity(long number) =>
         number >= InfiniteTimestamp ? long.MaxValue : number <= -InfiniteTimestamp ? long.MinValue : null;
 
-    private static ConnectDataException NotTemporal(ConnectSchema schema) => new($"The value is not a valid date or time of type {schema}.");
+    private static ConnectDataException NotTemporal(ConnectSchema schema) =>
+        new($"The value is not a valid date or time of type {schema}.");
 
     private static LogicalKind KindOfInteger(string name) => name switch
     {

@@ -44,7 +44,7 @@ internal sealed class UnavailableValue
             Convert.ToBase64String(Unscaled.ToByteArray(isBigEndian: true)),
         ];
         maxTextLength = texts.Max(static text => text.Length);
-        mantissa = Bytes.Length > sizeof(long) ? Mantissa((double)Unscaled) : null;
+        mantissa = Bytes.Length > sizeof(long) && double.IsFinite((double)Unscaled) ? Mantissa((double)Unscaled) : null;
     }
 
     /// <summary>Gets the form in bytes, bit strings, the wkb of a geometry and the value of a variable-scale decimal.</summary>
@@ -59,7 +59,14 @@ internal sealed class UnavailableValue
     /// <summary>Gets the form in a Decimal of any scale.</summary>
     public BigInteger Unscaled { get; }
 
-    /// <summary>Returns the form in an array whose elements cannot hold the placeholder: one element for each byte.</summary>
+    /// <summary>
+    /// Gets the form in a double. It is NaN, which no sink can recognize, if the placeholder is too short or long to be
+    /// distinct.
+    /// </summary>
+    public double Approximation => mantissa is null ? double.NaN : (double)Unscaled;
+
+    /// <summary>Returns the form in an array whose elements cannot hold the placeholder: one element for each byte. A circle or
+    /// line has the byte in its last field.</summary>
     public object?[] Spell(Converter<byte, object?> convert) => Array.ConvertAll(Bytes, convert);
 
     /// <summary>Returns the form in an array of booleans: one element for each bit, starting with the highest.</summary>
@@ -71,7 +78,8 @@ internal sealed class UnavailableValue
         string text => text.Length <= maxTextLength && texts.Contains(text),
         byte[] bytes => bytes.AsSpan().SequenceEqual(Bytes),
         ConnectDecimal number => number.Unscaled == Unscaled,
-        double number => mantissa is not null && Math.Abs(number) > long.MaxValue && double.IsFinite(number) && Mantissa(number) == mantissa,
+        double number =>
+            mantissa is not null && Math.Abs(number) > long.MaxValue && double.IsFinite(number) && Mantissa(number) == mantissa,
         ConnectStruct { Schema.Fields: [{ Name: "scale" }, _], Values: [int, byte[] unscaled] } => Matches(unscaled),
         ConnectStruct { Schema.Fields: [{ Name: "wkb" }, { Name: "srid" }, ..] } shape => Matches(shape.Values[0]),
         ConnectMap { Entries: [var only] } => only.Key as string == Text,
@@ -81,7 +89,10 @@ internal sealed class UnavailableValue
         _ => false,
     };
 
-    /// <summary>Returns the dotted path of the first field of a row, or of a row within it, that is the placeholder; otherwise null.</summary>
+    /// <summary>
+    /// Returns the dotted path of the first field of a row, or of a row within it, that is the placeholder; otherwise
+    /// null.
+    /// </summary>
     public string? FindField(object? row)
     {
         for (var index = 0; index < CountOf(row); index++)
@@ -149,7 +160,7 @@ internal sealed class UnavailableValue
     }
 
     private static string Mantissa(double number) =>
-        double.IsFinite(number) ? Math.Abs(number).ToString(DoubleDigits, CultureInfo.InvariantCulture)[..MantissaLength] : "";
+        Math.Abs(number).ToString(DoubleDigits, CultureInfo.InvariantCulture)[..MantissaLength];
 
     private bool Bit(int index) => (Bytes[index / 8] & (0x80 >> (index % 8))) != 0;
 
@@ -160,6 +171,8 @@ internal sealed class UnavailableValue
     private static bool IsOctet(object? item, byte octet) => item switch
     {
         ConnectInstant instant => instant.Milliseconds == octet || instant == ConnectInstant.FromDays(octet),
+        ConnectStruct { Schema.Fields: [.., { Name: "radius" or "c" }], Values: [.., double last] } => last == octet,
+        ConnectMap shape => IsOctet(shape["radius"] ?? shape["c"], octet),
         sbyte or short or int or long or float or double => Convert.ToDouble(item, CultureInfo.InvariantCulture) == octet,
         _ => false,
     };

@@ -21,13 +21,16 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
     private readonly Dictionary<ImmutableArray<ConnectField>, string> enclosing = [];
     private int nodes;
 
+    /// <summary>Gets how often each record's name has been used, if every use must get a distinct name.</summary>
+    private Dictionary<string, int>? NameUses { get; init; }
+
     public static AvroSchema Convert(ConnectSchema? schema, AvroMappingOptions options)
     {
         try
         {
             // A null value is a tombstone, so a top-level record needs no null branch.
             var root = schema is { Type: ConnectType.Struct, Name: not UnionStruct } ? schema with { IsOptional = false } : schema;
-            var avro = AvroSchema.Parse(new SchemaSource(new ConnectToAvroSchema(options).Map(root).ToJsonString()));
+            var avro = Parse(root, options);
             avro.ValidateStrictly(checksNamespaces: false);
             return avro;
         }
@@ -35,6 +38,19 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
         {
             throw new ConnectDataException(
                 $"The schema ({schema}) has no Avro equivalent. For invalid names, set scrub.invalid.names=true. {error.Message}", error);
+        }
+    }
+
+    private static AvroSchema Parse(ConnectSchema? root, AvroMappingOptions options)
+    {
+        try
+        {
+            return AvroSchema.Parse(new SchemaSource(new ConnectToAvroSchema(options).Map(root).ToJsonString()));
+        }
+        catch (FormatException)
+        {
+            // Structs of one name can differ, as the tags of Protobuf's fields make them. Any other error occurs again.
+            return AvroSchema.Parse(new SchemaSource(new ConnectToAvroSchema(options) { NameUses = [] }.Map(root).ToJsonString()));
         }
     }
 
@@ -144,7 +160,7 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
 
     private JsonObject DefineRecord(ConnectSchema schema)
     {
-        var name = NameOf(schema, UnnamedStruct);
+        var name = Distinct(NameOf(schema, UnnamedStruct));
         while (enclosing.ContainsValue(CleanFullName(name)))
         {
             // A transform has changed the outermost level of a recursive struct, and Avro allows one definition per name.
@@ -170,7 +186,7 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
 
     private JsonObject DefineEntry(ConnectSchema map)
     {
-        var name = NameOf(map, MapEntry);
+        var name = Distinct(NameOf(map, MapEntry));
         var entry = Record(name, null, [Field("key", map.KeySchema), Field("value", map.ValueSchema)]);
         AddIfSet(entry, "connect.internal.type", name == MapEntry ? null : "MapEntry");
         return entry;
@@ -201,6 +217,9 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
         var earlier = generatedNames.Keys.Count(other => other.Type == schema.Type);
         return generatedNames[schema.Optional()] = earlier == 0 ? stem : $"{stem}{earlier + 1}";
     }
+
+    private string Distinct(string name) =>
+        NameUses is not null && (NameUses[name] = NameUses.GetValueOrDefault(name) + 1) is > 1 and var use ? $"{name}_{use}" : name;
 
     private JsonObject Record(string name, string? doc, IEnumerable<JsonObject> fields) =>
         Named("record", name, doc, "fields", new JsonArray([.. fields]));

@@ -75,10 +75,12 @@ internal sealed class ElasticsearchOptions
     [Setting("compact.map.entries", "Writes maps with string keys as objects, instead of lists of entries.", Group = "Documents")]
     public bool CompactMaps { get; init; } = true;
 
-    [Setting("native.types", "Maps Debezium's dates and timestamps as dates, and its variable-scale decimals as doubles.", Group = "Documents")]
+    [Setting("native.types", "Maps Debezium's dates and timestamps as dates, and its variable-scale decimals as doubles.",
+        Group = "Documents")]
     public bool NativeTypes { get; init; }
 
-    [Setting(UnavailableValue.Setting, "Debezium's marker for an unchanged large value. A document keeps such a field.", Group = "Documents")]
+    [Setting(UnavailableValue.Setting, "Debezium's marker for an unchanged large value. A document keeps such a field.",
+        Group = "Documents")]
     public string Placeholder { get; init; } = UnavailableValue.DefaultText;
 
     [Setting("external.version.header", "A record header that contains the document's version.", Group = "Documents")]

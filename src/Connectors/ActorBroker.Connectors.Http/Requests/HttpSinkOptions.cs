@@ -27,7 +27,8 @@ internal sealed class HttpSinkOptions
         Group = "Request", OneOf = ["POST", "PUT", "PATCH"], Importance = SettingImportance.High)]
     public string Method { get; init; } = "POST";
 
-    [Setting(UnavailableValue.Setting, "Debezium's marker for an unchanged large value. PATCH omits it, and PUT rejects it.", Group = "Request")]
+    [Setting(UnavailableValue.Setting, "Debezium's marker for an unchanged large value. PATCH omits it, and PUT rejects it.",
+        Group = "Request")]
     public string Placeholder { get; init; } = UnavailableValue.DefaultText;
 
     [Setting("request.body.format", "Whether values are sent as text or as JSON.",

@@ -14,9 +14,11 @@ internal static partial class JdbcLog
     [LoggerMessage(7542, LogLevel.Information, "Added the column {Column} to the table {Table}")]
     public static partial void ColumnAdded(this ILogger logger, string column, SqlTableName table);
 
-    [LoggerMessage(7549, LogLevel.Warning, "Offset {Offset} of {Partition} adds a row to {Table} without the values of {Columns}, which the "
+    [LoggerMessage(7549, LogLevel.Warning,
+        "Offset {Offset} of {Partition} adds a row to {Table} without the values of {Columns}, which the "
         + "source did not send. Set REPLICA IDENTITY FULL on the source table, and take an incremental snapshot")]
-    public static partial void PlaceholderInserted(this ILogger logger, long offset, SinkPartition partition, SqlTableName table, string columns);
+    public static partial void PlaceholderInserted(
+        this ILogger logger, long offset, SinkPartition partition, SqlTableName table, string columns);
 
     [LoggerMessage(7543, LogLevel.Warning, "Failed to read {Source}; retrying: {Reason}")]
     public static partial void QueryFailed(this ILogger logger, string source, string reason);

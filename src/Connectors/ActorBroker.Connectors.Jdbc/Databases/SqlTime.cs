@@ -84,8 +84,9 @@ internal static partial class SqlTime
     }
 
     private static long OffsetAt(long micros, DateTimeKind kind, TimeZoneInfo zone) =>
-        (EpochMicros.FitsDateTime(micros) ? zone.GetUtcOffset(DateTime.SpecifyKind(EpochMicros.ToDateTime(micros), kind)) : zone.BaseUtcOffset)
-        .Ticks / TimeSpan.TicksPerMicrosecond;
+        (EpochMicros.FitsDateTime(micros)
+            ? zone.GetUtcOffset(DateTime.SpecifyKind(EpochMicros.ToDateTime(micros), kind))
+            : zone.BaseUtcOffset).Ticks / TimeSpan.TicksPerMicrosecond;
 
     [GeneratedRegex(@"^(?:UTC|GMT)?([+-])(0?[0-9]|1[0-3])(?::?([0-5][0-9]))?\z")]
     private static partial Regex FixedOffset();

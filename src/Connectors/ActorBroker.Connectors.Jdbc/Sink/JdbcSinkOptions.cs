@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connectors.Jdbc.Databases;
 
 namespace ActorBroker.Connectors.Jdbc.Sink;
@@ -54,7 +55,8 @@ internal sealed class JdbcSinkOptions : JdbcOptions
     [Setting("timestamp.fields.list", "The integer or string fields that hold timestamps.", Importance = SettingImportance.Low)]
     public IReadOnlyList<string> TimestampFields { get; init; } = [];
 
-    [Setting("timestamp.precision.mode", "The unit of the fields in timestamp.fields.list.", OneOf = ["microseconds", "nanoseconds"],
+    [Setting("timestamp.precision.mode", "The unit of the fields in timestamp.fields.list.",
+        OneOf = ["seconds", "milliseconds", "microseconds", "nanoseconds"],
         Importance = SettingImportance.Low)]
     public string TimestampUnit { get; init; } = "microseconds";
 
@@ -64,7 +66,7 @@ internal sealed class JdbcSinkOptions : JdbcOptions
 
     [Setting("unavailable.value.placeholder", "Debezium's marker for an unchanged large value. Updates keep such a column.",
         Importance = SettingImportance.Low)]
-    public string Placeholder { get; init; } = "__debezium_unavailable_value";
+    public string Placeholder { get; init; } = UnavailableValue.DefaultText;
 
     [Setting("offsets.table", "A table for offsets, written in the same transaction as the rows, for exactly-once delivery.")]
     public string OffsetsTable { get; init; } = "";

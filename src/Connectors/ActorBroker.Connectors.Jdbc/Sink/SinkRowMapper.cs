@@ -65,7 +65,8 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
         {
             var field = reader.Fields[layout.Sources[index]];
             var isPlaceholder = index >= write.KeyCount && encoder.Placeholder.Matches(field.Value);
-            values[index] = isPlaceholder ? encoder.EncodePlaceholder(field, write.Columns[index]) : encoder.Encode(field, write.Columns[index]);
+            values[index] =
+                isPlaceholder ? encoder.EncodePlaceholder(field, write.Columns[index]) : encoder.Encode(field, write.Columns[index]);
             if (isPlaceholder && write.Operation != SqlOperation.Insert)
             {
                 (unavailable ??= []).Add(index);

@@ -62,7 +62,8 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         {
             return (column, field.Value) switch
             {
-                ({ Kind: SqlKind.Json, IsArray: false }, string text) when text == Placeholder.Text => EncodeJson(field with { Schema = null }),
+                ({ Kind: SqlKind.Json, IsArray: false }, string text) when text == Placeholder.Text =>
+                    EncodeJson(field with { Schema = null }),
                 ({ Kind: SqlKind.Json, IsArray: true }, _) => null,
                 _ => Encode(field, column),
             };
@@ -91,11 +92,12 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         double number => EncodeFloat(number, column),
         ConnectDecimal number => EncodeDecimal(number, column),
         ConnectInstant instant => EncodeInstant(field, instant, column),
-        byte[] bits when column.Kind == SqlKind.Bits && IsBits(field.Schema) => EncodeBits(bits, field.Schema!),
+        byte[] bits when column.Kind == SqlKind.Bits && NamedKind(field.Schema) == SqlKind.Bits => EncodeBits(bits, field.Schema!),
         byte[] bytes => bytes,
         ConnectStruct number when LogicalTypes.KindOf(number.Schema) == LogicalKind.VariableDecimal =>
             EncodeDecimal(LogicalTypes.ToDecimal(number), column),
-        ConnectMap { Count: 2 } map when column.IsNumber && map["scale"] is long scale && PostgresLiterals.BytesOf(map, "value") is { } digits =>
+        ConnectMap { Count: 2 } map when column.IsNumber && map["scale"] is long scale
+            && PostgresLiterals.BytesOf(map, "value") is { } digits =>
             EncodeDecimal(ConnectDecimal.FromBytes(digits, int.CreateSaturating(scale)), column),
         { } shape when column.Kind == SqlKind.Bytes && database is MySqlDatabase && PostgresLiterals.BytesOf(shape, "wkb") is { } wkb =>
             EncodeMySqlGeometry(PostgresLiterals.Member(shape, "srid"), wkb),
@@ -121,10 +123,6 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         LogicalKind.Bits => SqlKind.Bits,
         _ => null,
     };
-
-    /// <summary>Protobuf drops the name of the type, but keeps its parameter.</summary>
-    private static bool IsBits(ConnectSchema? schema) =>
-        LogicalTypes.KindOf(schema) == LogicalKind.Bits || schema?.GetParameter("length") is not null;
 
     private static byte[] EncodeMySqlGeometry(object? srid, byte[] wkb)
     {
@@ -191,9 +189,10 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         {
             _ when named is null && column.HasDate && !EpochMicros.FitsDateTime(micros) =>
                 throw Unsuitable(column, "a time outside the years 1 to 9999. For microseconds or nanoseconds, set timestamp.fields.list"),
+            SqlKind.Interval when named is null =>
+                throw Unsuitable(column, "a number without a unit. Set timestamp.fields.list and timestamp.precision.mode"),
             SqlKind.Date => SqlTime.FormatDate(micros),
-            SqlKind.Time or SqlKind.Interval when named is not null || column.Kind == SqlKind.Time =>
-                SqlTime.FormatTime(Math.Max(micros, -long.MaxValue)),
+            SqlKind.Time or SqlKind.Interval => SqlTime.FormatTime(Math.Max(micros, -long.MaxValue)),
             // Debezium's timestamps count from 1970 in the source column's local time, so they are not shifted.
             SqlKind.Timestamp or SqlKind.ZonedTimestamp => EncodeTimestamp(micros, isUtc: named is null, column),
             _ => number,

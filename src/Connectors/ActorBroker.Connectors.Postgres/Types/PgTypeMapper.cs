@@ -41,7 +41,7 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
             {
                 string => placeholder,
                 byte[] => settings.Placeholder.Bytes,
-                double => double.NaN,
+                double => settings.Placeholder.Approximation,
                 var other => other,
             },
         };
@@ -153,6 +153,8 @@ internal sealed class PgTypeMapper(CdcSettings settings, int moneyScale)
                 ConnectInstant when items.Schema.LogicalType == ConnectLogicalType.Date =>
                     settings.Placeholder.Spell(octet => ConnectInstant.FromDays(octet)),
                 ConnectInstant => settings.Placeholder.Spell(static octet => new ConnectInstant(octet)),
+                ConnectStruct { Values: [.., double] } shape =>
+                    settings.Placeholder.Spell(octet => new ConnectStruct(items.Schema, [.. shape.Values[..^1], (double)octet])),
                 _ => new[] { items.Placeholder },
             },
         };

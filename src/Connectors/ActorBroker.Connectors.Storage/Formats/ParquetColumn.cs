@@ -36,7 +36,8 @@ internal abstract class ParquetColumn(DataField dataField)
 
         // Readers assume that the bounds enclose NaN, which is greater than all numbers in SQL.
         ParquetColumn Floating<T>()
-            where T : struct, INumber<T> => new Typed<T>(new DataField(name, typeof(T), schema.IsOptional, isArray: false), static value => (T)value)
+            where T : struct, INumber<T> => new Typed<T>(
+                new DataField(name, typeof(T), schema.IsOptional, isArray: false), static value => (T)value)
             {
                 Describe = static (values, _, statistics) =>
                 {
@@ -112,7 +113,8 @@ internal abstract class ParquetColumn(DataField dataField)
 
     /// <summary>The library gets bytes, for which it computes no bounds.</summary>
     private static Typed<ReadOnlyMemory<byte>> CreateText(string name, ConnectSchema schema, Func<object, string> format) => new(
-        new DataField(name, typeof(ReadOnlyMemory<byte>), schema.IsOptional, isArray: false), value => Encoding.UTF8.GetBytes(format(value)))
+        new DataField(name, typeof(ReadOnlyMemory<byte>), schema.IsOptional, isArray: false),
+        value => Encoding.UTF8.GetBytes(format(value)))
     {
         Describe = static (values, element, statistics) =>
         {
