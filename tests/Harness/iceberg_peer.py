@@ -41,7 +41,8 @@ def audit(table: Any, file: Any, rows: Any) -> None:
         assert file.value_counts[field.field_id] == len(values), f"{where}: wrong value count"
         assert file.null_value_counts[field.field_id] == values.count(None), f"{where}: wrong null count"
         ordered = [value for value in values if value is not None and str(value) != "nan"]
-        assert file.nan_value_counts.get(field.field_id, 0) == len(values) - values.count(None) - len(ordered), f"{where}: wrong NaN count"
+        nans = (file.nan_value_counts or {}).get(field.field_id, 0)
+        assert nans == len(values) - values.count(None) - len(ordered), f"{where}: wrong NaN count"
         if ordered and str(field.field_type) != "uuid":
             lower, upper = (bounds.get(field.field_id) for bounds in (file.lower_bounds, file.upper_bounds))
             assert from_bytes(field.field_type, lower) <= min(ordered), f"{where}: wrong lower bound"

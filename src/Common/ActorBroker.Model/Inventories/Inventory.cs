@@ -8,6 +8,7 @@ namespace ActorBroker.Model.Inventories;
 internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
 {
     public const string Registry = "registry";
+    public const string Iceberg = "iceberg";
 
     /// <summary>The length from which a user's topic is unlikely to end in a service's topic name by chance.</summary>
     private const int MinDistinctiveLength = 24;
@@ -33,7 +34,7 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
                 State("connect.offset-topic", connect.OffsetTopic),
                 State("connect.status-topic", connect.StatusTopic),
                 new(Owns, TransactionalId, $"{connect.GroupId}-", InventoryMatch.Prefix)),
-            Service("iceberg", State("connect.iceberg-topic", connect.IcebergTopic)),
+            Service(Iceberg, State("connect.iceberg-topic", connect.IcebergTopic)),
             Service(
                 "sql",
                 State("sql.service-id", sql.CommandTopic) with { IsPrivileged = true },

@@ -27,7 +27,6 @@ internal sealed class TableWriter
     /// <summary>The metadata with which the commit began. Its files share that partition spec.</summary>
     private TableMetadata? basis;
     private long targetBytes;
-    private bool hasWarned;
 
     public TableWriter(Lakehouse lake, TableName name, TableSession? session)
     {
@@ -72,10 +71,9 @@ internal sealed class TableWriter
     public async ValueTask<int> AppendAsync(PartitionCursor cursor, long offset, ConnectData data, CancellationToken cancellationToken)
     {
         var partition = (Session is null ? null : TryShred(data)) ?? await AdaptAsync(data, cancellationToken);
-        if (shredder!.UnknownField is { } field && !hasWarned)
+        if (shredder!.UnknownField is { } field)
         {
-            hasWarned = true;
-            IcebergTrace.FieldDropped(lake.Context.Logger, field, Name.Text);
+            lake.WarnAboutDroppedField(Name, field);
         }
 
         var (key, size) = (partition.Length == 0 ? "" : ManifestFiles.KeyOf(partition), 0);

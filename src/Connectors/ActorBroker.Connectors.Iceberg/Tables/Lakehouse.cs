@@ -7,6 +7,10 @@ namespace ActorBroker.Connectors.Iceberg.Tables;
 /// <summary>The catalog, the storage and the settings that a task's tables share. It connects on first use.</summary>
 internal sealed class Lakehouse : IDisposable
 {
+    private const int MaxWarnings = 1000;
+
+    private readonly HashSet<(TableName, string)> droppedFields = [];
+
     public Lakehouse(IcebergSinkOptions options, PluginContext context)
     {
         (Options, Context, Storage) = (options, context, new(options, context));
@@ -33,6 +37,15 @@ internal sealed class Lakehouse : IDisposable
         await Catalog.LoadAsync(name, cancellationToken) is { } table ? new(this, table) : null;
 
     public ValueTask ConfirmLeaseAsync(CancellationToken cancellationToken) => Task?.ConfirmLeaseAsync(cancellationToken) ?? default;
+
+    /// <summary>Logs each field once for each run of the task.</summary>
+    public void WarnAboutDroppedField(TableName table, string field)
+    {
+        if (droppedFields.Count < MaxWarnings && droppedFields.Add((table, field)))
+        {
+            IcebergTrace.FieldDropped(Context.Logger, field, table.Text);
+        }
+    }
 
     public void Dispose()
     {

@@ -14,7 +14,10 @@ internal static class ServiceTakeoverReport
     {
         var image = context.Cluster.Image;
         var link = call.LinkIn(image);
+
+        // The Iceberg catalog has no work to take over.
         var services = ServiceSelection.Candidates(Inventory.Of(context.BrokerOptions))
+            .Where(static service => service.Name != Inventory.Iceberg)
             .Select(service => (service.Name, Mirror: ServiceSelection.MainMirrorOf(image, link, service)))
             .Where(static service => service.Mirror is not null).ToList();
         if (services is [] || result.Pending.Count > 0 || call.Request.DryRun || image.FindTopic(StandbyLog.Topic) is null)

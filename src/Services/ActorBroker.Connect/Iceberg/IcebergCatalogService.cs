@@ -5,6 +5,7 @@ using ActorBroker.Connect.Hosting;
 using ActorBroker.Connect.Store;
 using ActorBroker.Http;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Services.Runtime.State;
 using Microsoft.AspNetCore.Http;
 
@@ -14,7 +15,7 @@ namespace ActorBroker.Connect.Iceberg;
 /// <remarks>A reader needs Read on the catalog's topic, and a connector Write too. See docs/connectors/iceberg.md.</remarks>
 internal sealed class IcebergCatalogService : IHttpService
 {
-    public const string Name = "iceberg";
+    public const string Name = Inventory.Iceberg;
 
     private const string Namespace = "/v1/namespaces/{namespace}";
     private const string Table = Namespace + "/tables/{table}";
@@ -36,12 +37,15 @@ internal sealed class IcebergCatalogService : IHttpService
 
     public string? Problem => topic.Locate() is { Leader: < 0 } ? $"{topic.Name} has no leader" : null;
 
+    public bool ServesWhileDormant => true;
+
     public Task StartAsync(ServiceContext context, CancellationToken stopping)
     {
         this.context = context;
         var options = new StateTopicOptions(context.Options.Connect.IcebergTopic, "actorbroker-iceberg")
         {
             Replicas = context.Options.Connect.ReplicationFactor,
+            ReadsMirror = true,
             MaxBatchBytes = MaxRecordBytes,
             SizeHint = "Expire the table's snapshots sooner, or use another catalog.",
             ForwardAsync = (node, batch, cancellation) => WorkerPeers.AppendAsync(context, node, batch, cancellation, Name),
@@ -60,6 +64,11 @@ internal sealed class IcebergCatalogService : IHttpService
         Caller caller, string table, string? expected, TablePointer pointer, CancellationToken cancellation)
     {
         caller.Demand(AclOperation.Write, AclResourceType.Topic, topic.Name);
+        if (context.Dormancy.Error is { } dormant)
+        {
+            throw dormant;
+        }
+
         if (topic.Locate() is null)
         {
             await topic.CreateAsync(cancellation).ConfigureAwait(false);
