@@ -11,6 +11,9 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
 
     public bool ReplaceNullWithDefault { get; init; } = true;
 
+    /// <summary>Gets whether a decimal or an instant without a schema is written as a number. Java's converter rejects them.</summary>
+    public bool AcceptsSchemalessLogicals { get; init; }
+
     public ReadOnlySpan<byte> Payload(ConnectData data)
     {
         output.Clear();
@@ -72,6 +75,8 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
             ConnectInstant instant when schema is not null => output.Integer(ConnectValues.Encode(schema, instant)),
             ConnectDecimal number when schema is not null =>
                 NumericDecimals ? output.Raw(number.ToString()) : output.Bytes(ConnectValues.Encode(schema, number)),
+            ConnectDecimal number when AcceptsSchemalessLogicals => output.Raw(number.ToString()),
+            ConnectInstant instant when AcceptsSchemalessLogicals => output.Integer(instant.Milliseconds),
             byte[] bytes => output.Bytes(bytes),
             IReadOnlyList<object?> list => WriteArray(encoded?.Values, schema?.ValueSchema, list),
             _ => throw new ConnectDataException($"Cannot write {ConnectValues.Describe(value)} as JSON without a schema."),

@@ -15,7 +15,7 @@ internal sealed class ColumnValues(RowRules rules)
     private static readonly BigInteger[] Powers =
         [.. Enumerable.Range(0, IcebergType.MaxPrecision + 1).Select(static n => BigInteger.Pow(10, n))];
 
-    private readonly ConnectJsonWriter json = new() { ReplaceNullWithDefault = false };
+    private readonly ConnectJsonWriter json = new() { ReplaceNullWithDefault = false, AcceptsSchemalessLogicals = true };
 
     /// <summary>Returns the text of a map's key, or of a route field.</summary>
     public static string NameOf(object? value) => value switch

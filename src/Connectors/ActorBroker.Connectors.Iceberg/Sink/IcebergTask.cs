@@ -14,6 +14,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     private readonly DeadLetterRows deadLetterRows = new();
     private long committedAt = lake.Context.Time.GetTimestamp();
     private bool mustResume;
+    private bool isReporting;
     private RetriableConnectException? outage;
     private long unrouted;
     private (long Count, SinkPartition Partition, long Offset, string Reason) rejected;
@@ -166,9 +167,10 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
                 await RouteAsync(cursor, record, cancellationToken);
                 cursor.Next = record.Offset + 1;
             }
-            catch (Exception error) when (error is PermanentConnectException or ConnectDataException)
+            catch (Exception error) when (error is PermanentConnectException or ConnectDataException || isReporting)
             {
                 // The task fails here. The records before this one are good.
+                isReporting = false;
                 await CommitAsync(cancellationToken);
                 throw;
             }
@@ -236,8 +238,11 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     {
         if (lake.Options.DeadLetterTable == "")
         {
+            // The worker throws its own exception unless it tolerates the record.
+            isReporting = true;
             await task.ReportAsync(
                 record, table is null ? cause : new ConnectDataException($"Table {table}: {cause.Message}", cause), cancellationToken);
+            isReporting = false;
             return;
         }
 
