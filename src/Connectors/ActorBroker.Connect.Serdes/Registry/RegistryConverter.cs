@@ -135,6 +135,21 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
         ? schema.Parsed
         : throw new FormatException($"Schema {schema.Id} is {schema.Format}. Use the converter for that format.");
 
+    /// <summary>A remote registry usually has the schema already. Finding it takes one request, and registering it three.</summary>
+    private async Task<RegistrySchema?> FindRegisteredAsync(TopicField field, SchemaChoice choice, CancellationToken cancellation)
+    {
+        try
+        {
+            return client is not null && choice.Registers
+                ? await codec.ChooseForWritingAsync(field, choice with { Registers = false }, cancellation)
+                : null;
+        }
+        catch (SchemaRegistryException error) when (!error.IsRetriable)
+        {
+            return null;
+        }
+    }
+
     private async Task<(byte[], PayloadWriter, long)> LoadWriterAsync(string topic, ConnectSchema? schema, CancellationToken cancellation)
     {
         var (derived, name, bind) = Derive(schema);
@@ -151,7 +166,9 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
             { AutoRegister: false, UseLatest: true } => (choice, "latest", Options.ChecksLatest),
             _ => (choice with { Schema = SchemaDefinition.Of(derived) }, (string?)null, false),
         };
-        var found = await codec.ChooseForWritingAsync(new(topic, IsKey), choice, cancellation);
+        var field = new TopicField(topic, IsKey);
+        var found = await FindRegisteredAsync(field, choice, cancellation)
+            ?? await codec.ChooseForWritingAsync(field, choice, cancellation);
         var target = kind is null ? derived : RequireFormat(found);
         if (isStrict && target.CheckCanRead(derived, lenient: false) is [var violation, ..])
         {

@@ -39,7 +39,7 @@ internal sealed class IbmMqSourceConnector : JmsSourceConnector<IbmMqSourceOptio
 [IgnoredSettings(IgnoreReasons.Jvm, TlsPrefix + "keymanager.*", TlsPrefix + "trustmanager.*",
     TlsPrefix + "provider", TlsPrefix + "secure.random.*")]
 [RejectedSettings("List the queue managers in mq.connection.list.", "mq.ccdt.url")]
-[RejectedSettings("Messages are delivered at least once.", "state.topic.name")]
+[IgnoredSettings("Messages are delivered at least once.", "state.topic.name")]
 [IgnoredSettings("The port selects the queue manager and the channel. Set mq.port to the port of an AMQP channel.",
     "mq.channel", "mq.queue.manager")]
 internal sealed class IbmMqSourceOptions : JmsSourceOptions, IQueueTlsOptions

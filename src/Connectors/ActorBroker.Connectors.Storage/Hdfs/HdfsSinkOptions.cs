@@ -4,13 +4,12 @@ using ActorBroker.Connectors.Storage.Writing;
 namespace ActorBroker.Connectors.Storage.Hdfs;
 
 [FixedSetting("storage.class", Hdfs2 + "storage.HdfsStorage", Hdfs3 + "storage.HdfsStorage")]
-[FixedSetting("hive.integration", "false", Advice = "Create an external table on the topic's directory.")]
 [FixedSetting("hdfs.authentication.kerberos", "false", Advice = "Only simple authentication is supported.")]
 [FixedSetting("topic.capture.groups.regex", "", Advice = "Use the RegexRouter transform.")]
 [FixedSetting("partition.field.format.path", "true")]
 [IgnoredSettings("The connector uses WebHDFS, and reads no Hadoop files. List the name nodes in hdfs.url.",
     "hadoop.conf.dir", "hadoop.home")]
-[IgnoredSettings("It needs hive.integration=true.", "hive.*")]
+[IgnoredSettings("The files are written, but no Hive table is created. Create an external table on the topic's directory.", "hive.*")]
 internal sealed class HdfsSinkOptions : StorageSinkOptions
 {
     private const string Hdfs2 = "io.confluent.connect.hdfs.";
