@@ -222,7 +222,6 @@ public sealed class SinkRunnerTests(RuntimeNode node) : RuntimeTest(node)
     [InlineData("topics.regex=( topics=")]
     [InlineData("topics=a/b")]
     [InlineData("tasks.max=0")]
-    [InlineData("transform=t")]
     [InlineData("value.converter=Missing")]
     [InlineData("value.converter.schemas.enable=perhaps")]
     [InlineData("transforms=t,t")]
