@@ -22,8 +22,7 @@ internal sealed class TypeHeights
             hasChanged = false;
             foreach (var (type, parts) in types)
             {
-                var height = type.Kind == AvroKind.Union ? parts.Select(Of).DefaultIfEmpty(Endless).Min()
-                    : parts is [] ? 0 : parts.Max(Of) + 1;
+                var height = type.Kind == AvroKind.Union ? parts.Min(Of) : parts is [] ? 0 : parts.Max(Of) + 1;
                 if (height < heights[type])
                 {
                     (heights[type], hasChanged) = (height, true);
@@ -38,6 +37,11 @@ internal sealed class TypeHeights
 
         void Collect(AvroType type, string path)
         {
+            if (type is { Kind: AvroKind.Union, Children: [] })
+            {
+                throw new FormatException($"the union {path} has no branches");
+            }
+
             if (heights.TryAdd(type, Endless))
             {
                 var hints = GenerationHints.Of(type.Property(GenerationHints.Property), path);

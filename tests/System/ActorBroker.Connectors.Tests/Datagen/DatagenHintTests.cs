@@ -130,6 +130,7 @@ public sealed class DatagenHintTests
     [InlineData("'string'", "'length':2000000000", "length of R.v")]
     [InlineData("'array','items':{'type':'array','items':'int','arg.properties':{'length':9999}}", "'length':9999", "100000 values")]
     [InlineData("'array','items':'R'", "'length':1", "no finite value")]
+    [InlineData("'array','items':[]", "", "union R.v has no branches")]
     [InlineData("'R'", "", "no finite value")]
     public void A_schema_that_cannot_be_generated_is_rejected(string type, string hints, string expected)
     {
