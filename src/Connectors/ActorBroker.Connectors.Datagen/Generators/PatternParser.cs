@@ -134,7 +134,7 @@ internal sealed partial class PatternParser(string pattern)
 
         return Skip(Quotation()) is { } quoted ? Literal(quoted.Groups["text"].Value)
             : Skip('^') || Skip('$') ? Literal("")
-            : Next == '(' ? throw Error("lookarounds and flags are not supported")
+            : Next == '(' ? throw Error("lookaheads, lookbehinds and flags are not supported")
             : new PatternCharacter(Skip('.') ? Complement([]) : Skip('[') ? ReadClass() : ReadCharacters());
     }
 

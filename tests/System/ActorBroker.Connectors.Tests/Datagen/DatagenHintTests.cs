@@ -124,7 +124,7 @@ public sealed class DatagenHintTests
     [InlineData("'boolean'", "'odds':2", "from 0 to 1")]
     [InlineData(Money, "'range':{'min':0,'max':1000}", "exceeds the precision")]
     [InlineData("'string'", "'regex':'[a-'", "regex of R.v is invalid")]
-    [InlineData("'string'", "'regex':'(?=a)'", "lookarounds")]
+    [InlineData("'string'", "'regex':'(?=a)'", "lookaheads")]
     [InlineData("'string'", "'regex':'((a{9999}){9999}){9999}'", "exceeds 4 MiB")]
     [InlineData("'string'", "'regex':'((){999999}){999999}'", "steps")]
     [InlineData("'string'", "'length':2000000000", "length of R.v")]

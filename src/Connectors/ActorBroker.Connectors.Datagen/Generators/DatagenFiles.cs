@@ -1,6 +1,6 @@
 using ActorBroker.Connect;
 
-namespace ActorBroker.Connectors.Datagen;
+namespace ActorBroker.Connectors.Datagen.Generators;
 
 /// <summary>Reads a schema's file and its files of options, under the worker's path policy and within one limit.</summary>
 /// <param name="setting">The setting that errors are reported for.</param>
