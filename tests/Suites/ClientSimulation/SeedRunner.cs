@@ -8,13 +8,13 @@ internal static class SeedRunner
     private static readonly TimeSpan SeedTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the exit code.</summary>
-    public static int Run(int first, int seeds, bool printTrace)
+    public static int Run(int[] seeds, bool printTrace)
     {
         var watch = Stopwatch.StartNew();
         var totals = new SortedDictionary<string, long>(StringComparer.Ordinal);
         var traces = new Lazy<string>(() => Directory.CreateTempSubdirectory("client-simulation-").FullName);
         var (passed, failed, isStuck) = (0, 0, false);
-        for (var seed = first; seed - first < seeds && !isStuck; seed++)
+        foreach (var seed in seeds.TakeWhile(_ => !isStuck))
         {
             var scenario = new ClientScenario(seed);
             var report = scenario.Report;
@@ -40,10 +40,10 @@ internal static class SeedRunner
                 PrintFailure(seed, scenario, Path.Combine(traces.Value, $"{seed}.trace"));
             }
 
-            if ((passed + failed) % Math.Max(10, seeds / 20) == 0)
+            if ((passed + failed) % Math.Max(10, seeds.Length / 20) == 0)
             {
-                var cpu = Environment.CpuUsage.TotalTime;
-                Console.WriteLine($"{passed + failed} of {seeds} seeds, {watch.Elapsed.TotalSeconds:F0} s, {cpu.TotalSeconds:F0} s of CPU");
+                var cpu = Environment.CpuUsage.TotalTime.TotalSeconds;
+                Console.WriteLine($"{passed + failed} of {seeds.Length} seeds, {watch.Elapsed.TotalSeconds:F0} s, {cpu:F0} s of CPU");
             }
         }
 
