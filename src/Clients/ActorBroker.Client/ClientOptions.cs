@@ -42,12 +42,19 @@ public class ClientOptions
         MetadataMaxIdleMs = values.Number("metadata.max.idle.ms", MetadataMaxIdleMs);
         SendBufferBytes = values.Number("send.buffer.bytes", SendBufferBytes);
         ReceiveBufferBytes = values.Number("receive.buffer.bytes", ReceiveBufferBytes);
+        ReceiveMaxBytes = Math.Max(1024, values.Number("receive.message.max.bytes", ReceiveMaxBytes));
         ConnectionsMaxIdleMs = values.Number("connections.max.idle.ms", ConnectionsMaxIdleMs);
         EnableSocketKeepAlive = values.Flag("socket.keepalive.enable", EnableSocketKeepAlive);
         PushMetrics = values.Flag("enable.metrics.push", PushMetrics);
         EnableBusyPolling = values.Flag("enable.busy.polling", EnableBusyPolling);
         var rebootstraps = !string.Equals(values.Text("metadata.recovery.strategy"), "none", StringComparison.OrdinalIgnoreCase);
         EnableClusterCheck = values.Flag("metadata.cluster.check.enable", EnableClusterCheck) && rebootstraps;
+
+        // A connection always tries each address of a name.
+        if (values.Text("client.dns.lookup") is { } lookup && !PropertyValues.Matches("use_all_dns_ips", lookup))
+        {
+            values.Warn("client.dns.lookup", PropertyWarnings.NoEffect("client.dns.lookup"));
+        }
     }
 
     /// <summary>Gets the comma-separated <c>host:port</c> addresses used to discover the cluster.</summary>

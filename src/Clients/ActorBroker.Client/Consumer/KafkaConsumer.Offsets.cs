@@ -43,7 +43,7 @@ public sealed partial class KafkaConsumer
         var offsets = await Committer.AtCoordinatorAsync(
             (connection, token) => GroupOffsets.FetchAsync(connection, options.GroupId!, partitions, requireStable: options.ReadCommitted, token, Session is ConsumerSession member ? member.Identity : GroupIdentity.None),
             cancellation,
-            static problem => problem.Error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId).ConfigureAwait(false);
+            IsIdentityOutdated).ConfigureAwait(false);
         var found = new Dictionary<TopicPartition, OffsetAndMetadata>();
         foreach (var offset in offsets)
         {
@@ -77,6 +77,9 @@ public sealed partial class KafkaConsumer
     /// <summary>Returns the partitions of a topic.</summary>
     public async Task<IReadOnlyList<PartitionDescription>> PartitionsOfAsync(string topic, CancellationToken cancellation = default) =>
         (await Cluster.GetTopicAsync(topic, cancellation).ConfigureAwait(false)).Partitions;
+
+    /// <summary>Returns whether the next heartbeat will resolve the error, with a new epoch or by joining again.</summary>
+    private static bool IsIdentityOutdated(KafkaException error) => error.Error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId;
 
     private void SeekTo(IEnumerable<TopicPartition> partitions, OffsetSpec spec)
     {
@@ -122,7 +125,7 @@ public sealed partial class KafkaConsumer
         }
         catch (KafkaException error)
         {
-            if (!error.IsRetriable)
+            if (!error.IsRetriable && !IsIdentityOutdated(error))
             {
                 Fail(error);
             }

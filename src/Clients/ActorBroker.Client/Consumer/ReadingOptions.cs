@@ -20,7 +20,6 @@ public abstract class ReadingOptions : ClientOptions
         if (values.Text("receive.message.max.bytes") is not null)
         {
             // As in librdkafka, a full fetch must fit in a response.
-            ReceiveMaxBytes = Math.Max(1024, values.Number("receive.message.max.bytes", ReceiveMaxBytes));
             FetchMaxBytes = Math.Min(FetchMaxBytes, ReceiveMaxBytes - 512);
         }
 

@@ -33,7 +33,22 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     public TopicPartition Partition => partition;
 
     /// <summary>Gets or sets the connection of the last batch. Only the thread that is sending uses it.</summary>
-    public BrokerConnection? Connection { get; set; }
+    public BrokerConnection? Connection
+    {
+        get;
+        set
+        {
+            if (field != value)
+            {
+                lock (gate)
+                {
+                    sequence.Unconfirm();
+                }
+            }
+
+            field = value;
+        }
+    }
 
     public bool HasInFlight
     {

@@ -48,6 +48,9 @@ internal sealed class PartitionSequence(bool isTransactional)
         next = RecordBatch.SequenceAfter(next, batch.Count);
     }
 
+    /// <summary>Records that the leader may have changed or restarted, and so may have lost the producer's batches.</summary>
+    public void Unconfirm() => IsConfirmed = false;
+
     /// <summary>Records that a batch will not be sent with its sequence again.</summary>
     public void Complete(ProducerBatch batch, bool isStored)
     {

@@ -31,6 +31,10 @@ public sealed class ConfluentSettingsTests
     }
 
     [Fact]
+    public void A_producer_limits_its_responses_too() =>
+        Assert.Equal(100_000, ProducerOptions.FromProperties(Parse("receive.message.max.bytes=100000"), log).ReceiveMaxBytes);
+
+    [Fact]
     public void Without_a_logger_a_warning_goes_to_standard_error_once()
     {
         var (original, captured) = (Console.Error, new StringWriter());
@@ -51,6 +55,7 @@ public sealed class ConfluentSettingsTests
     [Theory]
     [InlineData("security.protocol=sasl_ssl|sasl.mechanisms=plain|sasl.username=$ConnectionString|sasl.password=a=b;c|ssl.ca.location=probe", "")]
     [InlineData("security.protocol=ssl|sasl.password=hush|ssl.truststore.type=PEM", "sasl.password")]
+    [InlineData("client.dns.lookup=use_all_dns_ips", "")]
     [InlineData("security.protocol=plaintext|ssl.ca.location=/none", "ssl.ca.location")]
     [InlineData("request.timeout.ms=60000|socket.timeout.ms=30000", "request.timeout.ms")]
     [InlineData("socket.keepalive.enable=True|connections.max.idle.ms=180000|metadata.max.age.ms=180000", "")]

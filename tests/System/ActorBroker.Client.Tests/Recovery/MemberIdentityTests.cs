@@ -38,6 +38,23 @@ public sealed class MemberIdentityTests : RecoveryTest
         Assert.Equal(before, await listener.Identity.Task.WaitAsync(Eventually.Deadline));
     }
 
+    [Theory]
+    [InlineData(ErrorCode.UnknownMemberId)]
+    [InlineData(ErrorCode.StaleMemberEpoch)]
+    public async Task A_member_waits_for_its_positions_while_the_coordinator_rejects_its_identity(ErrorCode error)
+    {
+        await ProduceAsync(0, "a");
+        await Kafka.GroupAsync("g");
+
+        // The rejections outlast the timeout of one call.
+        Kafka.Faults.Answer(ApiKey.OffsetFetch, error, times: 15);
+        await using var consumer = Consumer(
+            "group.id=g", "group.protocol=consumer", "default.api.timeout.ms=1000", "retry.backoff.ms=150", "retry.backoff.max.ms=150");
+        await consumer.SubscribeAsync("t");
+
+        Assert.Equal("a", await NextAsync(consumer));
+    }
+
     private sealed class LostIdentityListener(KafkaConsumer consumer) : IRebalanceListener
     {
         public TaskCompletionSource<ConsumerGroupMetadata> Identity { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
