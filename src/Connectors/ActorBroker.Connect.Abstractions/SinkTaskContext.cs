@@ -70,6 +70,18 @@ public abstract class SinkTaskContext : ConnectorTaskContext
     /// </summary>
     public virtual ValueTask ConfirmLeaseAsync(CancellationToken cancellationToken) => default;
 
+    /// <summary>Returns the exception for a record that <c>errors.tolerance</c> does not skip.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="reason">A sentence.</param>
+    /// <param name="skipSetting">The setting, with its value, that skips the record.</param>
+    internal virtual Exception Reject(SinkRecord record, string reason, string skipSetting) => new ConnectDataException(
+        $"Failed to write offset {record.Offset} of {record.Origin}: {reason} To skip such records, set {skipSetting}.");
+
+    /// <summary>Reports that a record after the last mark may have been written, and that writing it again would duplicate it.</summary>
+    internal virtual void MarkUncertain(SinkRecord record)
+    {
+    }
+
     /// <summary>Returns the id of a topic, or null if it has none. A mirror or a restored copy has another id.</summary>
     internal virtual ValueTask<string?> GetTopicIdAsync(string topic, CancellationToken cancellationToken) => default;
 

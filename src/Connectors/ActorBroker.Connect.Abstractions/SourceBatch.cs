@@ -46,6 +46,12 @@ public sealed class SourceBatch(IReadOnlyList<ConnectRecord> records, params IRe
     internal Func<int, string>? DescribeRecord { get; init; }
 
     /// <summary>
+    /// Gets a handler for a record that fails permanently before any record of the batch is sent. The worker then drops the batch with
+    /// its positions, and the task continues. The source must not pass the batch in that partition.
+    /// </summary>
+    internal Action<Exception>? OnRejected { get; init; }
+
+    /// <summary>
     /// Runs in batch order once every record is acknowledged (or committed, in a transaction), filtered out or skipped.
     /// Acknowledge queue messages here. It can run concurrently with the source's <c>ReadAsync</c>.
     /// </summary>

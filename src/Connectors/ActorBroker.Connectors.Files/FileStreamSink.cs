@@ -24,8 +24,12 @@ internal sealed class FileStreamSink : SinkConnector<FileSinkOptions>
 
     private readonly ArrayBufferWriter<byte> buffer = new();
 
+    /// <summary>The last record of each partition that was appended since the last flush.</summary>
+    private readonly Dictionary<SinkPartition, SinkRecord> unsynced = [];
+
     /// <summary>Standard output or a pipe, which stay open.</summary>
     private Stream? stream;
+    private SinkTaskContext task = null!;
     private bool isDirty;
 
     public override Task ValidateAsync(CancellationToken cancellationToken)
@@ -37,6 +41,7 @@ internal sealed class FileStreamSink : SinkConnector<FileSinkOptions>
     public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
     {
         FileSetting.RequireUnlessStandalone(Context, Options.File);
+        this.task = task;
         stream = string.IsNullOrEmpty(Options.File) ? Console.OpenStandardOutput() : Open(ResolvePath());
         if (stream.CanSeek)
         {
@@ -65,8 +70,21 @@ internal sealed class FileStreamSink : SinkConnector<FileSinkOptions>
         }
         else if (records.Count > 0)
         {
-            UseFile(Append);
+            AppendOrCommit();
             isDirty = true;
+        }
+
+        for (var i = 0; i < records.Count; i++)
+        {
+            if (i + 1 == records.Count || records[i + 1].Origin != records[i].Origin)
+            {
+                unsynced[records[i].Origin] = records[i];
+            }
+        }
+
+        if (stream is not null)
+        {
+            Sync();
         }
 
         return default;
@@ -74,10 +92,15 @@ internal sealed class FileStreamSink : SinkConnector<FileSinkOptions>
 
     public override ValueTask FlushAsync(IDictionary<SinkPartition, long> offsets, CancellationToken cancellationToken)
     {
-        if (isDirty)
+        Sync();
+        return default;
+    }
+
+    public override ValueTask CloseAsync(IReadOnlyList<SinkPartition> partitions, CancellationToken cancellationToken)
+    {
+        foreach (var partition in partitions)
         {
-            UseFile(static file => file.Flush(flushToDisk: true));
-            isDirty = false;
+            unsynced.Remove(partition);
         }
 
         return default;
@@ -122,6 +145,36 @@ internal sealed class FileStreamSink : SinkConnector<FileSinkOptions>
         {
             using var file = Open(path);
             use(file);
+        }
+    }
+
+    private void Sync()
+    {
+        if (isDirty)
+        {
+            UseFile(static file => file.Flush(flushToDisk: true));
+            isDirty = false;
+        }
+
+        foreach (var record in unsynced.Values)
+        {
+            task.MarkWritten(record);
+        }
+
+        unsynced.Clear();
+    }
+
+    /// <summary>Appends the buffer. If that fails, the earlier batches are synced, so that a restart does not repeat them.</summary>
+    private void AppendOrCommit()
+    {
+        try
+        {
+            UseFile(Append);
+        }
+        catch (IOException)
+        {
+            Sync();
+            throw;
         }
     }
 

@@ -28,6 +28,9 @@ internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
 
     public override bool DefinesTransactions => true;
 
+    /// <summary>A WAL sender whose reader does not read keeps the server from shutting down.</summary>
+    public override bool DisconnectsWhilePaused => true;
+
     /// <summary>The slot has the changes, but not the rows of a snapshot.</summary>
     internal override Func<IReadOnlyDictionary<string, object?>, bool>? Replays => Options.FlushDelay > TimeSpan.Zero
         ? static stored => CaptureOffset.Parse(stored) is { Snapshot: null, Incremental: { Active: null, IsPaused: false } }
@@ -66,7 +69,7 @@ internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(
         SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        state = new(settings, task.IsExactlyOnce);
+        state ??= new(settings, task);
         for (var retries = 0; ; retries++)
         {
             await using var batches = new CaptureAttempt(state, task, cancellationToken).ReadAsync().GetAsyncEnumerator(cancellationToken);

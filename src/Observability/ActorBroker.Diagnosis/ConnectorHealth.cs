@@ -50,6 +50,9 @@ internal static class ConnectorHealth
             "FAILED" => Finding.Problem(
                 $"{subject} has failed: {CauseIn(trace).TrimEnd('.')}",
                 $"Fix the cause, then run {CommandFor("--restart --only-failed", connector)}"),
+            "RUNNING" when trace is not null => Finding.Problem(
+                $"{subject} is running, but has a problem with {FirstLine(trace).TrimEnd('.')}",
+                $"Run {CommandFor("--describe", connector)} to see all of its problems"),
             "UNASSIGNED" => Finding.Warning(
                 $"{subject} is not running on any worker", "If this persists, check that a worker node is running, and read its log"),
             _ => null,

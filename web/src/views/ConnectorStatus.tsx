@@ -38,6 +38,12 @@ export function ConnectorStatus({ name, status, restartTask }: {
             {status.connector.state === "FAILED" && <Trace of="The connector" trace={status.connector.trace} />}
             {tasks.filter(({ state }) => state === "FAILED").map((task) =>
                 <Trace key={task.id} of={`Task ${task.id}`} trace={task.trace} restartMs={task.next_restart_ms} />)}
+            {tasks.filter(({ state, trace }) => state !== "FAILED" && trace).map(({ id, trace = "" }) => (
+                <div key={id} class="failure">
+                    <p><strong>Task {id} continues, but part of its work has stopped.</strong></p>
+                    {trace.split("\n").map((text) => <p key={text}>{visible(text)}</p>)}
+                </div>
+            ))}
             <Facts facts={[
                 { name: "Records/s", value: rate(throughput) },
                 { name: "Records", value: count(sum((task) => task.records_total)) },

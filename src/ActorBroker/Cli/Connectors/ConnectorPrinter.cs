@@ -34,11 +34,14 @@ internal sealed class ConnectorPrinter(CommandContext context, bool asJson)
 
         Table(connector, ["#TASK", "STATE", "WORKER", "#RECORDS/S", "#LAG", "#ERRORS", "#RESTARTS"], connector.Tasks.Select(static task =>
             (object?[])[task.Id, task.State, task.Worker, task.RecordsPerSecond, task.Lag, task.Errors, task.Restarts]));
-        var traces = connector.Tasks.Select(static task => (Of: $"Task {task.Id}", task.Trace))
+        var problems = connector.Tasks.Where(static task => task.State != "FAILED").SelectMany(static task =>
+            (task.Trace?.Split('\n') ?? []).Select(line => $"Task {task.Id} has a problem with {FirstLine(line)}"));
+        var traces = connector.Tasks.Where(static task => task.State == "FAILED").Select(static task => (Of: $"Task {task.Id}", task.Trace))
             .Prepend((Of: "The connector", connector.Trace));
         Lines(connector,
         [
-            .. traces.Where(static one => one.Trace is not null).Select(static one => $"{one.Of} failed: {CauseIn(one.Trace)}"), "",
+            .. traces.Where(static one => one.Trace is not null).Select(static one => $"{one.Of} failed: {CauseIn(one.Trace)}"),
+            .. problems, "",
             .. (connector.Config as JsonObject ?? []).Select(static one => $"{one.Key}={one.Value}".ReplaceLineEndings(@"\n")).Order(),
         ]);
     }

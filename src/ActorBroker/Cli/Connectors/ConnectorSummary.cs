@@ -34,12 +34,13 @@ internal sealed record ConnectorSummary(
         ];
         var (type, state) = ($"{expanded?["info"]?["type"]}", (string?)status?["connector"]?["state"] ?? "UNASSIGNED");
         var failed = tasks.Count(static task => task.State == "FAILED");
+        var hasProblems = tasks.Any(static task => task.Trace is not null);
 
         // Without partitions the lag is unknown, for example because the connector may not describe its topics.
         var lag = type != "sink" || metrics?["partitions"] is not JsonArray { Count: > 0 } ? null
             : Items(metrics["partitions"]).Sum(static partition => (long?)partition["lag"]);
         return new(
-            name, type, state != "RUNNING" || failed == 0 ? state : failed == tasks.Count ? "FAILED" : "DEGRADED",
+            name, type, state != "RUNNING" || (failed == 0 && !hasProblems) ? state : failed == tasks.Count ? "FAILED" : "DEGRADED",
             (string?)status?["connector"]?["trace"], (string?)metrics?["principal"], lag, tasks, expanded?["info"]?["config"]);
     }
 }

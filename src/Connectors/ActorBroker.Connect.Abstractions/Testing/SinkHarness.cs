@@ -144,6 +144,9 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
 
         public override void RequestCommit() => harness.commitRequested = true;
 
+        public override void MarkWritten(SinkRecord record) =>
+            harness.positions[record.Origin] = Math.Max(harness.positions[record.Origin], record.Offset + 1);
+
         public override ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken)
         {
             if (!harness.ToleratesErrors)

@@ -16,6 +16,9 @@ internal sealed record HttpReply(string Server, int Status, string Body, TimeSpa
 
     public bool IsTransient => Status is 0 or 408 or 429 or >= 500;
 
+    /// <summary>Gets whether the request may have been sent although no response arrived.</summary>
+    public bool IsUncertain { get; init; }
+
     public override string ToString() => Status switch
     {
         0 => $"Failed to reach {Server}: {Body}",
@@ -82,7 +85,15 @@ internal sealed class HttpSender(OutboundHttp outbound, TimeSpan timeout) : IDis
             cancellationToken.ThrowIfCancellationRequested();
             return new(server, 0, deadline.IsCancellationRequested
                 ? $"no response in {timeout.TotalMilliseconds} ms."
-                : error.GetBaseException().Message.TrimEnd('.') + ".");
+                : error.GetBaseException().Message.TrimEnd('.') + ".")
+            {
+                // Any other cancellation is the connect timeout.
+                IsUncertain = deadline.IsCancellationRequested || error is not (OperationCanceledException or HttpRequestException
+                {
+                    HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError
+                        or HttpRequestError.SecureConnectionError or HttpRequestError.ProxyTunnelError,
+                }),
+            };
         }
     }
 

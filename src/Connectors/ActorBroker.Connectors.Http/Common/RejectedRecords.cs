@@ -16,14 +16,7 @@ internal sealed class RejectedRecords(PluginContext context, SinkTaskContext tas
     {
         if (behavior == "fail")
         {
-            var error = new ConnectDataException(
-                $"Failed to write offset {record.Offset} of {record.Origin}: {reason} To skip such records, set {skipSetting}.");
-            if (!toleratesErrors)
-            {
-                await task.ReportAsync(record, error, cancellationToken); // Lists the record among the connector's errors.
-            }
-
-            throw error;
+            throw task.Reject(record, reason, skipSetting);
         }
 
         if (behavior != "ignore")

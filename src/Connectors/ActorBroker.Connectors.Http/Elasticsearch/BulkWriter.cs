@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorBroker.Connectors.Http.Common;
 
@@ -22,8 +23,8 @@ internal sealed class BulkWriter(SearchClient client, ElasticsearchOptions optio
 {
     private const string BulkPath = "_bulk?filter_path=error,items.*.status,items.*.error.type,items.*.error.reason";
 
-    /// <summary>Returns the final result of every action.</summary>
-    public async Task<IEnumerable<BulkResult>> WriteAsync(List<BulkAction> actions, CancellationToken cancellationToken)
+    /// <param name="results">Receives the final result of each action, which some have even if this method throws.</param>
+    public async Task WriteAsync(List<BulkAction> actions, ConcurrentQueue<BulkResult> results, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(options.FlushTimeout);
@@ -31,22 +32,19 @@ internal sealed class BulkWriter(SearchClient client, ElasticsearchOptions optio
         var lanes = actions.GroupBy(action => (uint)(action.Address.Id?.GetHashCode() ?? action.Source.Offset) % count);
         try
         {
-            return (await Task.WhenAll(lanes.Select(WriteLaneAsync))).SelectMany(static results => results);
+            await Task.WhenAll(lanes.Select(WriteLaneAsync));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new TimeoutException($"Failed to write {actions.Count} documents within flush.timeout.ms. Check the search cluster.");
         }
 
-        async Task<List<BulkResult>> WriteLaneAsync(IEnumerable<BulkAction> lane)
+        async Task WriteLaneAsync(IEnumerable<BulkAction> lane)
         {
-            List<BulkResult> results = [];
             foreach (var batch in Split(lane))
             {
                 await WriteBatchAsync(batch, results, deadline.Token);
             }
-
-            return results;
         }
     }
 
@@ -91,7 +89,7 @@ internal sealed class BulkWriter(SearchClient client, ElasticsearchOptions optio
         yield return batch;
     }
 
-    private async Task WriteBatchAsync(List<BulkAction> batch, List<BulkResult> results, CancellationToken cancellationToken)
+    private async Task WriteBatchAsync(List<BulkAction> batch, ConcurrentQueue<BulkResult> results, CancellationToken cancellationToken)
     {
         for (var retries = 0; ; retries++)
         {
@@ -104,7 +102,14 @@ internal sealed class BulkWriter(SearchClient client, ElasticsearchOptions optio
                     delayed.Add(result.Action.Address);
                 }
 
-                (result.IsTransient || delayed.Contains(result.Action.Address) ? again : results).Add(result);
+                if (result.IsTransient || delayed.Contains(result.Action.Address))
+                {
+                    again.Add(result);
+                }
+                else
+                {
+                    results.Enqueue(result);
+                }
             }
 
             if (again is [])
@@ -119,7 +124,8 @@ internal sealed class BulkWriter(SearchClient client, ElasticsearchOptions optio
 
     private async Task<List<BulkResult>> SendAsync(List<BulkAction> batch, CancellationToken cancellationToken)
     {
-        var reply = await client.SendAsync(HttpMethod.Post, BulkPath, BulkAction.Serialize(batch), cancellationToken);
+        var generated = batch.Find(static action => action.Address.Id is null)?.Source;
+        var reply = await client.SendAsync(HttpMethod.Post, BulkPath, BulkAction.Serialize(batch), generated, cancellationToken);
 
         // One oversized document or id fails the whole request. Halving finds it.
         if (reply.Status == 413 || (reply.Status == 400 && reply.Body.Contains(BulkResult.InvalidRequest)))

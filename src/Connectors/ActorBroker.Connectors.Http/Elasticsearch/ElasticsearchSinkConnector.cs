@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Net;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Http.Common;
@@ -113,12 +115,12 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
         switch (record.Record.Value.Value)
         {
             case null when Options.OnNull == "fail":
-                await rejected.HandleAsync(record, "The value is null.", onInvalid, "behavior.on.null.values=ignore", cancellationToken);
+                await RejectAsync(record, "The value is null.", onInvalid, "behavior.on.null.values=ignore", cancellationToken);
                 return null;
             case null when Options.OnNull == "ignore" || record.Record.Key.Value is null:
                 return null;
             case not (null or ConnectStruct or ConnectMap):
-                await rejected.HandleAsync(
+                await RejectAsync(
                     record, "The value is not an object. Check value.converter.", Options.OnMalformed, SkipMalformed, cancellationToken);
                 return null;
         }
@@ -129,9 +131,17 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
         }
         catch (ConnectDataException error)
         {
-            await rejected.HandleAsync(record, error.Message, onInvalid, "drop.invalid.message=true", cancellationToken);
+            await RejectAsync(record, error.Message, onInvalid, "drop.invalid.message=true", cancellationToken);
             return null;
         }
+    }
+
+    private async Task RejectAsync(
+        SinkRecord record, string reason, string behavior, string skipSetting, CancellationToken cancellationToken)
+    {
+        // The records before the one that fails the task are written, so that they are committed.
+        await (behavior == "fail" ? WriteAllAsync(cancellationToken) : Task.CompletedTask);
+        await rejected.HandleAsync(record, reason, behavior, skipSetting, cancellationToken);
     }
 
     private async ValueTask PrepareIndexAsync(BulkAction action, CancellationToken cancellationToken)
@@ -175,32 +185,77 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
         }
 
         conflictsSince = conflicts.Count == 0 ? Context.Time.GetTimestamp() : conflictsSince;
-        foreach (var result in await writer.WriteAsync(buffer, cancellationToken))
+        var results = new ConcurrentQueue<BulkResult>();
+        var writing = writer.WriteAsync(buffer, results, cancellationToken);
+        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        var unfinished = new HashSet<BulkAction>(buffer, ReferenceEqualityComparer.Instance);
+        try
         {
-            var action = result.Action;
-            if (result.ErrorType is null && action.IsPartial && conflicts.TryGetValue(action.Address, out var earlier))
+            var failures = results.Where(result => !TryAccept(result)).ToList();
+            unfinished.ExceptWith(results.Except(failures).Select(static result => result.Action));
+            await writing;
+            foreach (var failure in failures.OrderBy(static result => result.Action.Source.Offset))
             {
-                conflicts[action.Address] = earlier.FollowedBy(action);
+                await RejectAsync(failure, cancellationToken);
+                unfinished.Remove(failure.Action);
             }
-            else if (result.ErrorType is null || (result.Status == 409 && (action.HasExplicitVersion || action.Operation == "create")))
-            {
-                conflicts.Remove(action.Address);
-            }
-            else if (result.Status == 409 && long.TryParse(CurrentVersion.Match(result.Reason ?? "").Groups[1].ValueSpan, out var version))
-            {
-                conflicts[action.Address] = action with { Version = version };
-            }
-            else if (result.IsMalformed)
-            {
-                await rejected.HandleAsync(action.Source, result.ToString(), Options.OnMalformed, SkipMalformed, cancellationToken);
-            }
-            else
-            {
-                throw new HttpRequestException($"Failed to write offset {action.Source.Offset} of {action.Source.Origin}: {result}");
-            }
+        }
+        finally
+        {
+            MarkProgress(unfinished);
         }
 
         buffer.Clear();
         heldBytes = conflicts.Values.Sum(static action => (long)action.Size);
+    }
+
+    /// <summary>Returns false if the server has rejected the action.</summary>
+    private bool TryAccept(BulkResult result)
+    {
+        var action = result.Action;
+        if (result.ErrorType is null && action.IsPartial && conflicts.TryGetValue(action.Address, out var earlier))
+        {
+            conflicts[action.Address] = earlier.FollowedBy(action);
+            return true;
+        }
+
+        if (result.ErrorType is null || (result.Status == 409 && (action.HasExplicitVersion || action.Operation == "create")))
+        {
+            conflicts.Remove(action.Address);
+            return true;
+        }
+
+        if (result.Status == 409 && long.TryParse(CurrentVersion.Match(result.Reason ?? "").Groups[1].ValueSpan, out var version))
+        {
+            conflicts[action.Address] = action with { Version = version };
+            return true;
+        }
+
+        return false;
+    }
+
+    private Task RejectAsync(BulkResult result, CancellationToken cancellationToken) => result.IsMalformed
+        ? rejected.HandleAsync(result.Action.Source, result.ToString(), Options.OnMalformed, SkipMalformed, cancellationToken)
+        : throw new HttpRequestException(
+            $"Failed to write offset {result.Action.Source.Offset} of {result.Action.Source.Origin}: {result}", null,
+            (HttpStatusCode)result.Status);
+
+    /// <summary>Marks each partition's records up to its first unfinished one. A restart duplicates later generated ids.</summary>
+    private void MarkProgress(HashSet<BulkAction> unfinished)
+    {
+        var limits = unfinished.Concat(conflicts.Values)
+            .AggregateBy(static action => action.Source.Origin, long.MaxValue, static (min, action) => Math.Min(min, action.Source.Offset))
+            .ToDictionary();
+        foreach (var action in buffer)
+        {
+            if (action.Source.Offset < limits.GetValueOrDefault(action.Source.Origin, long.MaxValue))
+            {
+                task.MarkWritten(action.Source);
+            }
+            else if (action.Address.Id is null && !unfinished.Contains(action))
+            {
+                task.MarkUncertain(action.Source);
+            }
+        }
     }
 }

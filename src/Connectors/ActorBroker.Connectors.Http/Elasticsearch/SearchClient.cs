@@ -101,13 +101,20 @@ internal sealed class SearchClient : IDisposable
     }
 
     /// <summary>Sends a request, and retries transient failures.</summary>
-    public async Task<HttpReply> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
+    /// <param name="unrepeatable">A record of which a repeated request would add another copy.</param>
+    public async Task<HttpReply> SendAsync(
+        HttpMethod method, string path, ReadOnlyMemory<byte> body, SinkRecord? unrepeatable, CancellationToken cancellationToken)
     {
         body = options.Compression && !body.IsEmpty ? Compress(body.Span) : body;
         for (var retries = 0; ; retries++)
         {
             await (Owner?.ConfirmLeaseAsync(cancellationToken) ?? default);
             var reply = await SendOnceAsync(method, path, body, cancellationToken);
+            if (reply.IsUncertain && unrepeatable is { } record)
+            {
+                Owner?.MarkUncertain(record);
+            }
+
             if (!reply.IsTransient)
             {
                 return reply;
@@ -116,6 +123,9 @@ internal sealed class SearchClient : IDisposable
             await BackOffAsync(retries, reply.ToString(), cancellationToken);
         }
     }
+
+    public Task<HttpReply> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte> body, CancellationToken cancellationToken) =>
+        SendAsync(method, path, body, null, cancellationToken);
 
     /// <summary>Waits before a retry, or throws if none is left.</summary>
     public Task BackOffAsync(int retries, string reason, CancellationToken cancellationToken)

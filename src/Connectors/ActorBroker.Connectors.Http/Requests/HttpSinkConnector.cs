@@ -11,7 +11,7 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
 {
     private const int CommitIntervalSeconds = 5;
 
-    /// <summary>The last finished offsets of the current write. The worker waits out a backoff, and then repeats the whole write.</summary>
+    /// <summary>The last finished offsets of the current write.</summary>
     private readonly Dictionary<SinkPartition, long> finished = [];
     private readonly ConnectJsonWriter json = new();
     private RequestFormatter formatter = null!;
@@ -34,7 +34,8 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
     {
         List<RequestPart> batch = [];
         uncommittedSince = Context.Time.GetTimestamp();
-        foreach (var record in records.Where(record => record.Offset > finished.GetValueOrDefault(record.Origin, -1)))
+        finished.Clear();
+        foreach (var record in records)
         {
             RequestPart? part;
             try
@@ -45,7 +46,7 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
             {
                 await SendAsync(batch, cancellationToken);
                 await RejectAsync([record], error.Message, cancellationToken);
-                finished[record.Origin] = record.Offset;
+                Finish(record);
                 continue;
             }
 
@@ -61,20 +62,11 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
         }
 
         await SendAsync(batch, cancellationToken);
-        if (records.Count > 0)
-        {
-            finished.Clear();
-        }
     }
 
     public override ValueTask CloseAsync(IReadOnlyList<SinkPartition> partitions, CancellationToken cancellationToken)
     {
         retries = 0;
-        foreach (var partition in partitions)
-        {
-            finished.Remove(partition);
-        }
-
         return default;
     }
 
@@ -137,6 +129,11 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
         var reply = await client!.SendAsync(batch, cancellationToken);
         var records = batch.ConvertAll(static part => part.Source);
 
+        if (reply.IsUncertain)
+        {
+            task.MarkUncertain(records[0]);
+        }
+
         // A repeated deletion finds nothing to delete.
         if (reply.IsSuccess || (batch[0].Body is null && reply.Status is 404 or 410))
         {
@@ -146,13 +143,20 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
         {
             throw new RetriableConnectException(reply.ToString()) { RetryAfter = delay };
         }
+        else if (Options.OnError == "fail" && (reply.IsTransient || reply.Status is 401 or 403 or 407))
+        {
+            // The record may be fine, so the task restarts until the endpoint accepts it.
+            throw new HttpRequestException(
+                $"Failed to write offset {records[0].Offset} of {records[0].Origin}: {reply} "
+                + "To skip records that fail, even in an outage, set behavior.on.error=log.");
+        }
         else
         {
             await RejectAsync(records, reply.ToString(), cancellationToken);
         }
 
         retries = 0;
-        records.ForEach(record => finished[record.Origin] = record.Offset);
+        records.ForEach(Finish);
         batch.Clear();
         if (Context.Time.GetElapsedTime(uncommittedSince).TotalSeconds >= CommitIntervalSeconds)
         {
@@ -160,7 +164,13 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
         }
     }
 
-    /// <summary>Commits within a write. Otherwise, one that fails or is too slow would send the same records after each restart.</summary>
+    private void Finish(SinkRecord record)
+    {
+        finished[record.Origin] = record.Offset;
+        task.MarkWritten(record);
+    }
+
+    /// <summary>Commits within a write. Otherwise, one that is too slow would send the same records after each restart.</summary>
     private async Task CommitFinishedAsync(CancellationToken cancellationToken)
     {
         uncommittedSince = Context.Time.GetTimestamp();
@@ -173,11 +183,6 @@ internal sealed class HttpSinkConnector : SinkConnector<HttpSinkOptions>
     private async Task RejectAsync(List<SinkRecord> records, string reason, CancellationToken cancellationToken)
     {
         await ReportAsync(errors, Options.ErrorFormat, records, reason, cancellationToken);
-        if (Options.OnError == "fail")
-        {
-            await CommitFinishedAsync(cancellationToken);
-        }
-
         foreach (var record in records)
         {
             await rejected.HandleAsync(record, reason, Options.OnError, "behavior.on.error=log", cancellationToken);

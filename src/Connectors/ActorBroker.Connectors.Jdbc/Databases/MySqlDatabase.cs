@@ -209,7 +209,9 @@ internal sealed class MySqlDatabase : SqlDatabase
     // A source stops reading while Kafka is slow. A sink must not truncate values, and the driver escapes with backslashes.
     protected override Task InitializeAsync(CancellationToken cancellationToken) => ExecuteAsync(
         "SET time_zone = '+00:00', autocommit = 1, "
-            + (isSource ? "net_write_timeout = 600" : "sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'"),
+            + (isSource
+                ? $"net_write_timeout = 600, lock_wait_timeout = LEAST(@@lock_wait_timeout, {SourceLockTimeoutSeconds})"
+                : "sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'"),
         [],
         cancellationToken);
 

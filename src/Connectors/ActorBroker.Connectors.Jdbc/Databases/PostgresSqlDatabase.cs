@@ -106,6 +106,9 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
     public override bool IsBadRow(Exception error) =>
         error is PostgresException { SqlState: ['2', '1' or '2' or '3', ..] or "44000" or "54000" or "P0001" };
 
+    // Some extensions report invalid input as an internal error, and Npgsql closes the connection after one.
+    public override bool IsFatalRow(Exception error) => error is PostgresException { SqlState: PostgresErrorCodes.InternalError };
+
     public override string Parameter(int index) => $"${index + 1}";
 
     public override string NormalizeName(string name)
@@ -221,18 +224,24 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
             $"r.c{index}::{(write.Columns[index].CastType is "money" ? "numeric::money" : write.Columns[index].CastType)}";
     }
 
-    public override async Task<SqlClock> ReadClockAsync(CancellationToken cancellationToken)
-    {
-        const string Sql = $"""
-            SELECT (extract(epoch FROM now()) * 1000000)::int8, (extract(epoch FROM min(xact_start)) * 1000000)::int8,
-                bool_or(backend_type IS NULL AND usesysid IS NOT NULL)
-            FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
-            AND application_name NOT IN ('{SourceApplication}', 'pg_dump')
-            AND COALESCE(backend_type, '') NOT IN ('autovacuum worker', 'walsender')
-            """;
-        var row = (await QueryAsync(Sql, [], cancellationToken))[0];
-        return new(ParseInteger(row[0]), row[1].Length > 0 ? ParseInteger(row[1]) : null, row[2] == "t");
-    }
+    // A transaction that has only read so far can still write rows with its start time, so every transaction counts.
+    public override Task<SqlClock> ReadClockAsync(CancellationToken cancellationToken) => ReadClockAsync("true", [], cancellationToken);
+
+    // Writing to a table and taking a number from a sequence both hold this lock until the transaction ends. Other tables and their own
+    // sequences do not matter to a plain table, unless its defaults use such a sequence.
+    public override Task<SqlClock> ReadWriterClockAsync(SqlTableName? table, CancellationToken cancellationToken) => ReadClockAsync(
+        """
+        pid IN (SELECT pid FROM pg_locks WHERE locktype = 'relation' AND mode = 'RowExclusiveLock' AND NOT EXISTS (
+            SELECT FROM pg_class own JOIN pg_class other ON other.oid = relation AND other.oid <> own.oid
+            WHERE own.oid = to_regclass($1) AND own.relkind = 'r' AND NOT own.relhassubclass AND NOT own.relispartition
+            AND (other.relkind <> 'S' OR (
+                EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = other.oid AND deptype IN ('a', 'i')
+                    AND refobjid <> own.oid)
+                AND NOT EXISTS (SELECT FROM pg_attrdef d JOIN pg_depend ON classid = 'pg_attrdef'::regclass AND objid = d.oid
+                    WHERE adrelid = own.oid AND refobjid = other.oid)))))
+        """,
+        [table is null ? null : Quote(table)],
+        cancellationToken);
 
     public override object ReadValue(DbDataReader reader, int ordinal, SqlKind kind)
     {
@@ -284,8 +293,25 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
 
     protected override Task InitializeAsync(CancellationToken cancellationToken) => isSource
         ? ExecuteAsync(
-            "SET TimeZone = 'UTC'; SET DateStyle = ISO; SET bytea_output = hex; SET extra_float_digits = 3", [], cancellationToken)
+            "SET TimeZone = 'UTC'; SET DateStyle = ISO; SET bytea_output = hex; SET extra_float_digits = 3; "
+                + $"SELECT set_config('lock_timeout', '{SourceLockTimeoutSeconds}s', false) WHERE current_setting('lock_timeout') = '0'",
+            [],
+            cancellationToken)
         : Task.CompletedTask;
+
+    private async Task<SqlClock> ReadClockAsync(string transactions, object?[] values, CancellationToken cancellationToken)
+    {
+        var sql = $"""
+            SELECT (extract(epoch FROM now()) * 1000000)::int8,
+                (extract(epoch FROM min(xact_start) FILTER (WHERE {transactions})) * 1000000)::int8,
+                bool_or(backend_type IS NULL AND usesysid IS NOT NULL)
+            FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
+            AND application_name NOT IN ('{SourceApplication}', 'pg_dump')
+            AND COALESCE(backend_type, '') NOT IN ('autovacuum worker', 'walsender')
+            """;
+        var row = (await QueryAsync(sql, values, cancellationToken))[0];
+        return new(ParseInteger(row[0]), row[1].Length > 0 ? ParseInteger(row[1]) : null, row[2] == "t");
+    }
 
     private static SqlKind KindOf(string type) => type switch
     {

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using System.Globalization;
 using ActorBroker.Connect;
@@ -7,6 +8,9 @@ namespace ActorBroker.Connectors.Jdbc.Databases;
 /// <summary>One connection, and the SQL dialect spoken on it. Disposing closes the connection, which can be opened again.</summary>
 internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) : IAsyncDisposable
 {
+    /// <summary>How long a source waits for a locked table before it polls its other tables.</summary>
+    protected const int SourceLockTimeoutSeconds = 5;
+
     private DbConnection? connection;
 
     /// <summary>Gets the zone of <see cref="SqlKind.Timestamp"/> columns.</summary>
@@ -14,6 +18,8 @@ internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) 
 
     /// <summary>Gets the name of the database in the URL.</summary>
     public string Catalog { get; protected init; } = "";
+
+    public bool IsOpen => connection?.State == ConnectionState.Open;
 
     protected PluginContext Context => context;
 
@@ -117,6 +123,9 @@ internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) 
     /// <summary>Returns whether a row's content caused the error.</summary>
     public abstract bool IsBadRow(Exception error);
 
+    /// <summary>Returns whether a row may have caused an error after which the connection is closed, so that no savepoint helps.</summary>
+    public virtual bool IsFatalRow(Exception error) => false;
+
     public virtual string Parameter(int index) => $"@p{index}";
 
     public virtual string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
@@ -160,6 +169,10 @@ internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) 
     public virtual bool CanUpsert(SqlTable table, SqlUniqueKey key) => key.SupportsUpsert;
 
     public abstract Task<SqlClock> ReadClockAsync(CancellationToken cancellationToken);
+
+    /// <summary>Reads the clock with only the transactions that may hold an id of a table, or of any table if it is null.</summary>
+    public virtual Task<SqlClock> ReadWriterClockAsync(SqlTableName? table, CancellationToken cancellationToken) =>
+        ReadClockAsync(cancellationToken);
 
     /// <summary>Returns a non-null column as a bool, long, double, string, bytes or decimal. Dates and times are microseconds.</summary>
     public abstract object? ReadValue(DbDataReader reader, int ordinal, SqlKind kind);

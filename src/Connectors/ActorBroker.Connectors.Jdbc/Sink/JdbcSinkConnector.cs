@@ -16,6 +16,9 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
     private SinkOffsetTable? offsetTable;
     private int retries;
 
+    /// <summary>The record whose report has thrown.</summary>
+    private SinkRecord? untolerated;
+
     public override bool ReadsCommitted => true;
 
     public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
@@ -128,10 +131,59 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         catch (Exception error) when (error is ConnectDataException || (error is DbException && !database.IsTransient(error)))
         {
             // The table may have changed, so a record is rejected only against a fresh description.
-            await database.RollbackAsync(cancellationToken);
+            await RollbackAsync(cancellationToken);
             mapper.ClearCache();
+            await WriteIsolatingAsync([.. records], cancellationToken);
+        }
+    }
+
+    /// <summary>Writes the records that the database accepts, up to a rejected one that the connector does not tolerate.</summary>
+    private async Task WriteIsolatingAsync(SinkRecord[] records, CancellationToken cancellationToken)
+    {
+        try
+        {
+            untolerated = null;
             await TransactAsync(records, isolatesErrors: true, cancellationToken);
         }
+        catch (Exception) when (untolerated is { } bad)
+        {
+            await RollbackAsync(cancellationToken);
+            if (Array.FindIndex(records, record => (record.Origin, record.Offset) == (bad.Origin, bad.Offset)) is > 0 and var count)
+            {
+                await WriteIsolatingAsync(records[..count], cancellationToken);
+            }
+
+            throw;
+        }
+        catch (Exception error) when (database.IsFatalRow(error))
+        {
+            await RollbackAsync(cancellationToken);
+            if (records is not [var record])
+            {
+                await WriteIsolatingAsync(records[..(records.Length / 2)], cancellationToken);
+                await WriteIsolatingAsync(records[(records.Length / 2)..], cancellationToken);
+                return;
+            }
+
+            var row = await mapper.MapAsync(record, cancellationToken);
+            await ReportAsync(record, row is { } mapped ? Explain(mapped, error) : error, cancellationToken);
+            await TransactAsync(records, isolatesErrors: true, cancellationToken);
+        }
+
+        Array.ForEach(records, task.MarkWritten);
+    }
+
+    /// <summary>Ends the transaction after an error, which may have closed the connection.</summary>
+    private async Task RollbackAsync(CancellationToken cancellationToken)
+    {
+        if (database.IsOpen)
+        {
+            await database.RollbackAsync(cancellationToken);
+            return;
+        }
+
+        await database.DisposeAsync();
+        await database.OpenAsync(cancellationToken);
     }
 
     private async Task TransactAsync(IReadOnlyList<SinkRecord> records, bool isolatesErrors, CancellationToken cancellationToken)
@@ -189,7 +241,9 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
 
     private async ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken)
     {
+        untolerated = record;
         await task.ReportAsync(record, cause, cancellationToken);
+        untolerated = null;
         reported.Add((record.Origin, record.Offset));
     }
 }

@@ -4,7 +4,7 @@ using ActorBroker.Connectors.Jdbc.Databases;
 namespace ActorBroker.Connectors.Jdbc.Source;
 
 /// <summary>Finds the time before which all writes are committed, so that a poll does not pass a row that is still invisible.</summary>
-internal sealed class CommitHorizon(JdbcSourceOptions options, SqlDatabase database, PluginContext context)
+internal sealed class CommitHorizon(JdbcSourceOptions options, SqlDatabase database, PluginContext context, SourceTaskContext task)
 {
     private const long WarningSeconds = 60;
 
@@ -15,9 +15,11 @@ internal sealed class CommitHorizon(JdbcSourceOptions options, SqlDatabase datab
     public bool CanLag => options.DelayMs > 0 || (options.WaitsForTransactions && database is PostgresSqlDatabase);
 
     /// <summary>Returns microseconds since 1970 UTC. Call it before the query takes its snapshot.</summary>
-    public async Task<(long Now, long Horizon)> ReadAsync(CancellationToken cancellationToken)
+    public async Task<(long Now, long Horizon)> ReadAsync(TableQuery query, CancellationToken cancellationToken)
     {
-        var clock = await database.ReadClockAsync(cancellationToken);
+        var clock = await (options.UsesTimestamp
+            ? database.ReadClockAsync(cancellationToken)
+            : database.ReadWriterClockAsync(query.Table, cancellationToken));
         var delayed = clock.Now - (options.DelayMs * 1000);
         if (!options.WaitsForTransactions)
         {
@@ -30,7 +32,11 @@ internal sealed class CommitHorizon(JdbcSourceOptions options, SqlDatabase datab
             context.Logger.TransactionsHidden();
         }
 
-        if (clock.OldestTransaction is { } start && delayed - start > WarningSeconds * SqlTime.Second && start != warnedOfTransaction)
+        var isHeldBack = delayed - clock.OldestTransaction > WarningSeconds * SqlTime.Second;
+        task.SetProblem(options.UsesTimestamp ? "new rows" : $"new rows of {query}", !isHeldBack ? null
+            : $"A database transaction has been open since {SqlTime.FormatTimestamp(clock.OldestTransaction!.Value)} UTC, and holds them "
+                + "back. End it, or set wait.for.open.transactions=false.");
+        if (isHeldBack && clock.OldestTransaction is { } start && start != warnedOfTransaction)
         {
             warnedOfTransaction = start;
             context.Logger.HeldBack((clock.Now - start) / SqlTime.Second);

@@ -77,20 +77,27 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(
         SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var clock = new CommitHorizon(Options, database, Context);
+        var clock = new CommitHorizon(Options, database, Context, task);
         var tables = Options.Query is "" ? JsonSerializer.Deserialize<List<SqlTableName?>>(task.Assignment[TablesKey])! : [null];
-        var pollers = tables.ConvertAll(table =>
-            new TablePoller(Options, database, new(Options, database, selector, table), clock, Context.BufferLimitBytes / 4));
+        var pollers = tables.ConvertAll(table => new TablePoller(Options, database, new(Options, database, selector, table), clock, Context));
         while (true)
         {
-            foreach (var poller in pollers)
+            foreach (var poller in pollers.Where(static poller => !poller.IsHalted))
             {
                 await database.OpenAsync(cancellationToken);
-                await using var batches = poller.PollAsync(task, cancellationToken).GetAsyncEnumerator(cancellationToken);
-                while (await TryMoveNextAsync(poller, batches, cancellationToken))
+                await using (var batches = poller.PollAsync(task, cancellationToken).GetAsyncEnumerator(cancellationToken))
                 {
-                    yield return batches.Current;
+                    while (!poller.IsHalted && await TryMoveNextAsync(poller, batches, cancellationToken))
+                    {
+                        yield return batches.Current;
+                    }
                 }
+
+                // A batch that the worker has rejected leaves its transaction open.
+                await (poller.IsHalted ? database.DisposeAsync() : default);
+                ThrowIfAllFailed(pollers);
+                var next = poller.IsHalted ? "It is not polled again until the task restarts." : "Each poll retries it.";
+                task.SetProblem($"{poller}", poller.Failure is { } failure ? $"{failure.Message.TrimEnd('.')}. {next}" : null);
             }
 
             // SQLite completes synchronously, so a zero interval would otherwise never release the thread.
@@ -159,27 +166,47 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
         }
     }
 
-    /// <summary>Returns false at the end of a poll, and after a failure that the next poll retries.</summary>
+    /// <summary>Returns false at the end of a poll, whether it has succeeded or failed.</summary>
     private async Task<bool> TryMoveNextAsync(
         TablePoller poller, IAsyncEnumerator<SourceBatch> batches, CancellationToken cancellationToken)
     {
         try
         {
             var hasBatch = await batches.MoveNextAsync();
-            poller.Failures = hasBatch ? poller.Failures : 0;
+            if (!hasBatch)
+            {
+                poller.EndPoll(null);
+            }
+
             return hasBatch;
         }
-        catch (Exception error) when (error is DbException || database.IsTransient(error))
+        catch (Exception error) when (error is DbException or PluginSettingsException or PermanentConnectException
+            || database.IsTransient(error))
         {
             await database.DisposeAsync();
             cancellationToken.ThrowIfCancellationRequested();
-            if (!database.IsTransient(error) || poller.Failures++ == Options.QueryRetries)
+            if (database.IsTransient(error) && poller.Failures == Options.QueryRetries)
             {
                 throw new IOException($"Failed to read {poller}: {error.Message}", error);
             }
 
-            Context.Logger.QueryFailed(poller.ToString(), error.Message);
+            poller.EndPoll(error);
             return false;
+        }
+    }
+
+    /// <summary>Fails the task if no table works. It continues if only some errors are permanent, which a restart forgets.</summary>
+    private void ThrowIfAllFailed(List<TablePoller> pollers)
+    {
+        if (pollers.TrueForAll(static poller => poller.IsHalted))
+        {
+            throw pollers[0].Failure!;
+        }
+
+        if (pollers.TrueForAll(poller => poller is { IsHalted: false, Failure: { } error } && !database.IsTransient(error)))
+        {
+            var error = pollers[0].Failure!;
+            throw error is PluginSettingsException ? error : new IOException($"Failed to read {pollers[0]}: {error.Message}", error);
         }
     }
 }

@@ -7,21 +7,48 @@ namespace ActorBroker.Connectors.Jdbc.Source;
 
 /// <summary>Polls one table or query, and remembers how far it has been read.</summary>
 internal sealed class TablePoller(
-    JdbcSourceOptions options, SqlDatabase database, TableQuery query, CommitHorizon clock, long maxBatchBytes)
+    JdbcSourceOptions options, SqlDatabase database, TableQuery query, CommitHorizon clock, PluginContext context)
 {
+    private const int MaxRepeatingPolls = 5;
+
     private readonly string topic = options.TopicPrefix + query.Table?.Name;
     private readonly Dictionary<string, object?> partition =
         query.Table is null ? new() { ["query"] = "query" } : PartitionOf($"{query.Table}");
 
     private SourceRowDecoder? decoder;
+    private SourceRowNames? names;
     private TableCursor? cursor;
+    private bool isPartial;
+    private int repeatingPolls;
     private long finalId = long.MinValue;
     private (long Id, long SeenAt)? candidate;
 
-    /// <summary>Gets or sets the number of consecutive failed polls.</summary>
-    public int Failures { get; set; }
+    /// <summary>Gets the number of consecutive failed polls.</summary>
+    public int Failures { get; private set; }
+
+    /// <summary>Gets why the last poll failed, or null. After a permanent error, the table must not be polled again.</summary>
+    public Exception? Failure { get; private set; }
+
+    public bool IsHalted => Failure is PermanentConnectException;
+
+    /// <summary>Gets the size of a batch's rows in memory. The worker and the producer hold further copies.</summary>
+    private long MaxBatchBytes => Math.Min(context.BufferLimitBytes / 8, 4 << 20);
 
     public override string ToString() => query.ToString();
+
+    /// <summary>Records the end of a poll, with its error if it has failed.</summary>
+    public void EndPoll(Exception? error)
+    {
+        // The next poll repeats the rows that share the last position. In bulk mode, every poll is meant to.
+        var repeats = error is not (null or PermanentConnectException) && isPartial && options.Mode != "bulk";
+        if (repeats && ++repeatingPolls >= (database.IsTransient(error!) ? MaxRepeatingPolls : 2))
+        {
+            error = new PermanentConnectException(
+                $"Failed to read {this}: {error!.Message.TrimEnd('.')}. {repeatingPolls} polls have written the same rows.", error);
+        }
+
+        (Failure, Failures, isPartial) = (error, error is null ? 0 : Failures + 1, false);
+    }
 
     /// <summary>Streams the result of one query. After a failure, the next poll continues from the last batch's position.</summary>
     public async IAsyncEnumerable<SourceBatch> PollAsync(
@@ -29,7 +56,7 @@ internal sealed class TablePoller(
     {
         if (cursor is null)
         {
-            await query.DescribeAsync(cancellationToken);
+            names = await SourceRowNames.CreateAsync(database, query, await query.DescribeAsync(cancellationToken), cancellationToken);
             cursor = await LoadCursorAsync(task, cancellationToken);
         }
 
@@ -37,10 +64,10 @@ internal sealed class TablePoller(
         {
             // Stored immediately, or a restart before the first row would move "now" forward.
             var start = initial == -1 ? (await database.ReadClockAsync(cancellationToken)).Now : SqlTime.Multiply(initial, 1000);
-            yield return CreateBatch([], new(SqlTime.ToLocal(start, query.Zone), null));
+            yield return CreateBatch([], new(SqlTime.ToLocal(start, query.Zone), null), 0, isLast: true);
         }
 
-        var horizon = options.UsesTimestamp ? (await clock.ReadAsync(cancellationToken)).Horizon : 0;
+        var horizon = options.UsesTimestamp ? (await clock.ReadAsync(query, cancellationToken)).Horizon : 0;
         long? maxId = options.Mode == "incrementing" && clock.CanLag ? await FindFinalIdAsync(cancellationToken) : null;
         if (maxId <= (cursor.Value.Id ?? long.MinValue))
         {
@@ -52,11 +79,12 @@ internal sealed class TablePoller(
         var columns = await query.DescribeAsync(cancellationToken);
         if (decoder is null || !decoder.Columns.SequenceEqual(columns))
         {
+            names = decoder is null ? names : await SourceRowNames.CreateAsync(database, query, columns, cancellationToken);
             decoder = new(options, database, query.Table?.Name, columns);
         }
 
         await using var command = query.CreateCommand(cursor.Value, horizon, maxId);
-        await foreach (var batch in ReadRowsAsync(command, decoder, cancellationToken))
+        await foreach (var batch in ReadRowsAsync(command, decoder, task, cancellationToken))
         {
             yield return batch;
         }
@@ -65,40 +93,65 @@ internal sealed class TablePoller(
     private static Dictionary<string, object?> PartitionOf(string table) => new() { ["protocol"] = "1", ["table"] = table };
 
     private async IAsyncEnumerable<SourceBatch> ReadRowsAsync(
-        DbCommand command, SourceRowDecoder rows, [EnumeratorCancellation] CancellationToken cancellationToken)
+        DbCommand command, SourceRowDecoder rows, SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (records, bytes) = (new List<ConnectRecord>(), 0L);
+        var (records, bytes, number) = (new List<ConnectRecord>(), 0L, 0L);
         var (current, complete) = (cursor!.Value, cursor.Value);
         await foreach (var reader in SourceRowStream.ReadAsync(database, command, options.MaxBatchRows, cancellationToken))
         {
-            // A position is complete only once a row with another one follows.
-            if (query.ReadCursor(reader) is var next && next != current)
+            (ConnectStruct? row, ConnectDataException? failure, var rowBytes) = (null, null, 0L);
+            try
             {
-                (complete, current) = (current, next);
+                // A position is complete only once a row with another one follows.
+                if (query.ReadCursor(reader) is var next && next != current)
+                {
+                    (complete, current) = (current, next);
+                }
+
+                row = rows.Decode(reader, ref rowBytes);
+            }
+            catch (ConnectDataException error)
+            {
+                failure = error;
             }
 
-            if (records.Count >= options.MaxBatchRows || bytes > maxBatchBytes)
+            if (records.Count > 0 && (failure is not null || records.Count >= options.MaxBatchRows || bytes > MaxBatchBytes))
             {
-                yield return CreateBatch(records, complete);
+                yield return CreateBatch(records, complete, number, isLast: false);
                 (records, bytes) = ([], 0);
             }
 
-            records.Add(new() { Topic = topic, Value = rows.Decode(reader, ref bytes) });
+            number++;
+            if (failure is not null)
+            {
+                task.Report(names!.Of(reader, number), failure);
+                continue;
+            }
+
+            records.Add(new() { Topic = topic, Value = row });
+            bytes += rowBytes;
         }
 
         // Before the last batch, so that a paused task holds no locks.
         await database.CommitAsync(cancellationToken);
-        if (records.Count > 0)
+        if (records.Count > 0 || current != cursor || isPartial)
         {
-            yield return CreateBatch(records, current);
+            yield return CreateBatch(records, current, number, isLast: true);
         }
     }
 
-    private SourceBatch CreateBatch(List<ConnectRecord> records, TableCursor position)
+    /// <param name="lastNumber">The place of the last record in the result.</param>
+    private SourceBatch CreateBatch(List<ConnectRecord> records, TableCursor position, long lastNumber, bool isLast)
     {
-        var hasAdvanced = position != cursor;
-        cursor = position;
-        return hasAdvanced ? new(records, new SourcePosition(partition, position.ToOffset(query.Zone))) : new(records);
+        var (hasAdvanced, rows) = (position != cursor, names!);
+        (cursor, isPartial) = (position, !hasAdvanced && !isLast);
+        repeatingPolls = isPartial ? repeatingPolls : 0;
+        return new(records, hasAdvanced ? [new SourcePosition(partition, position.ToOffset(query.Zone))] : [])
+        {
+            IsPartial = isPartial,
+            DescribeRecord = index => rows.Of((ConnectStruct)records[index].Value.Value!, lastNumber - records.Count + index + 1),
+            OnRejected = error => Failure = new PermanentConnectException(error.Message, error),
+        };
     }
 
     private async Task<TableCursor> LoadCursorAsync(SourceTaskContext task, CancellationToken cancellationToken)
@@ -123,7 +176,7 @@ internal sealed class TablePoller(
     private async Task<long> FindFinalIdAsync(CancellationToken cancellationToken)
     {
         var max = await query.ReadMaxIdAsync(cancellationToken);
-        var (now, horizon) = await clock.ReadAsync(cancellationToken);
+        var (now, horizon) = await clock.ReadAsync(query, cancellationToken);
         if (candidate is { } earlier && earlier.SeenAt <= horizon)
         {
             (finalId, candidate) = (earlier.Id, null);

@@ -21,6 +21,9 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
     /// <summary>Gets the zone of the timestamp columns.</summary>
     public TimeZoneInfo Zone { get; private set; } = TimeZoneInfo.Utc;
 
+    /// <summary>Gets the name of the incrementing column, if the mode has one.</summary>
+    public string? IdColumn { get; private set; }
+
     public override string ToString() => table?.ToString() ?? "the query";
 
     /// <summary>Reads the current columns, and finds those that the mode needs.</summary>
@@ -128,7 +131,7 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
         }
 
         RequireNonNull(Setting, [column]);
-        id = Reference(column);
+        (id, IdColumn) = (Reference(column), column.Name);
     }
 
     private void FindTimestamp(List<SqlColumn> all)

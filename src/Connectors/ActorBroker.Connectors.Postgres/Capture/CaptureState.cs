@@ -5,7 +5,7 @@ using ActorBroker.Connectors.Postgres.Settings;
 namespace ActorBroker.Connectors.Postgres.Capture;
 
 /// <summary>The state of a task that outlives its connections.</summary>
-internal sealed class CaptureState(CdcSettings settings, bool isExactlyOnce)
+internal sealed class CaptureState(CdcSettings settings, SourceTaskContext task)
 {
     private readonly Lock gate = new();
     private readonly SlotDelay delay = new(settings.Options.FlushDelay);
@@ -15,7 +15,9 @@ internal sealed class CaptureState(CdcSettings settings, bool isExactlyOnce)
 
     public CdcSettings Settings => settings;
 
-    public bool IsExactlyOnce => isExactlyOnce;
+    public SourceTaskContext Task => task;
+
+    public bool IsExactlyOnce => task.IsExactlyOnce;
 
     public bool DefinesTransactions { get; } = "connector".Equals(
         settings.Context.ConnectorSettings.GetValueOrDefault("transaction.boundary")?.Trim(), StringComparison.OrdinalIgnoreCase);
@@ -42,6 +44,7 @@ internal sealed class CaptureState(CdcSettings settings, bool isExactlyOnce)
         {
             Sequences = sequences,
             IsReplay = isReplay,
+            IsPartial = isMidTable,
             Transaction = IsMidTransaction ? SourceTransactionAction.Continue : SourceTransactionAction.Commit,
         };
     }

@@ -13,6 +13,8 @@ internal sealed class ChangeStream : IAsyncDisposable
     /// <summary>How long messages accumulate in the socket. Waking up for each one would cost more than decoding it.</summary>
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(10);
 
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
+
     private readonly CaptureState state;
     private readonly PgSession session;
     private readonly WalStream wal;
@@ -23,6 +25,7 @@ internal sealed class ChangeStream : IAsyncDisposable
     private readonly long endLsn;
     private readonly CancellationToken cancellationToken;
     private long lastBatchAt;
+    private long lastProbeAt;
     private long? lastHeartbeatAt;
     private long reportedCommit;
 
@@ -130,6 +133,13 @@ internal sealed class ChangeStream : IAsyncDisposable
     // Keepalives move the position while the published tables are quiet.
     private async Task WaitAsync()
     {
+        // A server that shuts down closes this session, but its WAL sender waits for a confirmation that can be delayed for hours.
+        if (time.GetElapsedTime(lastProbeAt) >= ProbeInterval)
+        {
+            lastProbeAt = time.GetTimestamp();
+            await session.ExecuteAsync("SELECT");
+        }
+
         var heartbeat = state.Settings.Options.HeartbeatInterval;
         var timeout = endLsn != long.MaxValue || state.Offset.Incremental.Active is not null ? Linger : IdleInterval;
         if (await wal.WaitAsync(heartbeat > TimeSpan.Zero ? Min(heartbeat, timeout) : timeout) is { } idleAt && !decoder.InTransaction)

@@ -86,6 +86,7 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
         {
             await session.ExecuteAsync("ROLLBACK");
             settings.Logger.IncrementalSnapshotFailed(request.Table, error.Message);
+            state.Task.SetProblem(SubjectOf(request), $"{error.Message.TrimEnd('.')}. Fix the cause, and send the signal again.");
             Finish(request);
             return true;
         }
@@ -106,11 +107,14 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
         if (queue.LastKey is null)
         {
             settings.Logger.IncrementalSnapshotFinished(request.Table);
+            state.Task.SetProblem(SubjectOf(request), null);
             Finish(request);
         }
 
         return true;
     }
+
+    private static string SubjectOf(IncrementalRequest request) => $"the incremental snapshot of {request.Table}";
 
     private void Finish(IncrementalRequest request)
     {

@@ -46,6 +46,7 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
                 await LockAsync(name);
             }
 
+            await RequireSelectAsync(name);
             var table = await catalog.DescribeAsync(name);
             var isOrdered = state.IsExactlyOnce && table.CanPageBy(table.UniqueKey) && !parents.Contains(name)
                 && !settings.Options.SelectOverrides.ContainsKey(name.Id);
@@ -133,6 +134,19 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
         }
 
         settings.Logger.SnapshotProgress(table.Name.Id, index + 1, tables.Count, rows);
+    }
+
+    // Failing before the first row lets the task retry until the privilege is granted, without repeating the earlier tables.
+    private async Task RequireSelectAsync(PgTableName table)
+    {
+        const string MayRead = """
+            SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_any_column_privilege(oid, 'SELECT') FROM pg_class WHERE oid = $1::oid
+            """;
+        if (await session.ScalarAsync<bool?>(MayRead, table.Oid) == false)
+        {
+            throw new UnauthorizedAccessException(
+                $"Failed to snapshot table {table.Id}: permission denied. Grant SELECT on it, or add it to table.exclude.list.");
+        }
     }
 
     // A table that was rewritten after the snapshot's LSN would appear empty. Unlike pg_class, the functions see the present.

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using ActorBroker.Connect;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Events;
 
@@ -71,22 +72,35 @@ internal ref struct PgOutputReader(ReadOnlySpan<byte> message, char[] scratch)
             throw new InvalidDataException($"PostgreSQL sent {row.Length} columns of {table.Name.Id} instead of {table.Columns.Length}.");
         }
 
+        ConnectDataException? failure = null;
         for (var index = 0; index < row.Length; index++)
         {
             row[index] = Tag() switch
             {
-                't' => Parse(table.Columns[index], Content()),
+                't' => Parse(table.Columns[index], Content(), ref failure),
                 'n' => isKeyOnly ? CapturedColumn.Absent : null,
                 'u' => CapturedColumn.Unchanged,
                 var tag => throw new InvalidDataException($"PostgreSQL sent a value of {table.Name.Id} in the unknown format '{tag}'."),
             };
         }
 
-        return row;
+        return failure is null ? row : throw table.Reject(row, failure);
     }
 
-    private readonly object? Parse(CapturedColumn? column, ReadOnlySpan<byte> text) => column?.Parse(
-        text.Length <= scratch.Length ? scratch.AsSpan(0, Encoding.UTF8.GetChars(text, scratch)) : Encoding.UTF8.GetString(text));
+    /// <param name="failure">Receives the first error, which is reported with the key, and the key may follow this column.</param>
+    private readonly object? Parse(CapturedColumn? column, ReadOnlySpan<byte> text, ref ConnectDataException? failure)
+    {
+        try
+        {
+            return column?.Parse(
+                text.Length <= scratch.Length ? scratch.AsSpan(0, Encoding.UTF8.GetChars(text, scratch)) : Encoding.UTF8.GetString(text));
+        }
+        catch (ConnectDataException error)
+        {
+            failure ??= error;
+            return null;
+        }
+    }
 
     private int ColumnCount() => BinaryPrimitives.ReadUInt16BigEndian(Take(sizeof(ushort)));
 

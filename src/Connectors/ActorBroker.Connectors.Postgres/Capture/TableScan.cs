@@ -1,3 +1,4 @@
+using ActorBroker.Connect;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Events;
 using Npgsql;
@@ -62,6 +63,7 @@ internal sealed class TableScan(PgSession session, CapturedTable table, string[]
         var cells = new object?[table.Columns.Length];
         var key = order.Length == 0 ? [] : new string[order.Length];
         long bytes = cells.Length * IntPtr.Size;
+        ConnectDataException? failure = null;
         for (var field = 0; field < layout.Length; field++)
         {
             var (column, keyPart) = layout[field];
@@ -72,14 +74,22 @@ internal sealed class TableScan(PgSession session, CapturedTable table, string[]
 
             var text = reader.GetString(field);
             bytes += text.Length;
-            cells[column] = table.Columns[column]?.Parse(text);
+            try
+            {
+                cells[column] = table.Columns[column]?.Parse(text);
+            }
+            catch (ConnectDataException error)
+            {
+                failure ??= error; // The key may follow this column.
+            }
+
             if (keyPart >= 0)
             {
                 key[keyPart] = text;
             }
         }
 
-        return new(cells, key, bytes);
+        return failure is null ? new(cells, key, bytes) : throw table.Reject(cells, failure);
     }
 
     private string BuildQuery(List<object?> parameters)

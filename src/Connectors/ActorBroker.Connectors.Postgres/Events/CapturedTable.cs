@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Settings;
 using ActorBroker.Connectors.Postgres.Types;
@@ -85,6 +86,15 @@ internal sealed class CapturedTable
         }
 
         return new(keySchema, values);
+    }
+
+    /// <summary>Returns the task's failure for a row with a value that cannot be converted.</summary>
+    public ConnectDataException Reject(object?[] row, ConnectDataException cause)
+    {
+        var key = string.Join(", ", KeyColumns.Select(index => $"{Definition.Columns[index].Name}={JavaText.Of(row[index])}"));
+        return new(
+            $"Failed to read {(key is "" ? "a row" : $"the row with {key}")} of table {Name.Id}. {cause.Message} "
+            + "To replace such values with null, set event.converting.failure.handling.mode=warn.", cause);
     }
 
     public ConnectStruct? Value(object?[]? row)

@@ -1,18 +1,21 @@
+using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
 using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.Herding;
 
-/// <summary>Runs a connector or task on this worker, and restarts it after a change, a request or a failure.</summary>
+/// <summary>Runs a connector or task on this worker, and restarts it after a change, a request or a transient failure.</summary>
 internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
 {
     private const int MaxTraceLength = 16 * 1024;
+    private const string HaltNotice = "There is no automatic restart. Fix the cause and restart it, or change the connector's settings.";
 
     private readonly ChangeSignal restartRequested = new();
     private Func<string, string> redact = static text => text;
     private volatile string? state;
     private string? version;
+    private bool hasStarted;
 
     public UnitId Id => id;
 
@@ -47,7 +50,9 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
 
             using var cancellation = new CancellationTokenSource();
             version = worker.FindPlugin(started)?.Version;
-            var running = Task.Run(() => SuperviseAsync(started, cancellation.Token), CancellationToken.None);
+            var running = InheritFailure(started)
+                ? Task.CompletedTask
+                : Task.Run(() => SuperviseAsync(started, cancellation.Token), CancellationToken.None);
             for (var known = started; await Task.WhenAny(stopped, restart, changed).ConfigureAwait(false) == changed;)
             {
                 changed = worker.Store.Changed.Next;
@@ -91,7 +96,7 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
         return prepared.RequireResolved();
     }
 
-    protected void Report(string next, string? trace = null)
+    protected void Report(string next, string? trace = null, long? haltedAt = null)
     {
         if (Interlocked.Exchange(ref state, next) != next && next is not (UnitStatus.Unassigned or UnitStatus.Failed))
         {
@@ -99,7 +104,22 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
             HerderTrace.StateChanged(worker.Logger, name, next);
         }
 
-        worker.Store.Statuses.Report(id, new(next, worker.Store.Statuses.WorkerId, version, trace));
+        trace = trace?[..Math.Min(trace.Length, MaxTraceLength)];
+        worker.Store.Statuses.Report(id, new(next, worker.Store.Statuses.WorkerId, version, trace) { HaltedAt = haltedAt });
+    }
+
+    /// <summary>Keeps a task failed that has failed permanently before it moved here, or before this worker restarted.</summary>
+    private bool InheritFailure(StoredConnector connector)
+    {
+        var previous = hasStarted ? null : worker.Store.Statuses.StatusesOf(id.Connector).GetValueOrDefault(id);
+        hasStarted = true;
+        if (previous?.HaltedAt is not { } haltedAt || haltedAt < connector.StartVersion)
+        {
+            return false;
+        }
+
+        Report(UnitStatus.Failed, previous.Trace, haltedAt);
+        return true;
     }
 
     private bool NeedsRestart(StoredConnector known, StoredConnector current)
@@ -114,7 +134,7 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
         var (options, isRestart) = (worker.Host.Options, false);
         var supervisor = new Supervisor(new(options.RestartBackoffMs, options.RestartBackoffMaxMs), Time)
         {
-            IsPermanent = _ => options.RestartBackoffMs == 0 || options.RestartBackoffMaxMs == 0,
+            IsPermanent = error => RestartPolicy.IsPermanent(error) || options.RestartBackoffMs == 0 || options.RestartBackoffMaxMs == 0,
         };
         return supervisor.RunAsync(
             token =>
@@ -122,16 +142,25 @@ internal abstract class SupervisedUnit(ConnectWorker worker, UnitId id)
                 (Restarts, NextRestartMs, isRestart) = (Restarts + (isRestart ? 1 : 0), null, true);
                 return AttemptAsync(connector, token);
             },
-            OnFailure,
+            failure => OnFailure(failure, connector),
             cancellation);
     }
 
-    private void OnFailure(WorkFailure failure)
+    private void OnFailure(WorkFailure failure, StoredConnector started)
     {
         Failures++;
         NextRestartMs = (Time.GetUtcNow() + failure.RestartDelay)?.ToUnixTimeMilliseconds();
         var trace = redact(failure.Error is PluginSettingsException ? failure.Error.Message : failure.Error.ToString());
         HerderTrace.UnitFailed(worker.Logger, id.ToString(), redact(failure.Error.Message));
-        Report(UnitStatus.Failed, trace[..Math.Min(trace.Length, MaxTraceLength)]);
+        if (!RestartPolicy.IsPermanent(failure.Error))
+        {
+            Report(UnitStatus.Failed, trace);
+            return;
+        }
+
+        // A request to restart only the failed tasks did not concern this task while it ran.
+        var haltedAt = Math.Max(started.StartVersion, worker.Find(id)?.TaskRestarts.IfFailed ?? 0);
+        var lines = trace.Split('\n', 2);
+        Report(UnitStatus.Failed, string.Join('\n', [lines[0], HaltNotice, .. lines[1..]]), id.Task is null ? null : haltedAt);
     }
 }

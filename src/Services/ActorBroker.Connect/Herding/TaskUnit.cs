@@ -70,7 +70,7 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
             handle?.IsPaused = isPaused;
             if (steadyState is not null)
             {
-                Report(isPaused ? UnitStatus.Paused : steadyState);
+                Report(isPaused ? UnitStatus.Paused : steadyState, steadyState == UnitStatus.Running ? handle?.Problems : null);
             }
         }
     }
@@ -190,6 +190,7 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
         return handle = Worker.Runtime.CreateTask(new TaskSetup(prepared.Setup, task, connector.Tasks.Count, prepared.AssignmentOf(task))
         {
             OnStarted = () => started.TrySetResult(),
+            OnProblems = OnChanged,
             OnTopic = Worker.Host.Options.TopicTracking ? topic => Worker.Store.Statuses.AddTopic(Id, topic, Time.GetUtcNow()) : null,
             IsCurrentAsync = async cancellation =>
                 (await Worker.Store.ReadAsync(cancellation).ConfigureAwait(false))

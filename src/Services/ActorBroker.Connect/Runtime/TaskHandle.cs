@@ -9,6 +9,7 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
 {
     private readonly ConcurrentDictionary<string, bool> topics = [];
     private TaskCompletionSource? pause;
+    private volatile TaskRun? current;
 
     public TaskSetup Setup => setup;
 
@@ -18,6 +19,11 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
     public PluginKind Kind { get; set; }
 
     public TaskStatistics Statistics { get; } = new(runtime.Time);
+
+    public RestartPolicy Restarts { get; } = new();
+
+    /// <summary>Gets a line for each part of the work that has failed while the task runs, or null if there is none.</summary>
+    public string? Problems => current?.Problems;
 
     /// <summary>Gets or sets the lease that the task needs to write; null if it needs none. Set it before a run.</summary>
     public TaskLeases.TaskLease? Lease { get; set; }
@@ -52,7 +58,7 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
         for (var attempt = 1; !stop.IsCancellationRequested; attempt++)
         {
             var batches = Statistics[TaskCounter.Batches];
-            var run = new TaskRun(runtime, this);
+            var run = current = new TaskRun(runtime, this);
             try
             {
                 await run.ExecuteAsync(stop).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using ActorBroker.Client;
@@ -23,6 +24,7 @@ internal sealed class TaskRun
     private readonly CancellationTokenSource stopping = new();
     private readonly CancellationTokenSource aborting = new();
     private readonly TaskCompletionSource<Exception?> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<string, string> problems = [];
     private readonly TaskThreads threads;
     private readonly PoolCompensation compensation = new();
     private readonly TaskLeases.TaskLease? lease;
@@ -53,6 +55,12 @@ internal sealed class TaskRun
     /// <summary>Gets the token that is cancelled when the time for a graceful stop is over.</summary>
     public CancellationToken Aborting => aborting.Token;
 
+    /// <inheritdoc cref="TaskHandle.Problems"/>
+    public string? Problems => string.Join('\n', problems.Values.Order(StringComparer.Ordinal)) is [_, ..] lines ? lines : null;
+
+    /// <summary>Gets or sets the function that describes the output of the run when it has ended, perhaps with an error.</summary>
+    public Func<Exception?, RunOutput>? DescribeOutput { get; set; }
+
     public async Task ExecuteAsync(CancellationToken stop)
     {
         using var registration = stop.Register(() => outcome.TrySetResult(null));
@@ -71,11 +79,13 @@ internal sealed class TaskRun
 
         compensation.Close();
         Statistics[TaskCounter.Partitions] = 0;
+        failure = Handle.Restarts.Judge(failure, DescribeOutput?.Invoke(failure) ?? default);
         if (failure is not null)
         {
-            if (failure is not (RecordFailedException or RetriableConnectException))
+            // A failed record is already listed.
+            if (failure is not (RecordFailedException or RetriableConnectException or { InnerException: RecordFailedException }))
             {
-                AddTaskError(failure);
+                AddTaskError(failure.Message);
             }
 
             ExceptionDispatchInfo.Throw(failure);
@@ -123,6 +133,29 @@ internal sealed class TaskRun
         }
     }
 
+    /// <inheritdoc cref="ConnectorTaskContext.SetProblem"/>
+    public void SetProblem(string subject, string? problem)
+    {
+        var line = problem is null ? null : Sanitize($"{subject}: {problem}").ReplaceLineEndings(" ");
+        if (problems.GetValueOrDefault(subject) == line)
+        {
+            return;
+        }
+
+        if (line is null)
+        {
+            problems.TryRemove(subject, out _);
+        }
+        else
+        {
+            problems[subject] = line;
+            AddTaskError(line);
+            TaskTrace.PartFailed(Log, Handle.Name, line);
+        }
+
+        Setup.OnProblems?.Invoke();
+    }
+
     /// <summary>Masks secrets in a text, and limits its length.</summary>
     public string Sanitize(string text)
     {
@@ -137,7 +170,7 @@ internal sealed class TaskRun
     {
         var delay = RecordErrorPolicy.RetryDelay(error, attempt, MaxBackoff);
         Statistics.Add(TaskCounter.Retries);
-        AddTaskError(error);
+        AddTaskError(error.Message);
         TaskTrace.Retrying(Log, Handle.Name, (long)delay.TotalMilliseconds, Sanitize(error.Message));
         return delay;
     }
@@ -215,9 +248,9 @@ internal sealed class TaskRun
         return error is OperationCanceledException ? new TimeoutException(error.Message, error) : error;
     }
 
-    private void AddTaskError(Exception error) => Statistics.AddError(new TaskErrorEntry(
+    private void AddTaskError(string message) => Statistics.AddError(new TaskErrorEntry(
         Time.GetUtcNow().ToUnixTimeMilliseconds(), Handle.Kind == PluginKind.Sink ? ErrorStage.TaskPut : ErrorStage.TaskPoll,
-        Sanitize(error.Message)));
+        Sanitize(message)));
 
     private async Task RunConnectorAsync()
     {

@@ -15,6 +15,9 @@ internal sealed record TaskSetup(ConnectorSetup Connector, int Id, int TaskCount
 {
     public Action? OnStarted { get; init; }
 
+    /// <summary>Gets the callback for a change of <see cref="TaskHandle.Problems"/>.</summary>
+    public Action? OnProblems { get; init; }
+
     /// <summary>Gets the callback for the task's first use of each topic (KIP-558).</summary>
     public Action<string>? OnTopic { get; init; }
 

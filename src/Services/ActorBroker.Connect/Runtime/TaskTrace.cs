@@ -26,4 +26,7 @@ internal static partial class TaskTrace
     [LoggerMessage(7446, LogLevel.Warning,
         "Connector {Connector} may repeat records without a key in topic {Topic}, with the sequence headers {First} to {Last}")]
     public static partial void RepeatingKeyless(ILogger logger, string connector, string topic, UInt128 first, UInt128 last);
+
+    [LoggerMessage(7447, LogLevel.Warning, "Task {Task} continues, but has a problem with {Problem}")]
+    public static partial void PartFailed(ILogger logger, string task, string problem);
 }

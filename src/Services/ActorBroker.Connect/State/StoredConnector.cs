@@ -42,6 +42,9 @@ internal sealed record StoredConnector(string Name)
 
     public RestartMarks TaskRestarts { get; init; }
 
+    /// <summary>Gets the offset of the latest record that starts the failed tasks again.</summary>
+    public long StartVersion => Math.Max(Math.Max(Version, TasksVersion), Math.Max(TaskRestarts.Always, TaskRestarts.IfFailed));
+
     public string ClassName => Settings.GetValueOrDefault("connector.class", "").Trim();
 
     /// <summary>Gets whether the tasks were generated from the current settings.</summary>

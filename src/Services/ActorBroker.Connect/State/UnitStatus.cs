@@ -47,6 +47,9 @@ internal sealed record UnitStatus(string State, string WorkerId, string? Version
     public const string Restarting = "RESTARTING";
     public const string Stopped = "STOPPED";
 
+    /// <summary>Gets the <see cref="StoredConnector.StartVersion"/> at which a task has failed permanently, or null.</summary>
+    public long? HaltedAt { get; init; }
+
     /// <returns>Null for a tombstone or an invalid value.</returns>
     public static UnitStatus? Parse(string? value)
     {
@@ -54,15 +57,27 @@ internal sealed record UnitStatus(string State, string WorkerId, string? Version
         {
             return JsonNode.Parse(value ?? "null") is { } json && (string?)json["state"] is { } state
                 ? new(state, (string?)json["worker_id"] ?? "", (string?)json["version"], (string?)json["trace"])
+                {
+                    HaltedAt = (long?)json["halted_at"],
+                }
                 : null;
         }
-        catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
+        catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException or FormatException)
         {
             return null;
         }
     }
 
     /// <summary>There is no group, so the generation is 0. A Java worker that takes over then always has a newer one.</summary>
-    public string Format() => ConfigRecord.Format(
-        new JsonObject { ["state"] = State, ["trace"] = Trace, ["worker_id"] = WorkerId, ["generation"] = 0, ["version"] = Version });
+    public string Format()
+    {
+        var json =
+            new JsonObject { ["state"] = State, ["trace"] = Trace, ["worker_id"] = WorkerId, ["generation"] = 0, ["version"] = Version };
+        if (HaltedAt is { } start)
+        {
+            json["halted_at"] = start;
+        }
+
+        return ConfigRecord.Format(json);
+    }
 }

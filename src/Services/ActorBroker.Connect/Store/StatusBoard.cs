@@ -65,6 +65,11 @@ internal sealed class StatusBoard(string workerId, bool isShared)
         lock (gate)
         {
             owned.Remove(unit);
+            if (stillExists && stored.GetValueOrDefault(unit)?.HaltedAt is not null)
+            {
+                return; // The next owner must see the permanent failure.
+            }
+
             unwritten.Remove(unit.StatusKey);
             if (!stillExists || stored.GetValueOrDefault(unit)?.WorkerId == workerId)
             {
@@ -78,7 +83,7 @@ internal sealed class StatusBoard(string workerId, bool isShared)
     {
         lock (gate)
         {
-            foreach (var (unit, _) in stored.Where(entry => entry.Value.WorkerId == workerId).ToList())
+            foreach (var (unit, _) in stored.Where(entry => entry.Value.WorkerId == workerId && entry.Value.HaltedAt is null).ToList())
             {
                 Release(unit, stillExists: false);
             }
@@ -90,7 +95,8 @@ internal sealed class StatusBoard(string workerId, bool isShared)
     {
         lock (gate)
         {
-            var idle = stored.Where(entry => entry.Value.State == UnitStatus.Unassigned || !liveWorkers.Contains(entry.Value.WorkerId));
+            var idle = stored.Where(entry =>
+                entry.Value is { State: UnitStatus.Unassigned } or { HaltedAt: not null } || !liveWorkers.Contains(entry.Value.WorkerId));
             foreach (var (unit, _) in idle.Where(entry => !owned.ContainsKey(entry.Key) && !exists(entry.Key)).ToList())
             {
                 Release(unit, stillExists: false);

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Records;
 
 namespace ActorBroker.Connect.Runtime;
@@ -8,6 +10,7 @@ namespace ActorBroker.Connect.Runtime;
 internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
 {
     private readonly SinkFrameworkOptions options = clients.Spec.Sink;
+    private readonly ConcurrentDictionary<TopicPartition, long> unflushed = [];
     private readonly HashSet<string> reportTopics = [];
     private KafkaProducer? producer;
     private volatile Exception? failure;
@@ -34,6 +37,7 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
         long? timestamp = record.TimestampMs < 0 ? null : record.TimestampMs;
         var letter = new ProducerRecord(options.DeadLetterTopic, record.Key, record.Value, null, timestamp, headers);
         run.Statistics.Add(TaskCounter.DeadLetters);
+        unflushed.TryAdd(record.Partition, record.Offset);
         try
         {
             await producer.EnqueueAsync(letter, Report, run.Aborting);
@@ -67,6 +71,7 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
         ];
         var report = new ProducerRecord(topic.Name, record.Key, value, Headers: headers);
         producer ??= clients.CreateDeadLetterProducer(run.Setup.Id);
+        unflushed.TryAdd(record.Partition, record.Offset);
         await producer.EnqueueAsync(report, Check, cancellation);
         await FlushIfFullAsync(report, headers);
 
@@ -90,6 +95,15 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
         {
             throw lost;
         }
+
+        unflushed.Clear();
+    }
+
+    /// <summary>Waits for all dead letters, and returns the first offset of each partition whose dead letter may be lost.</summary>
+    public async Task<IReadOnlyDictionary<TopicPartition, long>> SettleAsync()
+    {
+        await (producer?.FlushAsync(run.Aborting) ?? Task.CompletedTask);
+        return unflushed.Where(_ => failure is not null).ToDictionary();
     }
 
     public ValueTask CloseAsync() => producer?.CloseAsync(run.Aborting) ?? default;

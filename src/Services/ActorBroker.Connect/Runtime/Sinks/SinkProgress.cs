@@ -12,10 +12,18 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
 {
     private readonly Dictionary<SinkPartition, PartitionProgress> partitions = [];
     private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
+    private bool hasCommitted;
+    private RepeatedOutput closedOutput;
+    private bool closedBuffers;
 
     public bool IsCommitRequested { get; set; }
 
+    /// <summary>Gets whether the task has no buffers, so that a record is durable when its write has returned.</summary>
+    public bool IsUnbuffered { get; init; }
+
     public IReadOnlyCollection<SinkPartition> Partitions => partitions.Keys;
+
+    private ErrorStage Stage => new(ErrorStage.TaskPut, clients.Spec.Plugin.Entry.Name);
 
     public static SinkPartition FromKafka(TopicPartition partition) => new(partition.Topic, partition.Partition);
 
@@ -29,15 +37,45 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         UpdateGauges();
     }
 
-    public void Remove(IEnumerable<SinkPartition> revoked)
+    /// <param name="isEnding">Whether the run ends, so that the next run repeats what is not committed.</param>
+    public void Remove(IEnumerable<SinkPartition> revoked, bool isEnding)
     {
         foreach (var partition in revoked)
         {
-            partitions.Remove(partition);
+            if (partitions.Remove(partition, out var progress) && isEnding)
+            {
+                var committed = progress.Committed ?? progress.First ?? -1;
+                closedOutput = progress.Written > committed || progress.Uncertain >= committed ? RepeatedOutput.Uncommitted : closedOutput;
+                closedBuffers |= progress.Next > committed;
+            }
         }
 
         UpdateGauges();
     }
+
+    /// <summary>Describes a run that has ended. A sink with buffers may have written them, unless its target was unavailable.</summary>
+    public RunOutput DescribeOutput(Exception? error)
+    {
+        var mayHaveFlushed = closedBuffers && error is not (PluginSettingsException or UnauthorizedAccessException or HttpRequestException)
+            && !RestartPolicy.IsOutage(error);
+        return new(
+            mayHaveFlushed ? RepeatedOutput.Uncommitted : closedOutput, hasCommitted ? RepeatedOutput.Uncommitted : RepeatedOutput.None);
+    }
+
+    /// <summary>Forgets the marks that new records are behind, as they are after a truncation of the log.</summary>
+    public void Receive(ReadOnlySpan<ConsumeResult> records)
+    {
+        for (var i = 0; i < records.Length; i++)
+        {
+            if ((i == 0 || records[i].Partition != records[i - 1].Partition)
+                && partitions.GetValueOrDefault(FromKafka(records[i].Partition)) is { } progress && records[i].Offset < progress.Written)
+            {
+                progress.Written = null;
+            }
+        }
+    }
+
+    public bool IsWritten(SinkRecord record) => record.Offset < partitions[record.Origin].Written;
 
     /// <summary>Marks records as written, filtered out or skipped.</summary>
     public void Advance(ReadOnlySpan<ConsumeResult> records)
@@ -52,6 +90,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
                 var progress = partitions[FromKafka(record.Partition)];
                 progress.First ??= records[first].Offset;
                 (progress.Next, first) = (record.Offset + 1, i + 1);
+                progress.Written = IsUnbuffered ? progress.Next : progress.Written;
                 run.Handle.UseTopic(record.Partition.Topic);
             }
         }
@@ -75,7 +114,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         foreach (var (partition, progress) in partitions.Where(static entry => entry.Value.SeekTo is not null))
         {
             UnlessLost(() => consumer.Seek(ToKafka(partition), progress.SeekTo!.Value));
-            (progress.Next, progress.SeekTo) = (progress.SeekTo, null);
+            (progress.Next, progress.Written, progress.SeekTo) = (progress.SeekTo, null, null);
             onMoved(partition);
         }
     }
@@ -84,6 +123,11 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     public async Task FlushAsync(SinkConnector sink)
     {
         var started = run.Time.GetTimestamp();
+        foreach (var progress in partitions.Values.Where(static one => one.Written > (one.Next ?? -1)))
+        {
+            progress.Next = progress.Written;
+        }
+
         var offsets = partitions.Where(static entry => entry.Value.Next is not null)
             .ToDictionary(static entry => entry.Key, static entry => entry.Value.Next!.Value);
         await run.WriteAsync(() => sink.FlushAsync(offsets, run.Aborting));
@@ -99,17 +143,36 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
             }
         }
 
-        if (changes.Count > 0 && await run.TryCommitAsync(timeout => consumer.CommitAsync(changes, timeout)))
-        {
-            foreach (var (partition, committed) in changes)
-            {
-                partitions[FromKafka(partition)].Committed = committed.Offset;
-            }
+        await CommitAsync(changes, started);
+    }
 
-            run.Statistics.AddCommit(started);
-            UpdateGauges();
+    /// <summary>Commits what a failed task has certainly written. Its buffers cannot be trusted, so it is not flushed.</summary>
+    public async Task CommitWrittenAsync()
+    {
+        var (started, lost) = (run.Time.GetTimestamp(), await deadLetters.SettleAsync());
+        var changes = new Dictionary<TopicPartition, OffsetAndMetadata>();
+        foreach (var (partition, progress) in partitions.Where(static entry => entry.Value is { Written: not null, SeekTo: null }))
+        {
+            var offset = Math.Min(progress.Written!.Value, lost.GetValueOrDefault(ToKafka(partition), long.MaxValue));
+            if (offset > (progress.Committed ?? progress.First ?? -1))
+            {
+                changes[ToKafka(partition)] = new OffsetAndMetadata(offset);
+            }
+        }
+
+        await CommitAsync(changes, started);
+    }
+
+    public override void MarkWritten(SinkRecord record)
+    {
+        var progress = Find(record.Origin);
+        lock (progress)
+        {
+            progress.Written = Math.Max(progress.Written ?? 0, record.Offset + 1);
         }
     }
+
+    public override void SetProblem(string subject, string? problem) => run.SetProblem(subject, problem);
 
     public override void Seek(SinkPartition partition, long offset)
     {
@@ -125,9 +188,8 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     {
         var consumed = record.Consumed as ConsumeResult
             ?? throw new ArgumentException("Only a record that the worker delivered can be reported.", nameof(record));
-        var stage = new ErrorStage(ErrorStage.TaskPut, clients.Spec.Plugin.Entry.Name);
-        errors.Skip(stage, cause, consumed);
-        await deadLetters.SendAsync(consumed, stage, cause);
+        errors.Skip(Stage, cause, consumed);
+        await deadLetters.SendAsync(consumed, Stage, cause);
 
         // The task may store the record's offset in the external system next.
         await deadLetters.FlushAsync();
@@ -163,9 +225,14 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
             throw new RetriableConnectException(error.Message, error);
         }
 
-        progress.Committed = checkpoint.Offset;
+        SetCommitted(progress, checkpoint.Offset);
         run.Statistics.AddCommit(started);
     }
+
+    internal override Exception Reject(SinkRecord record, string reason, string skipSetting) =>
+        errors.Reject(Stage, new ConnectDataException(reason), (ConsumeResult)record.Consumed!, skipSetting);
+
+    internal override void MarkUncertain(SinkRecord record) => Find(record.Origin).Uncertain = record.Offset;
 
     internal override async ValueTask<string?> GetTopicIdAsync(string topic, CancellationToken cancellationToken)
     {
@@ -210,6 +277,26 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         }
     }
 
+    private async Task CommitAsync(Dictionary<TopicPartition, OffsetAndMetadata> changes, long started)
+    {
+        if (changes.Count > 0 && await run.TryCommitAsync(timeout => consumer.CommitAsync(changes, timeout)))
+        {
+            foreach (var (partition, committed) in changes)
+            {
+                SetCommitted(partitions[FromKafka(partition)], committed.Offset);
+            }
+
+            run.Statistics.AddCommit(started);
+            UpdateGauges();
+        }
+    }
+
+    private void SetCommitted(PartitionProgress progress, long offset)
+    {
+        hasCommitted |= offset > (progress.Committed ?? progress.First ?? -1);
+        progress.Committed = offset;
+    }
+
     private PartitionProgress Find(SinkPartition partition) => partitions.GetValueOrDefault(partition)
         ?? throw new InvalidOperationException($"The partition {partition} is not assigned to this task.");
 
@@ -224,6 +311,12 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         public long? First { get; set; }
 
         public long? Next { get; set; }
+
+        /// <summary>Gets or sets the offset before which all records are durable without a flush.</summary>
+        public long? Written { get; set; }
+
+        /// <summary>Gets or sets the last record for <see cref="MarkUncertain"/>.</summary>
+        public long? Uncertain { get; set; }
 
         public long? Committed { get; set; }
 

@@ -35,7 +35,7 @@ internal sealed class SinkRunner : IRebalanceListener
     private long idleWriteAtMs;
     private long commitAtMs;
 
-    /// <summary>Whether a call to the task has failed, so that its buffers must not be flushed or committed.</summary>
+    /// <summary>Whether a call to the task has failed, so that its buffers must not be flushed.</summary>
     private bool isBroken;
 
     public SinkRunner(TaskRun run, ConnectorClients clients, SinkConnector sink, RecordPipeline pipeline)
@@ -46,7 +46,14 @@ internal sealed class SinkRunner : IRebalanceListener
         consumer = new KafkaConsumer(options);
         subscription = new SinkSubscription(run, clients, consumer, options, this);
         deadLetters = new SinkDeadLetters(run, clients);
-        progress = new SinkProgress(run, clients, consumer, deadLetters) { TaskId = run.Setup.Id, Assignment = run.Setup.Assignment };
+        progress = new SinkProgress(run, clients, consumer, deadLetters)
+        {
+            TaskId = run.Setup.Id,
+            Assignment = run.Setup.Assignment,
+            IsUnbuffered = new Func<IDictionary<SinkPartition, long>, CancellationToken, ValueTask>(sink.FlushAsync).Method.DeclaringType
+                == typeof(SinkConnector),
+        };
+        run.DescribeOutput = progress.DescribeOutput;
         commitAtMs = NowMs + run.Runtime.Options.OffsetFlushIntervalMs;
     }
 
@@ -100,13 +107,17 @@ internal sealed class SinkRunner : IRebalanceListener
     {
         await RebalanceAsync(async () =>
         {
-            progress.IsFinalFlush = true;
-            await (isBroken ? Task.CompletedTask : CommitAsync());
-            progress.IsFinalFlush = false;
-            await CloseAsync(partitions);
+            if (!isBroken)
+            {
+                progress.IsFinalFlush = true;
+                await CommitAsync();
+                progress.IsFinalFlush = false;
+                await CloseAsync(partitions);
+            }
         });
 
-        // If the commit threw, the partitions are still open.
+        // If the task has failed, perhaps in that flush, the partitions are still open.
+        await RebalanceAsync(() => isBroken ? progress.CommitWrittenAsync() : Task.CompletedTask);
         await OnLostAsync(partitions, cancellation);
     }
 
@@ -153,6 +164,7 @@ internal sealed class SinkRunner : IRebalanceListener
         if (consumed.Count == 0 && badRecord is null)
         {
             consumer.Drain(consumed, clients.Spec.Clients.MaxPollRecords);
+            progress.Receive(CollectionsMarshal.AsSpan(consumed));
             run.Statistics.Add(TaskCounter.Read, consumed.Count);
         }
 
@@ -229,6 +241,7 @@ internal sealed class SinkRunner : IRebalanceListener
         }
         catch (RetriableConnectException error)
         {
+            run.Statistics.Add(TaskCounter.Written, batch.RemoveAll(progress.IsWritten));
             retryAtMs = NowMs + (long)run.PlanRetry(error, ++writeAttempts).TotalMilliseconds;
             return false;
         }
@@ -262,7 +275,7 @@ internal sealed class SinkRunner : IRebalanceListener
         if (open.Count > 0)
         {
             open.ForEach(Discard);
-            progress.Remove(open);
+            progress.Remove(open, isEnding: isBroken || run.Stopping.IsCancellationRequested);
             await sink.CloseAsync(open, run.Aborting);
         }
     }

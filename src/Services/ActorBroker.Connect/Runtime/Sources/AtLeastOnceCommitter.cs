@@ -18,7 +18,10 @@ internal sealed class AtLeastOnceCommitter(
     {
         using var scope = await writing.EnterAsync(run.Stopping);
         await pending.Writer.WaitToWriteAsync(run.Stopping);
-        pending.Writer.TryWrite(new SentBatch(await writer.WriteAsync(batch), batch.Positions, batch.OnDelivered));
+        if (await writer.WriteAsync(batch) is { } sent)
+        {
+            pending.Writer.TryWrite(sent);
+        }
     }
 
     public override async Task CompleteAsync()
@@ -60,7 +63,7 @@ internal sealed class AtLeastOnceCommitter(
             }
 
             using var scope = await committing.EnterAsync(run.Aborting);
-            Advance(batch.Positions);
+            Advance(batch);
             await (batch.OnDelivered?.Invoke(run.Aborting) ?? default);
         }
 
@@ -80,10 +83,7 @@ internal sealed class AtLeastOnceCommitter(
             await source.OnCommittedAsync(positions, run.Aborting);
         }
 
+        writer.Ledger.MarkCommitted(Uncommitted.Count == 0 ? LastBatch : 0);
         await run.TryCommitAsync(offsets.CopyAsync);
     }
-
-    /// <summary>A batch without its records, which can be collected once they are serialized.</summary>
-    private sealed record SentBatch(
-        Task<bool> IsDelivered, IReadOnlyList<SourcePosition> Positions, Func<CancellationToken, ValueTask>? OnDelivered);
 }

@@ -74,11 +74,10 @@ internal sealed class ExactlyOnceCommitter(
         }
 
         (isOpen, isCommittable) = (true, false);
-        _ = await writer.WriteAsync(batch);
-        Advance(batch.Positions);
-        if (batch.OnDelivered is { } callback)
+        if (await writer.WriteAsync(batch) is { } sent)
         {
-            callbacks.Add(callback);
+            Advance(sent);
+            callbacks.AddRange(sent.OnDelivered is { } callback ? [callback] : []);
         }
 
         isCommittable = true;
@@ -107,6 +106,7 @@ internal sealed class ExactlyOnceCommitter(
         }
 
         run.Statistics.AddCommit(started);
+        writer.Ledger.MarkCommitted(LastBatch);
         foreach (var callback in callbacks)
         {
             await callback(run.Aborting);

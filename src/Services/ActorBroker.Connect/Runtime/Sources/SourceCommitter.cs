@@ -11,6 +11,9 @@ internal abstract class SourceCommitter
     /// <summary>Gets the newest position of each partition that advanced since the last commit.</summary>
     protected Dictionary<string, SourcePosition> Uncommitted { get; } = [];
 
+    /// <summary>Gets the number of the last batch that the next commit covers.</summary>
+    protected long LastBatch { get; private set; }
+
     public abstract Task WriteAsync(SourceBatch batch);
 
     /// <summary>Commits everything, because the source has no more batches.</summary>
@@ -27,9 +30,10 @@ internal abstract class SourceCommitter
         return !run.Stopping.IsCancellationRequested;
     }
 
-    protected void Advance(IReadOnlyList<SourcePosition> positions)
+    protected void Advance(SentBatch batch)
     {
-        foreach (var position in positions)
+        LastBatch = Math.Max(LastBatch, batch.Number);
+        foreach (var position in batch.Positions)
         {
             Uncommitted[OffsetJson.IdOf(position.Partition)] = position;
         }

@@ -6,6 +6,9 @@ namespace ActorBroker.Connect.Runtime;
 /// <summary>Starts a source task, passes its batches to a <see cref="SourceCommitter"/>, and stops it.</summary>
 internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, SourceConnector source, RecordPipeline pipeline)
 {
+    /// <summary>How long Kafka may hold up a batch before the source is disconnected as in a pause.</summary>
+    private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(15);
+
     public async Task RunAsync()
     {
         clients.Spec.CheckGuarantees(source);
@@ -27,6 +30,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
 
             await offsets.LoadAsync(run.Stopping);
             var writer = new SourceWriter(run, clients, pipeline, producer, options);
+            run.DescribeOutput = _ => writer.Ledger.Output;
             SourceCommitter committer = clients.Spec.IsExactlyOnce
                 ? new ExactlyOnceCommitter(run, source, writer, offsets, producer, clients.Spec.Source.Boundary)
                 : new AtLeastOnceCommitter(run, source, writer, offsets, producer);
@@ -55,7 +59,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
 
     private async Task ReadAsync(SourceCommitter committer, SourceOffsetTable offsets, CancellationToken cancellation)
     {
-        var context = new WorkerSourceContext(offsets)
+        var context = new WorkerSourceContext(run, clients.Spec, offsets)
         {
             TaskId = run.Setup.Id,
             Assignment = run.Setup.Assignment,
@@ -63,37 +67,72 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
             OffsetTopicId = offsets.TopicId,
             ControlTopics = new WorkerControlTopics(clients),
         };
-        await WaitWhilePausedAsync(committer);
-        await using var batches = source.ReadAsync(context, cancellation).GetAsyncEnumerator(cancellation);
-        try
+        for (var pending = Task.CompletedTask; pending is not null;)
         {
-            for (var started = run.Time.GetTimestamp(); await batches.MoveNextAsync(); started = run.Time.GetTimestamp())
+            await pending;
+            await WaitWhilePausedAsync(committer);
+            await using var batches = source.ReadAsync(context, cancellation).GetAsyncEnumerator(cancellation);
+            try
             {
-                run.Statistics.AddBatch(started);
-                run.Statistics.Add(TaskCounter.Read, batches.Current.Records.Count);
-                await WaitWhilePausedAsync(committer);
-                await committer.WriteAsync(batches.Current);
-                await WaitWhilePausedAsync(committer);
+                pending = await ForwardAsync(batches, committer, context);
             }
-
-            await committer.CompleteAsync();
-        }
-        catch (Exception error)
-        {
-            run.Fail(error);
-            await Task.Delay(Timeout.InfiniteTimeSpan, run.Time, cancellation);
+            catch (Exception error)
+            {
+                run.Fail(error);
+                await Task.Delay(Timeout.InfiniteTimeSpan, run.Time, cancellation);
+            }
         }
     }
+
+    /// <summary>Writes batches until the stream ends, or until the source has to disconnect.</summary>
+    /// <returns>The write to wait for before the source connects again, or null at the end of the stream.</returns>
+    private async Task<Task?> ForwardAsync(IAsyncEnumerator<SourceBatch> batches, SourceCommitter committer, WorkerSourceContext context)
+    {
+        for (var started = run.Time.GetTimestamp(); await batches.MoveNextAsync(); started = run.Time.GetTimestamp())
+        {
+            var batch = batches.Current;
+            run.Statistics.AddBatch(started);
+            run.Statistics.Add(TaskCounter.Read, batch.Records.Count);
+            var writing = WriteAsync(committer, batch);
+            if (source.DisconnectsWhilePaused)
+            {
+                context.Advance(batch.Positions);
+                if (!batch.IsPartial && await IsBlockedAsync(writing, committer))
+                {
+                    return writing;
+                }
+            }
+
+            await writing;
+            await WaitWhilePausedAsync(committer);
+        }
+
+        await committer.CompleteAsync();
+        return null;
+    }
+
+    private async Task WriteAsync(SourceCommitter committer, SourceBatch batch)
+    {
+        await WaitWhilePausedAsync(committer);
+        await committer.WriteAsync(batch);
+    }
+
+    private async Task<bool> IsBlockedAsync(Task writing, SourceCommitter committer)
+    {
+        if (!IsPaused(committer))
+        {
+            await writing.WaitAsync(MaxStall, run.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        return !writing.IsCompleted || (writing.IsCompletedSuccessfully && IsPaused(committer));
+    }
+
+    private bool IsPaused(SourceCommitter committer) => committer.CanPause && run.Handle.IsPaused;
 
     private Task WaitWhilePausedAsync(SourceCommitter committer)
     {
         run.Stopping.ThrowIfCancellationRequested();
         return committer.CanPause ? run.Handle.Resumed.WaitAsync(run.Stopping) : Task.CompletedTask;
-    }
-
-    private sealed class WorkerSourceContext(SourceOffsetTable offsets) : SourceTaskContext
-    {
-        public override ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(
-            IReadOnlyDictionary<string, object?> partition, CancellationToken cancellationToken) => new(offsets.Find(partition));
     }
 }

@@ -11,20 +11,29 @@ namespace ActorBroker.Connect.Runtime;
 internal sealed class SourceWriter(
     TaskRun run, ConnectorClients clients, RecordPipeline pipeline, KafkaProducer producer, ProducerOptions options)
 {
+    /// <summary>The size from which a record keeps its name until it is acknowledged, because its topic may not allow that size.</summary>
+    private const int NamedRecordBytes = 16 << 10;
+
     private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
     private readonly ReplayFilter replay = new(clients, options.Partitioner, run.Log);
     private readonly int maxRequestBytes = options.MaxRequestBytes;
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly List<ProducerRecord> staged = [];
+    private readonly Dictionary<int, string> stagedPlaces = [];
     private readonly HashSet<string> readyTopics = [];
     private readonly Queue<(Task Done, long Bytes)> inFlight = [];
     private long inFlightBytes;
     private string? checkedTopic;
 
-    /// <summary>Returns when the batch is in the producer's buffer, with a task that tells whether it was delivered.</summary>
-    public async Task<Task<bool>> WriteAsync(SourceBatch batch)
+    public SourceLedger Ledger { get; } = new();
+
+    /// <summary>Returns when the batch is in the producer's buffer.</summary>
+    /// <returns>Null if the batch was dropped (<see cref="SourceBatch.OnRejected"/>).</returns>
+    public async Task<SentBatch?> WriteAsync(SourceBatch batch)
     {
-        var delivery = new BatchDelivery(run, clients.Spec.IsExactlyOnce ? null : errors, batch.Positions);
+        var number = Ledger.Add(batch);
+        var delivery =
+            new BatchDelivery(run, clients.Spec.IsExactlyOnce ? null : errors, batch.Positions, () => Ledger.MarkWritten(number));
         var (records, limit, bytes) = (batch.Records, run.Runtime.Memory.ClientBytes, 0L);
         while (inFlight.TryPeek(out var oldest) && (oldest.Done.IsCompleted || inFlightBytes > limit))
         {
@@ -39,7 +48,17 @@ internal sealed class SourceWriter(
                 await producer.FlushAsync(run.Aborting);
             }
 
-            next = await StageAsync(batch, next, limit);
+            try
+            {
+                next = await StageAsync(batch, next, limit);
+            }
+            catch (RecordFailedException failure) when (next == 0 && !failure.IsOutage && batch.OnRejected is { } reject)
+            {
+                ClearStaged();
+                reject(failure);
+                return null;
+            }
+
             bytes = buffer.WrittenCount;
             await run.WriteAsync(() => SendAsync(delivery));
         }
@@ -47,7 +66,7 @@ internal sealed class SourceWriter(
         var done = delivery.Seal();
         inFlight.Enqueue((done, bytes));
         inFlightBytes += bytes;
-        return done;
+        return new(done, batch.Positions, batch.OnDelivered, batch.IsPartial ? 0 : number);
     }
 
     /// <summary>Serializes records until the buffer reaches a limit. Returns the index of the first record that is left.</summary>
@@ -73,7 +92,7 @@ internal sealed class SourceWriter(
                     continue;
                 }
 
-                errors.Skip(pipeline.Stage, error, record, batch.Positions);
+                errors.Skip(pipeline.Stage, error, RecordErrorPolicy.PlaceOf(batch, next), record, batch.Positions);
             }
 
             if (staged.Count > before && batch.Sequences?[next] is { } sequence && sequence != UInt128.Zero)
@@ -88,7 +107,13 @@ internal sealed class SourceWriter(
             if (staged.Count > before && Check(staged[before]) is { } problem)
             {
                 staged.RemoveAt(before);
-                errors.Skip(ErrorStage.Produce, new ConnectDataException(problem), record, batch.Positions);
+                var place = RecordErrorPolicy.PlaceOf(batch, next);
+                errors.Skip(ErrorStage.Produce, new ConnectDataException(problem), place, record, batch.Positions);
+            }
+
+            if (staged.Count > before && staged[before].Value?.Length >= NamedRecordBytes)
+            {
+                stagedPlaces[before] = RecordErrorPolicy.PlaceOf(batch, next);
             }
 
             (next, retries) = (next + 1, default);
@@ -139,15 +164,30 @@ internal sealed class SourceWriter(
                     run.Handle.UseTopic(topic);
                 }
 
-                await producer.EnqueueAsync(staged[sent], onDelivery, cancellation);
+                var callback = stagedPlaces.TryGetValue(sent, out var place) ? Naming(delivery, place) : onDelivery;
+                await producer.EnqueueAsync(staged[sent], callback, cancellation);
             }
         }
         finally
         {
             delivery.AddSent(sent);
             run.Statistics.Add(TaskCounter.Bytes, buffer.WrittenCount);
-            staged.Clear();
-            buffer.ResetWrittenCount();
+            ClearStaged();
         }
+
+        static Action<DeliveryReport> Naming(BatchDelivery delivery, string place) => report => delivery.Report(report, place);
+    }
+
+    private void ClearStaged()
+    {
+        staged.Clear();
+        stagedPlaces.Clear();
+        buffer.ResetWrittenCount();
     }
 }
+
+/// <summary>A batch without its records, which can be collected once they are serialized.</summary>
+/// <param name="IsDelivered">Completes with whether every record was acknowledged or skipped.</param>
+/// <param name="Number">Its number in the <see cref="SourceLedger"/>, or 0 if a restart does not resume after it.</param>
+internal sealed record SentBatch(
+    Task<bool> IsDelivered, IReadOnlyList<SourcePosition> Positions, Func<CancellationToken, ValueTask>? OnDelivered, long Number);
