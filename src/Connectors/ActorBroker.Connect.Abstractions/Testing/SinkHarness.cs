@@ -7,6 +7,7 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
     private readonly List<SinkRecord> log = [];
     private readonly Dictionary<SinkPartition, long> ends = [];
     private readonly Dictionary<SinkPartition, long> positions = [];
+    private readonly Dictionary<SinkPartition, long> marks = [];
     private readonly Dictionary<SinkPartition, long> seeks = [];
     private readonly Dictionary<SinkPartition, SinkCheckpoint> committed = [];
     private readonly List<(SinkRecord, Exception)> deadLetters = [];
@@ -48,7 +49,16 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
         var connector = await AssignAsync(deadline.Token);
         ApplySeeks();
         var batch = log.FindAll(record => !revoked.Contains(record.Origin) && record.Offset >= positions[record.Origin]);
-        await connector.WriteAsync(batch, deadline.Token);
+        try
+        {
+            await connector.WriteAsync(batch, deadline.Token);
+        }
+        catch (Exception error) when (error is not RetriableConnectException)
+        {
+            CommitMarks();
+            throw;
+        }
+
         batch.ForEach(record => positions[record.Origin] = record.Offset + 1);
         ApplySeeks();
         if (commitRequested)
@@ -78,6 +88,7 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
         SinkPartition[] partitions = [.. positions.Keys];
         running = null;
         positions.Clear();
+        marks.Clear();
         seeks.Clear();
         using var deadline = new CancellationTokenSource(Timeout);
         await (connector?.CloseAsync(partitions, deadline.Token) ?? default);
@@ -128,11 +139,20 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
         return running;
     }
 
+    private void CommitMarks()
+    {
+        foreach (var (partition, offset) in marks.Where(mark => mark.Value > committed.GetValueOrDefault(mark.Key).Offset))
+        {
+            committed[partition] = new(offset, "");
+        }
+    }
+
     private void ApplySeeks()
     {
         foreach (var (partition, offset) in seeks)
         {
             positions[partition] = offset;
+            marks.Remove(partition);
         }
 
         seeks.Clear();
@@ -144,8 +164,11 @@ public sealed class SinkHarness(Func<SinkConnector> create) : IAsyncDisposable
 
         public override void RequestCommit() => harness.commitRequested = true;
 
-        public override void MarkWritten(SinkRecord record) =>
+        public override void MarkWritten(SinkRecord record)
+        {
+            harness.marks[record.Origin] = Math.Max(harness.marks.GetValueOrDefault(record.Origin), record.Offset + 1);
             harness.positions[record.Origin] = Math.Max(harness.positions[record.Origin], record.Offset + 1);
+        }
 
         public override ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken)
         {

@@ -32,6 +32,7 @@ DELETE FROM orders WHERE id = :id - :age;
 END;
 """
 DELETED = -1
+BAD_AMOUNT = 1_000_000_000
 
 Change = tuple[int, int, int, str]  # id, version, amount, operation
 
@@ -48,6 +49,7 @@ class PostgresPipeline(Pipeline):
         directory = cluster.directory
         self.source, self.target, self.s3 = Postgres(directory, "source"), Postgres(directory, "target"), cluster.use_s3()
         self.servers = [self.source, self.target]
+        self.notes: list[int] = []  # The rows next to the oversized ones.
         (directory / "transaction.sql").write_text(TRANSACTION)
         self.load = Process(directory, "pgbench", [
             str(self.source.tools / "pgbench"), *self.source.login, "-n", "-c4", f"-R{cluster.rate}", "-T1000000",
@@ -55,7 +57,7 @@ class PostgresPipeline(Pipeline):
 
     def prepare(self) -> None:
         self.target.sql(SCHEMA)
-        self.source.sql(SCHEMA + "".join(
+        self.source.sql(SCHEMA + "CREATE TABLE notes (id int PRIMARY KEY, body text);" + "".join(
             f"INSERT INTO {table} SELECT generate_series(1, {count}), 0, 0;" for table, count in INITIAL_ROWS.items()))
         self.load.start()
 
@@ -99,6 +101,8 @@ class PostgresPipeline(Pipeline):
     def faults(self) -> dict[str, Callable[[], None]]:
         return {
             "both databases": partial(self.kill, self.source, self.target),
+            "rejected row": self.reject_row,
+            "oversized row": self.skip_oversized_row,
             "source database": partial(self.kill, self.source),
             "target database": partial(self.kill, self.target),
         }
@@ -109,6 +113,31 @@ class PostgresPipeline(Pipeline):
         restart(*databases)
         self.load.kill()
         self.load.start()
+
+    def reject_row(self) -> None:
+        """The target rejects a change. The sink must stop at it, and continue with it once the constraint is gone."""
+        self.target.sql(f"ALTER TABLE accounts ADD CONSTRAINT small CHECK (amount < {BAD_AMOUNT // 2}) NOT VALID")
+        for amount in (BAD_AMOUNT, -BAD_AMOUNT):
+            self.source.sql(f"UPDATE accounts SET amount = amount + {amount}, version = version + 1 WHERE id = 1")
+        self.wait_for_halt("jdbc", "of accounts-")
+        self.target.sql("ALTER TABLE accounts DROP CONSTRAINT small")
+        self.cluster.connect("POST", "/connectors/jdbc/restart?includeTasks=true&onlyFailed=true")
+
+    def skip_oversized_row(self) -> None:
+        """A row does not fit a record. The source must stop at it, and skip only that row when it is configured as its status says."""
+        first = 3 * len(self.notes)
+        self.notes += [first, first + 2]
+        self.source.sql(f"INSERT INTO notes VALUES ({first}, ''), ({first + 1}, repeat('x', 2000000)), ({first + 2}, '')")
+        self.wait_for_halt("cdc", f"id={first + 1}")
+        config = self.connectors()["cdc"]
+        self.cluster.configure("cdc", config | {"errors.tolerance": "all"})
+        self.wait_for_flow()
+        self.cluster.configure("cdc", config)
+
+    def wait_for_halt(self, connector: str, record: str) -> None:
+        trace = self.cluster.wait_for_failure(connector, record)["trace"]
+        if "errors.tolerance=all" not in trace or "no automatic restart" not in trace:
+            raise RuntimeError(f"{connector} has not failed permanently: {trace}")
 
     def stop_load(self) -> None:
         self.load.kill()
@@ -126,6 +155,9 @@ class PostgresPipeline(Pipeline):
         records = {table: Counter(change for change in topics[table] if change[1] != DELETED) for table in TABLES}
         with contextlib.suppress(TimeoutError):
             wait_for("the last objects", lambda: all(held >= records[table] for table, held in self.read_bucket().items()), interval=2)
+        if self.notes:
+            found = sorted(key["id"] for key, _ in wait_for("topic notes", partial(self.read_records, "notes")))
+            report(f"notes: {len(found)} rows next to oversized ones are consumed once", [] if found == self.notes else found)
         for table, held in self.read_bucket().items():
             report(f"{table}: {len(rows[table])} rows are equal", sorted(rows[table] ^ copies[table]))
             report(f"{table}: {len(topics[table])} changes are consumed once", self.wrong_versions(table, rows[table], topics))
@@ -152,10 +184,12 @@ class PostgresPipeline(Pipeline):
                 for table in TABLES}
 
     def read_topic(self, topic: str) -> list[Change]:
+        return [change_of(value) if value else (key["id"], DELETED, 0, "d") for key, value in self.read_records(topic)]
+
+    def read_records(self, topic: str) -> list[list[Any]]:
         output = subprocess.check_output(["kcat", "-Ceq", "-b", self.cluster.bootstrap, "-t", topic, "-X", "isolation.level=read_committed",
                                           "-X", "fetch.wait.max.ms=10", "-f", r"%k\t%s\n"], timeout=TIMEOUT_SECONDS)
-        records = ([json.loads(field or "{}").get("payload") for field in line.split(b"\t")] for line in output.splitlines())
-        return [change_of(value) if value else (key["id"], DELETED, 0, "d") for key, value in records]
+        return [[json.loads(field or "{}").get("payload") for field in line.split(b"\t")] for line in output.splitlines()]
 
     def read_bucket(self) -> dict[str, Counter[Change]]:
         held: dict[str, Counter[Change]] = {table: Counter() for table in TABLES}

@@ -82,7 +82,7 @@ public sealed class HttpSinkTests : IAsyncLifetime
         server.Then(200).Then(500).Then(500, "no key-12345678");
         await using var sink = Sink("max.retries=1", $"http.api.url={server.Url}/hook-secret", "headers=X-Key:key-12345678", Tolerant);
         await Assert.ThrowsAsync<RetriableConnectException>(() => sink.WriteAsync(Record("0"), Record("1")));
-        var error = await Assert.ThrowsAsync<ConnectDataException>(() => sink.WriteAsync());
+        var error = await Assert.ThrowsAsync<HttpRequestException>(() => sink.WriteAsync());
         await sink.StopAsync();
         await sink.WriteAsync();
         Assert.Contains($"offset 1 of t-0: {server.Url} returned HTTP 500. no [hidden]", error.Message);

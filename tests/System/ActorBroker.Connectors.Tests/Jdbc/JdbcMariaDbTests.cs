@@ -21,7 +21,7 @@ public sealed class JdbcMariaDbTests(MariaDbTestDatabase database) : JdbcSourceT
                 + "\"n\":123456789012345678901234567890.5,\"o\":1}",
             Json(record));
         await SqlAsync("UPDATE @t SET d = ~0");
-        Assert.Contains("column 'd'", (await Assert.ThrowsAsync<ConnectDataException>(() => ReadFirstAsync())).Message);
+        Assert.Contains("column 'd'", (await Assert.ThrowsAsync<PermanentConnectException>(() => ReadFirstAsync())).Message);
     }
 
     [Fact]
