@@ -64,7 +64,8 @@ internal sealed partial class CdcSettings
     public bool Streams => Options.SnapshotMode != "initial_only";
 
     /// <summary>Gets the row data after which a batch or a chunk ends. The decoded objects are several times as large.</summary>
-    public long MaxBatchBytes => Math.Min(Context.BufferLimitBytes / 16, Options.MaxQueueBytes > 0 ? Options.MaxQueueBytes : long.MaxValue);
+    public long MaxBatchBytes =>
+        Math.Min(Math.Min(Context.BufferLimitBytes / 16, 2 << 20), Options.MaxQueueBytes > 0 ? Options.MaxQueueBytes : long.MaxValue);
 
     public ConnectSchema BinarySchema => Options.Binaries == "bytes" ? ConnectSchema.Bytes : ConnectSchema.String;
 

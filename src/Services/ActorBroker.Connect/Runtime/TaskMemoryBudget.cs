@@ -6,6 +6,11 @@ internal sealed class TaskMemoryBudget(long totalBytes)
     private const long MinShareBytes = 256 << 10;
     private const long MaxClientBytes = 8 << 20;
 
+    /// <summary>The size in bytes from which a record's text or buffers can be on the large object heap.</summary>
+    private const long WideRecordBytes = 32 << 10;
+
+    private readonly Lock gate = new();
+    private long smallestHeapBytes = long.MaxValue;
     private int tasks;
 
     /// <summary>Gets the limit of a task's unacknowledged records, or of its fetched records and of each fetch.</summary>
@@ -15,6 +20,33 @@ internal sealed class TaskMemoryBudget(long totalBytes)
     public long ConnectorBytes => ShareBytes / 2;
 
     private long ShareBytes => Math.Max(MinShareBytes, totalBytes / Math.Max(1, Volatile.Read(ref tasks)));
+
+    /// <summary>
+    /// Starts a background collection when wide records have left enough garbage. Only a full collection frees large objects, and the
+    /// runtime would first let them grow to several times the budget.
+    /// </summary>
+    public void Reclaim(int records, long bytes)
+    {
+        if (records == 0 || bytes / records < WideRecordBytes)
+        {
+            return;
+        }
+
+        lock (gate)
+        {
+            // A collection takes longer on a node with a large heap, so it is rarer there.
+            var heapBytes = GC.GetTotalMemory(forceFullCollection: false);
+            smallestHeapBytes = Math.Min(smallestHeapBytes, heapBytes);
+            if (heapBytes - smallestHeapBytes < Math.Max(totalBytes / 8, smallestHeapBytes / 2))
+            {
+                return;
+            }
+
+            smallestHeapBytes = heapBytes;
+        }
+
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+    }
 
     public void AddTask() => Interlocked.Increment(ref tasks);
 

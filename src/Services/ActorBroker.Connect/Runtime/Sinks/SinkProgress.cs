@@ -96,6 +96,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         }
 
         run.Statistics.Add(TaskCounter.Bytes, bytes);
+        run.Runtime.Memory.Reclaim(records.Length, bytes);
         UpdateGauges();
     }
 

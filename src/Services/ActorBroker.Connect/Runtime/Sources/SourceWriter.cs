@@ -172,6 +172,7 @@ internal sealed class SourceWriter(
         {
             delivery.AddSent(sent);
             run.Statistics.Add(TaskCounter.Bytes, buffer.WrittenCount);
+            run.Runtime.Memory.Reclaim(sent, buffer.WrittenCount);
             ClearStaged();
         }
 
