@@ -1,6 +1,7 @@
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
+using ActorBroker.Diagnosis;
 
 namespace ActorBroker.Connect.Tests.Runtime;
 
@@ -115,6 +116,13 @@ public sealed class TaskFailureTests(RuntimeNode node) : RuntimeTest(node)
         Assert.Equal(7, UnitStatus.Parse(stored)!.HaltedAt);
         board.ReleaseOrphans(["node-1"], exists: static _ => false);
         Assert.Empty(board.StatusesOf("c"));
+    }
+
+    [Fact]
+    public void A_running_task_with_a_failed_table_is_a_health_problem()
+    {
+        Assert.Null(ConnectorHealth.OfState("c", "0", UnitStatus.Running, null));
+        Assert.Contains("problem with orders: denied", $"{ConnectorHealth.OfState("c", "0", UnitStatus.Running, "orders: denied.")}");
     }
 
     private static Task Mark(SinkTaskContext context, SinkRecord record)

@@ -1,5 +1,3 @@
-using ActorBroker.Diagnosis;
-
 namespace ActorBroker.Connectors.Tests.Failures;
 
 public sealed class SourceFailureTests(FailureServers servers) : FailureTest(servers)
@@ -116,8 +114,7 @@ public sealed class SourceFailureTests(FailureServers servers) : FailureTest(ser
         await UntilIdAsync($"{Name}-notes", 20);
 
         await SqlAsync(damage.Replace("@user", Name));
-        var trace = await UntilTaskAsync("RUNNING", problem);
-        Assert.Contains("problem with public.notes", $"{ConnectorHealth.OfState(Name, "0", "RUNNING", trace)}");
+        Assert.StartsWith("public.notes: ", await UntilTaskAsync("RUNNING", problem));
         await SqlAsync("INSERT INTO visits DEFAULT VALUES");
         await UntilIdAsync($"{Name}-visits", 1);
 
