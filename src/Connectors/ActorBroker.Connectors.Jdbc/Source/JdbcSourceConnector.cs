@@ -79,7 +79,8 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
     {
         var clock = new CommitHorizon(Options, database, Context, task);
         var tables = Options.Query is "" ? JsonSerializer.Deserialize<List<SqlTableName?>>(task.Assignment[TablesKey])! : [null];
-        var pollers = tables.ConvertAll(table => new TablePoller(Options, database, new(Options, database, selector, table), clock, Context));
+        var pollers = tables.ConvertAll(table =>
+            new TablePoller(Options, database, new(Options, database, selector, table), clock, Context));
         while (true)
         {
             foreach (var poller in pollers.Where(static poller => !poller.IsHalted))
