@@ -117,11 +117,14 @@ class PostgresPipeline(Pipeline):
     def reject_row(self) -> None:
         """The target rejects a change. The sink must stop at it, and continue with it once the constraint is gone."""
         self.target.sql(f"ALTER TABLE accounts ADD CONSTRAINT small CHECK (amount < {BAD_AMOUNT // 2}) NOT VALID")
-        for amount in (BAD_AMOUNT, -BAD_AMOUNT):
-            self.source.sql(f"UPDATE accounts SET amount = amount + {amount}, version = version + 1 WHERE id = 1")
+        update = "UPDATE accounts SET amount = amount + {}, version = version + 1 WHERE id = 1 RETURNING version"
+        self.source.sql(update.format(BAD_AMOUNT))
         self.wait_for_halt("jdbc", "of accounts-")
+        version, = self.source.sql(update.format(-BAD_AMOUNT))
         self.target.sql("ALTER TABLE accounts DROP CONSTRAINT small")
         self.cluster.connect("POST", "/connectors/jdbc/restart?includeTasks=true&onlyFailed=true")
+        # Later changes to that account must have arrived before the constraint can return.
+        wait_for("the account to recover", lambda: self.target.sql(f"SELECT 1 FROM accounts WHERE id = 1 AND version >= {version}"))
 
     def skip_oversized_row(self) -> None:
         """A row does not fit a record. The source must stop at it, and skip only that row when it is configured as its status says."""
