@@ -94,17 +94,15 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
             run.Statistics.AddBatch(started);
             run.Statistics.Add(TaskCounter.Read, batch.Records.Count);
             var writing = WriteAsync(committer, batch);
-            if (source.DisconnectsWhilePaused)
+            var mayDisconnect = source.DisconnectsWhilePaused && !batch.IsPartial;
+            context.Advance(source.DisconnectsWhilePaused ? batch.Positions : []);
+            if (mayDisconnect && await IsBlockedAsync(writing, committer))
             {
-                context.Advance(batch.Positions);
-                if (!batch.IsPartial && await IsBlockedAsync(writing, committer))
-                {
-                    return writing;
-                }
+                return writing;
             }
 
             await writing;
-            await WaitWhilePausedAsync(committer);
+            await (mayDisconnect ? Task.CompletedTask : WaitWhilePausedAsync(committer));
         }
 
         await committer.CompleteAsync();
