@@ -40,13 +40,9 @@ internal class ExtractNewRecordState : Transform<UnwrapOptions>
 
     protected override void Configure()
     {
-        fields = [.. Options.Fields.Select(entry => EnvelopeField.Parse("add.fields", entry, Options.FieldPrefix))];
-        headers = [.. Options.Headers.Select(entry => EnvelopeField.Parse("add.headers", entry, Options.HeaderPrefix))];
-        fields = [.. fields.Concat(Options.SourceFields.Select(static name => new EnvelopeField("source", name, "__" + name))).Distinct()];
-        headers = Options.HasOperationHeader ? [.. headers, new(null, "op", "__debezium-operation")] : headers;
-        mode = Options.Mode ?? Options.LegacyMode ?? (Options.DropTombstones is null ? DefaultMode : "drop");
+        (fields, headers, mode) = (Options.ParseFields(), Options.ParseHeaders(), Options.DeleteMode(DefaultMode));
         rewrites = mode.StartsWith("rewrite", StringComparison.Ordinal);
-        keepsTombstones = Options.Mode is null ? Options.DropTombstones == false : mode == "rewrite-with-tombstone";
+        keepsTombstones = Options.KeepsTombstones;
     }
 
     private ConnectRecord? Unwrap(ConnectRecord record, ConnectStruct envelope)

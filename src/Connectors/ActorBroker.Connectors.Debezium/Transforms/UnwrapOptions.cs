@@ -2,7 +2,7 @@ using ActorBroker.Connect;
 
 namespace ActorBroker.Connectors.Debezium.Transforms;
 
-internal sealed class UnwrapOptions
+internal class UnwrapOptions
 {
     [Setting("delete.tombstone.handling.mode", "What becomes of a delete and its tombstone. The default is tombstone.",
         OneOf = ["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"])]
@@ -48,4 +48,22 @@ internal sealed class UnwrapOptions
 
     [Setting("replace.null.with.default", "Whether the rewrite modes replace a null with the column's default.")]
     public bool ReplaceNullWithDefault { get; init; } = true;
+
+    /// <summary>Gets whether the tombstone after a delete is kept.</summary>
+    public bool KeepsTombstones => Mode is null ? DropTombstones == false : Mode == "rewrite-with-tombstone";
+
+    /// <summary>Returns what becomes of a delete, from the current setting or the older ones.</summary>
+    public string DeleteMode(string fallback) => Mode ?? LegacyMode ?? (DropTombstones is null ? fallback : "drop");
+
+    public EnvelopeField[] ParseFields() =>
+    [
+        .. Fields.Select(entry => EnvelopeField.Parse("add.fields", entry, FieldPrefix))
+            .Concat(SourceFields.Select(static name => new EnvelopeField("source", name, "__" + name))).Distinct(),
+    ];
+
+    public EnvelopeField[] ParseHeaders() =>
+    [
+        .. Headers.Select(entry => EnvelopeField.Parse("add.headers", entry, HeaderPrefix)),
+        .. HasOperationHeader ? [new(null, "op", "__debezium-operation")] : Array.Empty<EnvelopeField>(),
+    ];
 }

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
 
 namespace ActorBroker.Connectors.Queues.Common;
 
@@ -32,20 +33,8 @@ internal sealed class QueueTls(SslClientAuthenticationOptions options)
             prefix + (stores.TrustStore is "" ? "keystore.location" : "truststore.location"),
             "TLS is not enabled. Enable it, or remove this.");
 
-    public bool Validate(object sender, X509Certificate? certificate, X509Chain? presented, SslPolicyErrors errors)
-    {
-        if (options.CertificateChainPolicy is not { } policy)
-        {
-            return errors == SslPolicyErrors.None;
-        }
-
-        const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
-        using var chain = new X509Chain { ChainPolicy = policy.Clone() };
-        chain.ChainPolicy.ApplicationPolicy.Add(new(ServerAuthentication));
-        chain.ChainPolicy.ExtraStore.AddRange(presented?.ChainPolicy.ExtraStore ?? []);
-        return errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors
-            && certificate is X509Certificate2 leaf && chain.Build(leaf);
-    }
+    public bool Validate(object sender, X509Certificate? certificate, X509Chain? presented, SslPolicyErrors errors) =>
+        ServerCertificates.IsTrusted(options, certificate, presented, errors);
 
     private static TlsSettings SettingsOf(IQueueTlsOptions stores, string prefix) => new()
     {

@@ -1,0 +1,49 @@
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+using MongoDB.Driver;
+
+namespace ActorBroker.Connectors.MongoDb.Client;
+
+/// <summary>Classifies the driver's exceptions and the server's error codes.</summary>
+internal static partial class MongoErrors
+{
+    public const int Unauthorized = 13;
+    public const int NamespaceExists = 48;
+    public const int DuplicateKey = 11000;
+
+    /// <summary>Returns whether the operation can succeed after an election, a restart or a network outage.</summary>
+    public static bool IsTransient(Exception error) => error switch
+    {
+        MongoAuthenticationException => error.InnerException is { } cause && IsTransient(cause),
+        MongoConnectionException or MongoConnectionPoolPausedException or MongoWaitQueueFullException or MongoCursorNotFoundException
+            or MongoNotPrimaryException or MongoNodeIsRecoveringException or MongoExecutionTimeoutException or MongoWriteConcernException
+            or TimeoutException or IOException or SocketException or DnsClient.DnsResponseException => true,
+        MongoCommandException command => IsTransient(command.Code) || command.HasErrorLabel("ResumableChangeStreamError")
+            || command.HasErrorLabel("RetryableWriteError") || command.HasErrorLabel("RetryableError"),
+        _ => false,
+    };
+
+    /// <summary>The codes of unreachable hosts, elections, shutdowns, timeouts, lost cursors and stale routing.</summary>
+    public static bool IsTransient(int code) => code is 6 or 7 or 24 or 43 or 50 or 63 or 64 or 89 or 91 or 112 or 133 or 134 or 136 or 150
+        or 175 or 189 or 202 or 211 or 234 or 237 or 262 or 9001 or 10107 or 11600 or 11601 or 11602 or 13388 or 13435 or 13436;
+
+    /// <summary>ChangeStreamFatalError and ChangeStreamHistoryLost: the oplog does not have the position.</summary>
+    public static bool IsHistoryLost(Exception error) => error is MongoCommandException { Code: 280 or 286 };
+
+    /// <summary>BSONObjectTooLarge.</summary>
+    public static bool IsTooLarge(Exception error) => error is MongoCommandException { Code: 10334 };
+
+    /// <summary>Returns the cause, without the stack traces and the cluster's state that the driver puts into messages.</summary>
+    public static string Describe(Exception error) => error switch
+    {
+        TimeoutException when error.Message.Contains("selecting a server", StringComparison.Ordinal) => "No suitable server responded. "
+            + (InnerCause().Matches(error.Message) is [.., var cause]
+                ? cause.Groups[1].Value.Trim()
+                : "Check the hosts, the replica set's name, and that it has a primary."),
+        MongoConnectionException { InnerException: { } cause } => $"{error.Message} {cause.GetBaseException().Message}",
+        _ => error.Message,
+    };
+
+    [GeneratedRegex(@"---> [\w.]+(?: \([^)]*\))?: ([^\r\n]+)")]
+    private static partial Regex InnerCause();
+}

@@ -1,0 +1,224 @@
+using ActorBroker.Connect;
+using ActorBroker.Connectors.MongoDb.Client;
+using ActorBroker.Connectors.MongoDb.Source;
+using MongoDB.Bson;
+using MongoDB.Driver;
+
+namespace ActorBroker.Connectors.MongoDb.Sink;
+
+/// <summary>Writes a task's batches in order. Only a record that is itself rejected is reported; the others are written.</summary>
+internal sealed class MongoBatchWriter(
+    MongoEndpoint endpoint, Func<string, TopicWritePlan> planOf, SinkTaskContext task, PluginContext context)
+    : IDisposable
+{
+    private const int MaxKnownSeries = 10_000;
+
+    private readonly MongoConnection connection = endpoint.Open();
+    private readonly HashSet<MongoName> knownSeries = [];
+    private readonly Queue<PendingRecord> pending = [];
+    private long requests;
+
+    public async Task WriteAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    {
+        pending.Clear();
+        try
+        {
+            foreach (var record in records)
+            {
+                var plan = planOf(record.Record.Topic);
+                try
+                {
+                    var (name, writes) = plan.Map(record);
+                    pending.Enqueue(new(record, plan, name, writes) { Remaining = writes.Length });
+                }
+                catch (ConnectDataException error)
+                {
+                    await FlushAsync(cancellationToken);
+                    await RejectAsync(record, plan, error, cancellationToken);
+                    task.MarkWritten(record);
+                }
+            }
+
+            await FlushAsync(cancellationToken);
+        }
+        catch (Exception error) when (MongoErrors.IsTransient(error) && !cancellationToken.IsCancellationRequested)
+        {
+            throw new RetriableConnectException(endpoint.Describe(error), error);
+        }
+        catch (MongoException error)
+        {
+            throw new IOException(endpoint.Describe(error), error);
+        }
+    }
+
+    public void Dispose() => connection.Dispose();
+
+    /// <summary>The codes of missing privileges, a full disk and exceeded quotas, for which no record is to blame.</summary>
+    private static bool IsServerProblem(int code) => code is MongoErrors.Unauthorized or 8000 or 12501 or 14031 or 16500 or 371;
+
+    private static async Task<bool> IsStoredAsync(
+        IMongoCollection<BsonDocument> collection, BsonDocument document, CancellationToken cancellationToken)
+    {
+        var same = new BsonDocument
+        {
+            { DocumentWrites.Id, new BsonDocument("$eq", document.GetValue(DocumentWrites.Id, BsonNull.Value)) },
+        };
+        var stored = await collection.Find(same).FirstOrDefaultAsync(cancellationToken);
+        return stored?.ElementCount == document.ElementCount
+            && document.All(field => field.Value.Equals(stored.GetValue(field.Name, null)));
+    }
+
+    private async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        foreach (var group in pending.Where(static record => record.Remaining > 0).ToLookup(static record => record.Name))
+        {
+            var plan = group.First().Plan;
+            var collection = await OpenAsync(group.Key, plan, cancellationToken);
+            var writes = group.SelectMany(static record => record.Writes.Select(write => (record, write))).ToArray();
+            for (var next = 0; next < writes.Length;)
+            {
+                var count = Math.Min(writes.Length - next, plan.Options.MaxBatchSize > 0 ? plan.Options.MaxBatchSize : int.MaxValue);
+                next += await SendAsync(collection, new(writes, next, count), cancellationToken);
+                if (plan.Options.RateLimitRequests > 0 && ++requests % plan.Options.RateLimitRequests == 0)
+                {
+                    await Task.Delay(plan.Options.RateLimitDelay, context.Time, cancellationToken);
+                }
+            }
+        }
+
+        MarkWritten();
+    }
+
+    /// <returns>The number of writes that were applied or skipped.</returns>
+    private async Task<int> SendAsync(
+        IMongoCollection<BsonDocument> collection,
+        ArraySegment<(PendingRecord Record, WriteModel<BsonDocument> Write)> writes,
+        CancellationToken cancellationToken)
+    {
+        await task.ConfirmLeaseAsync(cancellationToken);
+        BulkWriteError? rejection = null;
+        try
+        {
+            await collection.BulkWriteAsync(writes.Select(static each => each.Write), new() { IsOrdered = true }, cancellationToken);
+        }
+        catch (MongoBulkWriteException error)
+        {
+            rejection = error is { WriteConcernError: null, WriteErrors: [var first, ..] } ? first : null;
+            if (MongoErrors.IsTransient(error.WriteConcernError?.Code ?? rejection?.Code ?? 0))
+            {
+                throw new RetriableConnectException(endpoint.Describe(error), error);
+            }
+
+            if (rejection is null || IsServerProblem(rejection.Code))
+            {
+                throw;
+            }
+        }
+
+        foreach (var (applied, _) in writes[..(rejection?.Index ?? writes.Count)])
+        {
+            applied.Remaining--;
+        }
+
+        MarkWritten();
+        if (rejection is null)
+        {
+            return writes.Count;
+        }
+
+        // An insert that was repeated after an outage or a restart has found its own document.
+        var (record, write) = writes[rejection.Index];
+        if (rejection.Code != MongoErrors.DuplicateKey || write is not InsertOneModel<BsonDocument> insert
+            || !await IsStoredAsync(collection, insert.Document, cancellationToken))
+        {
+            var cause =
+                new ConnectDataException($"MongoDB rejected the write to {record.Name} with code {rejection.Code}: {rejection.Message}");
+            await RejectAsync(record.Record, record.Plan, cause, cancellationToken);
+        }
+
+        var skipped = record.Remaining;
+        record.Remaining = 0;
+        return rejection.Index + skipped;
+    }
+
+    private void MarkWritten()
+    {
+        while (pending.TryPeek(out var first) && first.Remaining == 0)
+        {
+            task.MarkWritten(pending.Dequeue().Record);
+        }
+    }
+
+    private async ValueTask RejectAsync(
+        SinkRecord record, TopicWritePlan plan, ConnectDataException cause, CancellationToken cancellationToken)
+    {
+        var workerTolerates =
+            "all".Equals(context.ConnectorSettings.GetValueOrDefault("errors.tolerance")?.Trim(), StringComparison.OrdinalIgnoreCase);
+        switch (plan.Options.Tolerance)
+        {
+            case "none" when workerTolerates:
+                throw new PermanentConnectException($"Failed to write the record at offset {record.Offset} of {record.Origin}, "
+                    + $"and mongo.errors.tolerance is none: {cause.Message}", cause);
+            case "all" or "data" when !workerTolerates:
+                context.Logger.MongoRecordSkipped(record.Offset, record.Origin.ToString(), cause.Message);
+                break;
+            default:
+                await task.ReportAsync(record, cause, cancellationToken);
+                break;
+        }
+    }
+
+    private async Task<IMongoCollection<BsonDocument>> OpenAsync(MongoName name, TopicWritePlan plan, CancellationToken cancellationToken)
+    {
+        var database = connection.Client.GetDatabase(name.Database);
+        if (plan.IsTimeSeries && !knownSeries.Contains(name))
+        {
+            await CreateSeriesAsync(database, name, plan.Options, cancellationToken);
+            if (knownSeries.Count == MaxKnownSeries)
+            {
+                knownSeries.Clear();
+            }
+
+            knownSeries.Add(name);
+        }
+
+        return database.GetCollection<BsonDocument>(name.Collection);
+    }
+
+    private static async Task CreateSeriesAsync(
+        IMongoDatabase database, MongoName name, MongoSinkOptions options, CancellationToken cancellationToken)
+    {
+        var series = new BsonDocument
+        {
+            { "timeField", options.TimeField },
+            { "metaField", options.MetaField, options.MetaField.Length > 0 },
+            { "granularity", options.Granularity, options.Granularity.Length > 0 },
+        };
+        var create = new BsonDocument
+        {
+            { "create", name.Collection },
+            { "timeseries", series },
+            { "expireAfterSeconds", options.ExpireAfterSeconds, options.ExpireAfterSeconds > 0 },
+        };
+        try
+        {
+            await database.RunCommandAsync<BsonDocument>(create, ReadPreference.Primary, cancellationToken);
+        }
+        catch (MongoCommandException error) when (error.Code is MongoErrors.NamespaceExists or MongoErrors.Unauthorized)
+        {
+            var filter = new BsonDocument { { "name", name.Collection }, { "type", "timeseries" } };
+            var found = await database.ListCollectionNamesAsync(new() { Filter = filter }, cancellationToken);
+            if (!await found.AnyAsync(cancellationToken))
+            {
+                throw new PluginSettingsException(
+                    "timeseries.timefield", $"{name} is not a time series, and cannot be created: {error.CodeName}.");
+            }
+        }
+    }
+
+    private sealed record PendingRecord(SinkRecord Record, TopicWritePlan Plan, MongoName Name, WriteModel<BsonDocument>[] Writes)
+    {
+        /// <summary>Gets or sets the number of its writes that are neither applied nor skipped.</summary>
+        public int Remaining { get; set; }
+    }
+}

@@ -1,0 +1,136 @@
+"""Copies a collection of a three-member replica set through exactly-once CDC and the MongoDB sink. The writes start before the snapshot.
+
+Checks that the collections end equal, and that a read-committed consumer sees each document in the snapshot once and each change once."""
+import contextlib
+import json
+import random
+import subprocess
+import threading
+from collections import Counter, defaultdict
+from collections.abc import Callable
+from typing import Any
+
+import mongo_wire
+from fault_pipeline import Cluster, Pipeline, Report, restart
+from fault_servers import TIMEOUT_SECONDS, Process, new_port, wait_for
+
+DOCUMENTS = 3000
+MARKER = -1
+TOPIC = "mongo.shop.carts"
+SINK = "com.mongodb.kafka.connect."
+
+
+class Member(Process):
+    def __init__(self, cluster: Cluster, name: str) -> None:
+        self.port = new_port()
+        super().__init__(cluster.directory, name, mongo_wire.mongod_command(cluster.directory / name, self.port))
+
+    def is_ready(self) -> bool:
+        return bool(mongo_wire.run(self.port, "admin", {"ping": 1}))
+
+    def is_primary(self) -> bool:
+        return self.is_running and bool(mongo_wire.run(self.port, "admin", {"hello": 1})["isWritablePrimary"])
+
+
+class MongoPipeline(Pipeline):
+    tasks = 2
+
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__(cluster)
+        self.members = [Member(cluster, f"mongo{number}") for number in range(3)]
+        self.servers = [*self.members]
+        self.stopping = threading.Event()
+        self.load = threading.Thread(target=self.write, daemon=True)
+        self.markers = 0
+
+    def primary(self) -> Member:
+        member: Member = wait_for("a MongoDB primary", lambda: next(filter(Member.is_primary, self.members), None))
+        return member
+
+    def run(self, command: dict[str, Any]) -> dict[str, Any]:
+        return mongo_wire.run(self.primary().port, "shop", command)
+
+    def prepare(self) -> None:
+        members = [{"_id": number, "host": f"127.0.0.1:{member.port}"} for number, member in enumerate(self.members)]
+        settings = {"electionTimeoutMillis": 4000, "heartbeatIntervalMillis": 500}
+        mongo_wire.run(self.members[0].port, "admin", {"replSetInitiate": {"_id": "rs", "members": members, "settings": settings}})
+        self.run({"insert": "carts", "documents": [{"_id": key, "version": 0} for key in range(DOCUMENTS)]})
+        self.load.start()
+
+    def write(self) -> None:
+        """Counts each document's updates in the document. A deleted key is never used again."""
+        next_key = DOCUMENTS
+        while not self.stopping.wait(10 / self.cluster.rate):
+            next_key += 1
+            with contextlib.suppress(OSError):
+                updates = [{"q": {"_id": random.randrange(next_key)}, "u": {"$inc": {"version": 1}}} for _ in range(8)]
+                self.run({"update": "carts", "updates": updates})
+                self.run({"insert": "carts", "documents": [{"_id": next_key, "version": 0}]})
+                if next_key % 5 == 0:
+                    self.run({"delete": "carts", "deletes": [{"q": {"_id": random.randrange(next_key)}, "limit": 1}]})
+
+    def connectors(self) -> dict[str, dict[str, str]]:
+        uri = f"mongodb://{','.join(f'127.0.0.1:{member.port}' for member in self.members)}/?replicaSet=rs"
+        return {
+            "mongo-cdc": {
+                "connector.class": "io.debezium.connector.mongodb.MongoDbConnector", "exactly.once.support": "required",
+                "mongodb.connection.string": uri, "topic.prefix": "mongo", "collection.include.list": "shop.carts",
+                "capture.mode": "change_streams", "max.batch.size": "100",
+            },
+            "mongo-sink": {
+                "connector.class": SINK + "MongoSinkConnector", "connection.uri": uri, "database": "copy", "collection": "carts",
+                "change.data.capture.handler": SINK + "sink.cdc.debezium.mongodb.ChangeStreamHandler", "topics": TOPIC,
+                "consumer.override.isolation.level": "read_committed",
+            },
+        }
+
+    def wait_for_flow(self) -> None:
+        self.markers += 1
+        marker = {"_id": MARKER, "marker": self.markers}
+        upsert = {"q": {"_id": MARKER}, "u": marker, "upsert": True}
+        wait_for("a write to MongoDB", lambda: self.run({"update": "carts", "updates": [upsert]}))
+        wait_for("the marker to reach the copy",
+                 lambda: mongo_wire.run(self.primary().port, "copy", {"find": "carts", "filter": marker})["cursor"]["firstBatch"])
+
+    def faults(self) -> dict[str, Callable[[], None]]:
+        return {"MongoDB primary": self.kill_primary, "all MongoDB members": self.kill_all}
+
+    def kill_primary(self) -> None:
+        member = self.primary()
+        member.kill()
+        self.primary()
+        restart(member)
+
+    def kill_all(self) -> None:
+        for member in self.members:
+            member.kill()
+        restart(*self.members)
+
+    def stop_load(self) -> None:
+        self.stopping.set()
+        if self.load.is_alive():
+            self.load.join(TIMEOUT_SECONDS)
+
+    def read(self, database: str) -> set[tuple[int, int]]:
+        documents = mongo_wire.find_all(self.primary().port, database, "carts")
+        return {(document["_id"], document["version"]) for document in documents if document["_id"] != MARKER}
+
+    def check(self, report: Report) -> None:
+        documents = self.read("shop")
+        with contextlib.suppress(TimeoutError):
+            wait_for("equal collections", lambda: self.read("copy") == documents, interval=1)
+        report(f"carts: {len(documents)} documents are equal", sorted(documents ^ self.read("copy")))
+        output = subprocess.check_output(["kcat", "-Ceq", "-b", self.cluster.bootstrap, "-t", TOPIC, "-X", "isolation.level=read_committed",
+                                          "-f", r"%k\t%s\n"], timeout=TIMEOUT_SECONDS)
+        once: Counter[tuple[int, str]] = Counter()
+        versions = defaultdict(list)
+        for line in output.splitlines():
+            key, change = (json.loads(part or "{}").get("payload") for part in line.split(b"\t"))
+            if change and int(key["id"]) != MARKER:
+                if change["op"] == "u":
+                    versions[int(key["id"])].append(json.loads(change["updateDescription"]["updatedFields"])["version"])
+                else:
+                    once[int(key["id"]), change["op"]] += 1
+        report(f"carts: {once.total()} reads, inserts and deletes are consumed once", [each for each, count in once.items() if count > 1])
+        report(f"carts: {sum(map(len, versions.values()))} updates are consumed once and in order",
+               [key for key, seen in versions.items() if seen != list(range(seen[0], seen[-1] + 1))])

@@ -1,0 +1,128 @@
+using ActorBroker.Connect;
+using ActorBroker.Connect.Testing;
+using ActorBroker.Connectors.MongoDb;
+using ActorBroker.Harness.Servers;
+using MongoDB.Bson;
+using MongoDB.Driver;
+
+namespace ActorBroker.Connectors.Tests.MongoDb;
+
+/// <summary>A replica set whose elections take about a second.</summary>
+public sealed class MongoReplicaSet : IAsyncDisposable
+{
+    private MongoReplicaSet(MongoDbServer[] members)
+    {
+        Members = members;
+        Uri = $"mongodb://{string.Join(',', members.Select(static member => $"127.0.0.1:{member.Port}"))}/?replicaSet=rs";
+        Client = new MongoClient(Uri + "&heartbeatFrequencyMS=500&serverSelectionTimeoutMS=120000");
+    }
+
+    public MongoDbServer[] Members { get; }
+
+    public string Uri { get; }
+
+    public MongoClient Client { get; }
+
+    public static async Task<MongoReplicaSet> StartAsync(int size, params string[] options)
+    {
+        var members = Enumerable.Range(0, size).Select(_ => new MongoDbServer(options)).ToArray();
+        await Task.WhenAll(members.Select(static member => member.RestartAsync()));
+        var hosts = string.Join(',', members.Select(static (member, id) => $"{{_id: {id}, host: '127.0.0.1:{member.Port}'}}"));
+        var timing = "{electionTimeoutMillis: 2000, heartbeatIntervalMillis: 300}";
+        var first = new MongoClient($"mongodb://127.0.0.1:{members[0].Port}/?directConnection=true");
+        await RunAsync(first, "admin", $"{{replSetInitiate: {{_id: 'rs', members: [{hosts}], settings: {timing}}}}}");
+        ClusterRegistry.Instance.UnregisterAndDisposeCluster(first.Cluster);
+        var set = new MongoReplicaSet(members);
+        await RunAsync(set.Client, "admin", "{ping: 1}");
+        return set;
+    }
+
+    public static Task<BsonDocument> RunAsync(IMongoClient client, string database, string command) =>
+        client.GetDatabase(database).RunCommandAsync<BsonDocument>(BsonDocument.Parse(command));
+
+    public async ValueTask DisposeAsync()
+    {
+        ClusterRegistry.Instance.UnregisterAndDisposeCluster(Client.Cluster);
+        foreach (var member in Members)
+        {
+            await member.DisposeAsync();
+        }
+    }
+}
+
+/// <summary>The tests of this collection run one at a time, because they inject failures into the server.</summary>
+[CollectionDefinition(nameof(SharedMongo))]
+public sealed class SharedMongo : ICollectionFixture<SharedMongo>, IAsyncLifetime
+{
+    public MongoReplicaSet Set { get; private set; } = null!;
+
+    public async Task InitializeAsync() => Set = await MongoReplicaSet.StartAsync(1, "--setParameter", "enableTestCommands=1");
+
+    public async Task DisposeAsync() => await Set.DisposeAsync();
+}
+
+/// <summary>Gives each test a database, and a source for it that starts at the first read.</summary>
+[Collection(nameof(SharedMongo))]
+[Trait("Category", "Server")]
+public abstract class MongoTestBase : IAsyncLifetime
+{
+    protected MongoTestBase(SharedMongo mongo)
+    {
+        Set = mongo.Set;
+        Settings = new() { ["mongodb.connection.string"] = Set.Uri, ["topic.prefix"] = "p", ["database.include.list"] = Database };
+        Source = new(() => PluginHarness.Create<MongoCdcConnector>(Settings));
+    }
+
+    protected static Dictionary<string, object?> Partition { get; } = new() { ["server_id"] = "p" };
+
+    protected MongoReplicaSet Set { get; set; }
+
+    protected string Database { get; } = $"d{Guid.NewGuid():N}";
+
+    protected Dictionary<string, string?> Settings { get; }
+
+    protected SourceHarness Source { get; }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await Source.DisposeAsync();
+
+    protected static object? Member(ConnectRecord record, string name) => ((ConnectStruct)record.Value.Value!)[name];
+
+    /// <summary>Returns the operation and the key, such as <c>c 1</c>, or <c>- 1</c> for a tombstone.</summary>
+    protected static string Summary(ConnectRecord record) =>
+        $"{(record.Value.Value is null ? "-" : Member(record, "op"))} {((ConnectStruct)record.Key.Value!)["id"]}";
+
+    protected IMongoCollection<BsonDocument> Collection(string name = "c") =>
+        Set.Client.GetDatabase(Database).GetCollection<BsonDocument>(name);
+
+    protected Task<BsonDocument> RunAsync(string command) => MongoReplicaSet.RunAsync(Set.Client, Database, command);
+
+    protected Task InsertAsync(params string[] documents) => Collection().InsertManyAsync(documents.Select(BsonDocument.Parse));
+
+    protected Task InsertIdsAsync(IEnumerable<int> ids) => InsertAsync([.. ids.Select(static id => $"{{_id: {id}}}")]);
+
+    protected Task UpdateAsync(string filter, string update) => RunAsync($"{{update: 'c', updates: [{{q: {filter}, u: {update}}}]}}");
+
+    protected Task DeleteAsync(string filter) => Collection().DeleteManyAsync(BsonDocument.Parse(filter));
+
+    protected async Task ExpectAsync(params string[] summaries) =>
+        Assert.Equal(summaries, (await Source.ReadAsync(summaries.Length)).Select(Summary).ToArray());
+
+    /// <summary>Reads the first batch of a source with nothing to snapshot, after which it has a position.</summary>
+    protected async Task StartAsync() => Assert.Empty((await Source.ReadBatchAsync())!.Records);
+
+    protected async Task RestartAsync()
+    {
+        await Source.CommitAsync();
+        await Source.StopAsync();
+    }
+
+    /// <summary>Makes the server reject commands as during a shutdown, and returns the function that ends the outage.</summary>
+    protected async Task<Func<Task>> InterruptAsync()
+    {
+        const string Data = "{failCommands: ['aggregate', 'getMore', 'update', 'insert'], errorCode: 6, appName: 'ActorBroker Connect'}";
+        await MongoReplicaSet.RunAsync(Set.Client, "admin", $"{{configureFailPoint: 'failCommand', mode: 'alwaysOn', data: {Data}}}");
+        return () => MongoReplicaSet.RunAsync(Set.Client, "admin", "{configureFailPoint: 'failCommand', mode: 'off'}");
+    }
+}
