@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using Parquet.Schema;
 
 namespace ActorBroker.Connectors.Storage.Formats;
@@ -14,12 +15,14 @@ internal sealed class ParquetShredder
     private readonly ConnectSchema schema;
     private readonly ParquetShredder[] children = [];
     private readonly object? fallback;
+    private readonly bool isNativeTime;
 
     public ParquetShredder(string name, ConnectSchema? schema, ParquetMapping mapping)
     {
         this.schema = schema
             ?? throw new ConnectDataException($"Parquet needs a schema, and '{name}' has none. Use a converter with schemas.");
         fallback = mapping.ReplacesNulls || !schema.IsOptional ? schema.Default : null;
+        isNativeTime = mapping.NativeTypes && LogicalTypes.KindOf(schema) is var kind && (kind.HasDate() || kind == LogicalKind.Time);
         if (ParquetColumn.Create(name, schema, mapping.NativeTypes) is { } column)
         {
             (Columns, Field) = ([column], column.Field);
@@ -53,7 +56,8 @@ internal sealed class ParquetShredder
 
     public void Shred(object? value, int repetition, List<ParquetEntry> entries)
     {
-        value ??= fallback;
+        // The placeholder of an array of times in text is an element that no time column can hold.
+        value = isNativeTime && value is UnavailableValue.DefaultText ? null : value ?? fallback;
         if (value is null ? !schema.IsOptional : !ConnectValidation.HasType(schema, value))
         {
             throw ConnectValidation.Mismatch(schema, value, Field.Name);

@@ -79,7 +79,9 @@ public sealed class LocalConformanceTests
         {
             Settings = SinkGroup.Settings(
                 $"http.api.url={server.Url}", "request.body.format=json", "batch.json.as.array=false", "retry.on.status.codes=500-",
-                "auth.type=BASIC", "connection.user=u", "connection.password=a long password"),
+                "auth.type=BASIC", "connection.user=u", "connection.password=a long password",
+                "behavior.on.error=" + (check == SinkCheck.BadRecordTolerated ? "log" : "fail")),
+            Context = new() { ConnectorSettings = SinkGroup.Settings(SinkSetup.Tolerant) },
             ReadRows = () => Task.FromResult<IEnumerable<ConformanceRow>>([.. rows]),
             Tombstones = TombstoneEffect.Ignore,
             Spoil = static record => WithText(record, "revision"),
@@ -218,7 +220,8 @@ public sealed class S3ConformanceTests(S3Fixture s3) : IClassFixture<S3Fixture>
             Guarantee = SinkGuarantee.ExactlyOnce,
             Tombstones = TombstoneEffect.Report,
             Spoil = static record => record with { Value = default },
-            ReadRows = async () => (await s3.Server.ReadAllAsync($"{root}/conformance/")).Values.SelectMany(SinkGroup.Lines).Select(ParseRow),
+            ReadRows = async () =>
+                (await s3.Server.ReadAllAsync($"{root}/conformance/")).Values.SelectMany(SinkGroup.Lines).Select(ParseRow),
         }.RunAsync(check));
     }
 }

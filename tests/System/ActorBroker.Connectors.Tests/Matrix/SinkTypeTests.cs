@@ -44,7 +44,8 @@ public sealed class SinkTypeTests(OpenSearchFixture search, MatrixServers server
         Assert.All(store.Files.Values, static file => Assert.InRange(file.Length, 0, 50_000));
         Assert.Equal(
             ["plain|😀 smile"],
-            await DuckDb.QueryAsync(store.Files, "SELECT stats_min_value || '|' || stats_max_value FROM parquet_metadata('0/**/*.parquet')"));
+            await DuckDb.QueryAsync(
+                store.Files, "SELECT stats_min_value || '|' || stats_max_value FROM parquet_metadata('0/**/*.parquet')"));
     }
 
     [Fact]
@@ -61,7 +62,8 @@ public sealed class SinkTypeTests(OpenSearchFixture search, MatrixServers server
             Parquet, "native.types=true");
 
         string[] conditions = ["x > 5", "x = 'NaN'", "price < 0", "day = 'infinity'", "stamp = '-infinity'"];
-        var found = await DuckDb.QueryAsync(store.Files, conditions.Select(static where => $"SELECT price FROM 't/**/*.parquet' WHERE {where}"));
+        var found = await DuckDb.QueryAsync(
+            store.Files, conditions.Select(static where => $"SELECT price FROM 't/**/*.parquet' WHERE {where}"));
         Assert.All(found, static price => Assert.Equal("-2.5", price));
     }
 
@@ -110,7 +112,8 @@ public sealed class SinkTypeTests(OpenSearchFixture search, MatrixServers server
     public async Task A_date_field_of_an_existing_mapping_gets_the_day()
     {
         using var created = await Client.PutAsJsonAsync(
-            $"{search.Server.Url}/{topic}", JsonNode.Parse("""{"mappings":{"properties":{"row":{"properties":{"day":{"type":"date"}}}}}}"""));
+            $"{search.Server.Url}/{topic}",
+            JsonNode.Parse("""{"mappings":{"properties":{"row":{"properties":{"day":{"type":"date"}}}}}}"""));
         var day = Named(ConnectSchema.Int32, DebeziumNames.Date);
         var row = Row(("day", day, 19_849), ("unmapped", day, 19_849));
         await using var sink = SearchSink("schema.ignore=true");
@@ -135,7 +138,8 @@ public sealed class SinkTypeTests(OpenSearchFixture search, MatrixServers server
         ConnectRecord[] changes =
         [
             Record(Parsed("""{"text":"first","tags":{"a":1}}""")), Record(Parsed("""{"text":"second","tags":{"a":1}}""")),
-            Record(Parsed($$$"""{"text":"{{{Placeholder}}}","tags":{"b":2}}""")), Record(Parsed($$$"""{"text":"{{{Placeholder}}}","tags":{"c":3}}""")),
+            Record(Parsed($$$"""{"text":"{{{Placeholder}}}","tags":{"b":2}}""")),
+            Record(Parsed($$$"""{"text":"{{{Placeholder}}}","tags":{"c":3}}""")),
         ];
         for (var replay = 0; replay < 3; replay++)
         {
@@ -154,9 +158,32 @@ public sealed class SinkTypeTests(OpenSearchFixture search, MatrixServers server
     {
         await using var server = await RecordingServer.StartAsync();
         await using var sink = Run<HttpSinkConnector>(
-            Tolerant, $"http.api.url={server.Url}", $"request.method={method}", "request.body.format=json", "batch.json.as.array=false");
+            Tolerant, "behavior.on.error=log", $"http.api.url={server.Url}",
+            $"request.method={method}", "request.body.format=json", "batch.json.as.array=false");
         await sink.WriteAsync(Record(Row(("text", ConnectSchema.String, Placeholder))));
         Assert.Equal((body, body is null ? 1 : 0), (server.Bodies.SingleOrDefault(), sink.DeadLetters.Count));
+    }
+
+    [Theory]
+    [InlineData("schemas.enable=true")]
+    [InlineData("schemas.enable=false")]
+    [InlineData("schemas.enable=false", "decimal.format=NUMERIC")]
+    public async Task The_placeholder_of_a_number_is_recognized_after_JSON(params string[] settings)
+    {
+        var placeholder = new UnavailableValue();
+        var variable = Row(("scale", ConnectSchema.Int32, 0), ("value", ConnectSchema.Bytes, placeholder.Bytes));
+        (ConnectData Data, bool Matches)[] values =
+        [
+            (new(ConnectSchema.Decimal(3), new ConnectDecimal(placeholder.Unscaled, 3)), true), (variable, true),
+            (new(ConnectSchema.Float64, placeholder.Approximation), true), (new(ConnectSchema.Float64, 1e66), false),
+        ];
+        await using var converter = PluginHarness.Create<Connect.Data.Converters.ConnectJsonConverter>(SinkGroup.Settings(settings));
+        foreach (var (data, matches) in values)
+        {
+            var bytes = new System.Buffers.ArrayBufferWriter<byte>();
+            await converter.WriteAsync(topic, data, bytes, default);
+            Assert.Equal(matches, placeholder.Matches((await converter.ReadAsync(topic, bytes.WrittenMemory, default)).Value));
+        }
     }
 
     private static ConnectSchema Named(ConnectSchema schema, string name) => schema with { Name = name };

@@ -56,6 +56,7 @@ internal sealed record SourceSample(string Table, List<ConnectStruct> Rows)
         ("days", "date[]", "'{2024-05-06}'", "'{1969-12-31}'", "array_fill(date '2024-05-06', '{600}')"),
         ("spot", "point", "'(1.5,2)'", "'(-1,0)'", null),
         ("ring", "circle", "'<(1,2),3>'", "'<(0,0),0.5>'", null),
+        ("rings", "circle[]", """'{"<(1,2),3>"}'""", """'{"<(0,0),0>"}'""", "array_fill(circle '<(1,2),3>', '{100}')"),
         ("frame", "box", "'(3,4),(1,2)'", "'(0,0),(-1,-1)'", null),
         ("route", "path", "'[(0,0),(1,2)]'", "'((0,0),(1,2),(3,0))'", null),
         ("area", "polygon", "'((0,0),(1,0),(0,1))'", "'((0,0),(2,0),(2,2),(0,2))'",

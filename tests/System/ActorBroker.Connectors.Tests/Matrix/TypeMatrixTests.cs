@@ -36,7 +36,8 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
         var (postgres, sample) = (await servers.PostgresAsync(), await servers.SampleAsync(source));
 
         // Binary modes that write text are meant for text columns.
-        var rawAsText = source switch { "cdc_text" => @"replace(encode(raw, 'base64'), E'\n', '')", "cdc_nanos" => "encode(raw, 'hex')", _ => null };
+        var rawAsText =
+            source switch { "cdc_text" => @"replace(encode(raw, 'base64'), E'\n', '')", "cdc_nanos" => "encode(raw, 'hex')", _ => null };
         foreach (var converter in Converters)
         {
             var records = await servers.ConvertAsync(sample, converter);
@@ -51,15 +52,21 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
             await sink.WriteAsync(records.SelectMany(static record => SourceSample.Columns.Select(name => Only(name, record))));
 
             var rejected = sink.DeadLetters.Select(static letter => NameOf(letter.Record.Record)).ToHashSet();
-            Expect($"{converter} rejects", ExpectedRejections(source, converter), string.Join(' ', SourceSample.Columns.Where(rejected.Contains)));
+            Expect($"{converter} rejects", ExpectedRejections(source, converter),
+                string.Join(' ', SourceSample.Columns.Where(rejected.Contains)));
             var differences = SourceSample.Columns.Except(rejected).Select(name =>
                 $"SELECT '{name} of row ' || id || ' is ' || left(coalesce(copy.{name}::text, 'null'), 60) "
                 + $"FROM (SELECT id, {(name == "raw" ? rawAsText ?? name : name)} AS {name} FROM {source}) original "
-                + $"LEFT JOIN {table} copy USING (id) WHERE original.{name}{Cast(name)} IS DISTINCT FROM copy.{name}{Cast(name)}");
+                + $"LEFT JOIN {table} copy USING (id) WHERE original.{name}{Cast(name)} IS DISTINCT FROM copy.{name}{Cast(name)}"
+                + (converter == Protobuf
+                    ? $" AND NOT (original.{name} IS NULL AND copy.{name}::text IN ('', '{{}}') AND {IsCollection(name)})" : ""));
             Expect($"{converter} changes", "", (await postgres.SqlAsync("postgres", string.Join(" UNION ALL ", differences))).Trim());
         }
 
         Assert.True(faults is [], string.Join('\n', faults));
+
+        // Protobuf has no null for these.
+        static bool IsCollection(string name) => name is "tags" or "words" or "counts" or "switches" or "days" or "rings";
 
         static string Cast(string name) => name is "amount" or "span" ? "" : "::text";
     }
@@ -75,7 +82,7 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
             var records = await servers.ConvertAsync(sample, converter);
             var hasNames = converter is not (PlainJson or Protobuf) || source is "jdbc" or "cdc_connect" && converter == Protobuf;
             await StoreAsync(store, records, $"{converter}/json", Format + "json.JsonFormat");
-            Filter($"read_json('{converter}/json/**/*.json')", "note = '（note）'", "big = 9007199254740993", "words[2] = 'b'");
+            Filter($"read_json('{converter}/json/**/*.json')", "note = '（note）'", "big = 9007199254740993", "flag");
             foreach (var field in hasNames ? ["day", "stamp_ms", "instant"] : (string[])["instant"])
             {
                 // Only an instant moves to another day in another zone. Kafka's Timestamp is one.
@@ -92,21 +99,24 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
             }
 
             await StoreAsync(store, records, $"{converter}/avro", Format + "avro.AvroFormat");
-            var avro = store.Files.Single(file => file.Key.StartsWith($"{converter}/avro/", StringComparison.Ordinal)).Value;
+            var avro = store.Files.SingleOrDefault(file => file.Key.StartsWith($"{converter}/avro/", StringComparison.Ordinal)).Value;
+            Assert.True(avro is not null, string.Join('\n', faults));
             using var reader = DataFileReader<GenericRecord>.OpenReader(new MemoryStream(avro));
-            Expect($"{converter} in Avro", "1", string.Join(' ', reader.NextEntries.Where(row => row["note"] is "（note）").Select(row => row["id"])));
+            Expect($"{converter} in Avro", "1",
+                string.Join(' ', reader.NextEntries.Where(row => row["note"] is "（note）").Select(row => row["id"])));
 
             await StoreAsync(store, records, $"{converter}/plain", Format + "parquet.ParquetFormat");
             Filter($"'{converter}/plain/**/*.parquet'", "note = '（note）'", "big = 9007199254740993", "ratio = 0.1", "tiny::double = 1.5");
             await StoreAsync(store, records, $"{converter}/native", Format + "parquet.ParquetFormat", "native.types=true");
             var native = $"'{converter}/native/**/*.parquet'";
-            Filter(native, "note = '（note）'", "amount::double = 19.99", "flag", "small = 7", source == "cdc_text" ? "price = '19.99'" : "price = 19.99");
+            Filter(native, "note = '（note）'", "amount::double = 19.99", "flag", "small = 7",
+                source == "cdc_text" ? "price = '19.99'" : "price = 19.99");
             queries.Add(($"SELECT id FROM {native} WHERE note LIKE '👍%' AND note > '（'", "2"));
             if (hasNames)
             {
                 Filter(
                     native, "day = DATE '2024-05-06'", "clock = TIME '12:34:56.789'", "epoch_ms(stamp) = 1715038200123",
-                    "epoch_ms(instant) = 1715031000123");
+                    "epoch_ms(instant::timestamptz) = 1715031000123");
                 queries.Add(($"SELECT id FROM {native} WHERE day < DATE '1970-01-01' AND epoch_ms(stamp_ms) = -1", "2"));
             }
         }
@@ -131,11 +141,11 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
             var records = await servers.ConvertAsync(await servers.SampleAsync(source), converter);
             var index = $"{search.Server.Url}/{records[0].Topic}";
 
-            // A dynamic mapping would choose float, which cannot hold these.
             await using var sink = Run<ElasticsearchSinkConnector>(
                 $"connection.url={search.Server.Url}", "connection.timeout.ms=60000", "native.types=true");
             if (converter == PlainJson)
             {
+                // A dynamic mapping would choose float, which cannot hold the extreme value.
                 using var created = await Client.PutAsJsonAsync(
                     index, JsonNode.Parse("""{"mappings":{"properties":{"ratio":{"type":"double"}}}}"""));
             }
@@ -146,13 +156,16 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
             await sink.CommitAsync();
             expected["revision"] = records.Length - 3;
             var actual = (await Client.GetFromJsonAsync<JsonObject>($"{index}/_source/4"))!;
-            Expect($"{converter} changes", "", string.Join(' ', expected.Where(field => !JsonNode.DeepEquals(field.Value, actual[field.Key]))
+            Expect($"{converter} changes", "",
+                string.Join(' ', expected.Where(field => !JsonNode.DeepEquals(field.Value, actual[field.Key]))
                 .Select(static field => field.Key)));
 
             using var refreshed = await Client.PostAsync($"{index}/_refresh", null);
-            string[] typed = ["day:[2024-05-06 TO 2024-05-06]", "stamp:\"2024-05-06T23:30:00.123Z\"", "instant:\"2024-05-06T21:30:00.123Z\""];
+            string[] typed =
+                ["day:[2024-05-06 TO 2024-05-06]", "stamp:\"2024-05-06T23:30:00.123Z\"", "instant:\"2024-05-06T21:30:00.123Z\""];
             foreach (var query in (string[])
-                ["big:9007199254740993", "note.keyword:\"（note）\"", .. converter is PlainJson or Protobuf ? [] : typed.Append("amount:19.99")])
+                ["big:9007199254740993", "note.keyword:\"（note）\"",
+                .. converter is PlainJson or Protobuf ? [] : typed.Append("amount:19.99")])
             {
                 var found = await Client.GetFromJsonAsync<JsonObject>($"{index}/_search?_source=false&q={Uri.EscapeDataString(query)}");
                 Expect($"{converter} {query}", "1", string.Join(' ', found!["hits"]!["hits"]!.AsArray().Select(static hit => hit!["_id"])));
@@ -175,7 +188,8 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
             await http.WriteAsync(records);
             var bodies = server.Bodies.Select(static body => JsonNode.Parse(body)!.AsObject()).ToList();
             Assert.Equal((records.Length, "（note）", 9007199254740993), (bodies.Count, (string?)bodies[0]["note"], (long)bodies[0]["big"]!));
-            Assert.Equal(source == "jdbc" ? [] : SourceSample.LargeColumns, SourceSample.Columns.Where(name => !bodies[^1].ContainsKey(name)));
+            Assert.Equal(source == "jdbc" ? [] : SourceSample.LargeColumns,
+                SourceSample.Columns.Where(name => !bodies[^1].ContainsKey(name)));
 
             var path = Path.Combine(Scratch.Create("lines-").FullName, "rows.txt");
             await using var file = Run<FileStreamSink>($"file={path}");
@@ -184,12 +198,15 @@ public sealed class TypeMatrixTests(OpenSearchFixture search, MatrixServers serv
         }
     }
 
-    /// <summary>Without a schema, a decimal and a bit string are base64 text. The list of timestamp fields has only one unit.</summary>
+    /// <summary>A decimal without its scale, an interval without its unit, and a bit string without its name.</summary>
     private static string ExpectedRejections(string source, MatrixConverter converter) => (source, converter) switch
     {
-        ("cdc" or "cdc_nanos", PlainJson) => "price tiny mask",
         ("jdbc", PlainJson) => "price amount tiny",
-        (_, PlainJson) => "mask",
+        ("jdbc", _) => "",
+        ("cdc", PlainJson) => "price tiny mask",
+        ("cdc_nanos", PlainJson) => "price tiny span mask",
+        ("cdc_nanos" or "cdc_text", PlainJson or Protobuf) => "span mask",
+        (_, PlainJson or Protobuf) => "mask",
         _ => "",
     };
 

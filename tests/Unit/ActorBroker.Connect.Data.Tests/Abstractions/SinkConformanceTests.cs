@@ -52,7 +52,8 @@ public sealed class SinkConformanceTests
     public async Task An_unmarked_password_is_detected_and_a_check_without_its_input_does_not_apply()
     {
         Assert.False(await Careless().RunAsync(SinkCheck.Outage));
-        Assert.Contains("api.token", (await Assert.ThrowsAsync<ConformanceException>(() => Careless().RunAsync(SinkCheck.Secrets))).Message);
+        Assert.Contains("api.token",
+            (await Assert.ThrowsAsync<ConformanceException>(() => Careless().RunAsync(SinkCheck.Secrets))).Message);
 
         static SinkConformance<CarelessSink> Careless() =>
             new() { Settings = [], ReadRows = static () => Task.FromResult<IEnumerable<ConformanceRow>>([]) };
@@ -114,10 +115,12 @@ public sealed class SinkConformanceTests
             Target.Rows.AddRange(Fault == "writes in validation" ? [new(0, 0)] : []);
             return Options.Password == "a long password"
                 ? Task.CompletedTask
-                : throw new PluginSettingsException("password", Fault == "quotes the password" ? $"{Options.Password} is wrong." : "Wrong.");
+                : throw new PluginSettingsException(
+                    "password", Fault == "quotes the password" ? $"{Options.Password} is wrong." : "Wrong.");
         }
 
-        public override IAsyncEnumerable<TaskPlan> PlanTasksAsync(int maxTasks, CancellationToken cancellationToken) => AsyncEnumerable.Repeat(
+        public override IAsyncEnumerable<TaskPlan> PlanTasksAsync(int maxTasks, CancellationToken cancellationToken) =>
+            AsyncEnumerable.Repeat(
             Fault == "plans with the password"
                 ? new([new Dictionary<string, string> { ["login"] = $"user:{Options.Password}" }])
                 : TaskPlan.Of(Fault == "plans too many tasks" ? 2 : 1),
@@ -136,7 +139,8 @@ public sealed class SinkConformanceTests
                 return;
             }
 
-            foreach (var record in Fault == "reverses" ? records.Reverse() : records.Take(Fault == "drops the end of a large batch" ? 31 : 999))
+            foreach (var record in Fault == "reverses"
+                ? records.Reverse() : records.Take(Fault == "drops the end of a large batch" ? 31 : 999))
             {
                 if (record.Record.Value.Value is not string)
                 {
@@ -145,7 +149,8 @@ public sealed class SinkConformanceTests
                 else if (Fault != "hides bad records")
                 {
                     await context!.ReportAsync(
-                        record, Fault == "retries bad records" ? new RetriableConnectException("Bad.") : new FormatException(), cancellationToken);
+                        record, Fault == "retries bad records" ? new RetriableConnectException("Bad.") : new FormatException(),
+                        cancellationToken);
                     buffer.RemoveAll(_ => Fault == "drops the batch of a bad record");
                 }
             }
@@ -171,7 +176,8 @@ public sealed class SinkConformanceTests
 
         public override ValueTask CloseAsync(IReadOnlyList<SinkPartition> partitions, CancellationToken cancellationToken)
         {
-            buffer.RemoveAll(record => partitions.Contains(record.Origin) && Fault is not ("keeps lost partitions" or "writes when disposed"));
+            buffer.RemoveAll(record => partitions.Contains(record.Origin)
+                && Fault is not ("keeps lost partitions" or "writes when disposed"));
             return default;
         }
 

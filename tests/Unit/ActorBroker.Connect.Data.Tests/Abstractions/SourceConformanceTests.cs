@@ -38,7 +38,8 @@ public sealed class SourceConformanceTests
     {
         // These faults show as a wait that does not end.
         var isSilent = message is "neither failed" or "did not return" || message.StartsWith("without", StringComparison.Ordinal);
-        var error = await Assert.ThrowsAsync<ConformanceException>(() => Kit(fault, TimeSpan.FromSeconds(isSilent ? 2 : 60)).RunAsync(check));
+        var error = await Assert.ThrowsAsync<ConformanceException>(() =>
+            Kit(fault, TimeSpan.FromSeconds(isSilent ? 2 : 60)).RunAsync(check));
         Assert.Contains(message, error.Message);
     }
 
@@ -106,18 +107,21 @@ public sealed class SourceConformanceTests
                 var isBad = items.Contains(Unreadable);
                 if (items is [] || (isBad && Fault == "stalls at a bad item") || (journal.IsDown && Fault != "skips items in an outage"))
                 {
-                    await Task.Delay(Fault == "waits without the token" && next > 0 ? 30_000 : 5, Fault == "waits without the token" ? default : cancellationToken);
+                    await Task.Delay(Fault == "waits without the token" && next > 0 ? 30_000 : 5,
+                        Fault == "waits without the token" ? default : cancellationToken);
                     continue;
                 }
 
-                journal.Acknowledged = next += isBad && Fault != "skips the batch of a bad item" ? throw new FormatException() : items.Count;
+                journal.Acknowledged = next +=
+                    isBad && Fault != "skips the batch of a bad item" ? throw new FormatException() : items.Count;
                 offset = Fault == "reuses its offset" ? offset : [];
                 offset["next"] = Fault == "stores the end as its position" ? journal.Items.Length : next;
                 IEnumerable<int> ids = isBad || journal.IsDown ? []
                     : Fault == "reverses" ? Enumerable.Reverse(items)
                     : Fault == "repeats an item" ? items.Prepend(1) : items;
                 yield return new(
-                    [.. ids.Select(static id => new ConnectRecord { Topic = "t", Value = new(null, id) })], new SourcePosition(Partition, offset));
+                    [.. ids.Select(static id => new ConnectRecord { Topic = "t", Value = new(null, id) })],
+                    new SourcePosition(Partition, offset));
             }
         }
     }
