@@ -15,7 +15,7 @@ internal static partial class StartupCheck
         await CheckSourcesAsync(instance, cancellation).ConfigureAwait(false);
         if (instance.Topology.Subtopologies.Count > 0)
         {
-            await SinkCheck.RunAsync(instance, cancellation).ConfigureAwait(false);
+            await SinkTopicCheck.RunAsync(instance, cancellation).ConfigureAwait(false);
             instance.UsesClassicProtocol = await instance.Settings.Protocol.IsClassicAsync(instance, cancellation).ConfigureAwait(false);
             await CheckOrphansAsync(instance, cancellation).ConfigureAwait(false);
         }

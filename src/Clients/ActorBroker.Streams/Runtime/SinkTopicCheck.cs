@@ -7,7 +7,7 @@ namespace ActorBroker.Streams;
 /// Warns of missing output topics at the start, without creating any. They are not an error yet, because a topic may be created
 /// before its first record, or never be written. Dynamic sinks are not known until they are written.
 /// </summary>
-internal static class SinkCheck
+internal static class SinkTopicCheck
 {
     private const string AutoCreate = "auto.create.topics.enable";
     private const int ConfigTimeoutMs = 3000;
