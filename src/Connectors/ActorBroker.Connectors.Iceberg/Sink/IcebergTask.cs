@@ -71,20 +71,8 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
         {
             await GuardAsync(async () =>
             {
-                // The worker's offsets also cover filtered records and transaction markers.
-                if (!await cursors.FindRecreatedAsync(cancellationToken))
-                {
-                    foreach (var (cursor, offset) in offsets.Select(entry => (cursors[entry.Key], entry.Value)))
-                    {
-                        await (offset > cursor.Next + 1 ? cursors.CheckGapAsync(cursor, offset, cancellationToken) : Task.CompletedTask);
-                        cursor.Next = offset;
-                    }
-                }
-                else
-                {
-                    mustResume = true;
-                }
-
+                mustResume = await cursors.FindRecreatedAsync(cancellationToken);
+                await (mustResume ? Task.CompletedTask : AdvanceAsync(offsets, cancellationToken));
                 var written = await CommitAsync(cancellationToken);
                 foreach (var table in written.Where(table => table.HasRows && lake.Options.Maintains && isDue && !task.IsFinalFlush))
                 {
@@ -114,6 +102,26 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
         {
             (mustResume, outage) = (true, error as RetriableConnectException);
             IcebergTrace.Rewinding(lake.Context.Logger, error.Message);
+        }
+    }
+
+    /// <summary>Moves to the worker's offsets, which also cover filtered records and transaction markers.</summary>
+    private async Task AdvanceAsync(IDictionary<SinkPartition, long> offsets, CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var (partition, offset) in offsets)
+            {
+                var cursor = cursors[partition];
+                await (offset > cursor.Next + 1 ? cursors.CheckGapAsync(cursor, offset, cancellationToken) : Task.CompletedTask);
+                cursor.Next = offset;
+            }
+        }
+        catch (PermanentConnectException)
+        {
+            // The topic may no longer have the records before the gap either.
+            await CommitAsync(cancellationToken);
+            throw;
         }
     }
 

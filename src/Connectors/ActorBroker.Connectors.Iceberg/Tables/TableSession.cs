@@ -109,9 +109,15 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
         for (var attempt = 1; !Metadata.Snapshots.ContainsKey(change.Id); attempt++)
         {
             var manifests = await ReadManifestsAsync(Parent, cancellationToken);
+            if (manifests.Exists(listed => ManifestFiles.PathOf(listed) == manifestPath))
+            {
+                // An earlier attempt succeeded, and another writer has already expired its snapshot.
+                break;
+            }
+
             if (!prepare(manifests))
             {
-                // After an unknown outcome, the snapshot may have been committed and have expired since.
+                // After an unknown outcome, the snapshot may have been committed, and its manifest rewritten since.
                 await Files.TryDeleteAsync(unknownOutcomes > 0 ? [] : [.. change.AddedPaths, manifestPath], cancellationToken);
                 return false;
             }
